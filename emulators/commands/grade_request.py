@@ -14,7 +14,7 @@ from emulators.commands.run_request import RECORD_FLAGS
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
-from emulators.course.template_detection import has_original_template
+from emulators.course.templates.detection import has_original_template
 from emulators.grading.cases.suite_files import describe_known_suites
 from emulators.options import values
 from emulators.options.declaration import PathOption, option

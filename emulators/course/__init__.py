@@ -5,10 +5,9 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
 
 - Loading a declaration: `importing`, `settings`, `declaration_check`, `declared_names` and
   `course_errors`.
-- Interpreting it: `property_registry`, `roles`, `workloads`, `key_moments`, `layout` and `laws`.
-- Comparing a student's file with its template: `provided_templates`, `released_templates`,
-  `earlier_templates`, `template_detection`, `provided_code`, `harness`, `inputs`, `unfinished`,
-  `unchanged_classes` and `unchanged_code`.
+- Interpreting it: `property_registry`, `roles`, `workloads`, `key_moments`, `layout`, `laws` and
+  `earlier_templates`.
+- Comparing a student's file with its template: the package `templates`.
 - Handing out files: `manifest`, `manual`, `editor_settings`, `module_copies` and the package
   `update`.
 - Tracking the files that a result depends on: `used_files`.

@@ -15,10 +15,14 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.catalog import Course, current_course
 from emulators.course.course_errors import format_course_error
 from emulators.course.declaration import Algorithm, Lecture
-from emulators.course.harness import identifiers
 from emulators.course.property_registry import available_properties
-from emulators.course.provided_code import ALL_FINISHED_CODE, ProvidedCode, per_run_sources
-from emulators.course.provided_templates import template_edition_paths, template_editions
+from emulators.course.templates.editions import template_edition_paths, template_editions
+from emulators.course.templates.harness import identifiers
+from emulators.course.templates.provided_code import (
+    ALL_FINISHED_CODE,
+    ProvidedCode,
+    per_run_sources,
+)
 from emulators.course.workloads import load_workload
 from emulators.events.model import is_framework_class
 from emulators.inspection.source import syntax_tree_or_empty

@@ -113,7 +113,7 @@ def _original_template_properties(
     if not properties:
         return ()
     if file is not None and not template:
-        from emulators.course.template_detection import detect_template
+        from emulators.course.templates.detection import detect_template
 
         path = file() if callable(file) else file
         template = detect_template(lecture, path)

@@ -18,7 +18,7 @@ from msgspec import structs
 
 from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
-from emulators.course.unchanged_code import UnchangedCode
+from emulators.course.templates.unchanged import UnchangedCode
 from emulators.explanation.answer import Why
 from emulators.explanation.chain import answer_question, build_chain
 from emulators.explanation.history_search import IsProvided

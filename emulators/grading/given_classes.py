@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
-from emulators.course.provided_templates import provided_template_text
+from emulators.course.templates.editions import provided_template_text
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.stress_runs import Stress
 from emulators.grading.submission import Submission

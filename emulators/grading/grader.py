@@ -19,8 +19,8 @@ from typing import TypeVar
 
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
-from emulators.course.template_detection import has_original_template
-from emulators.course.unchanged_classes import has_provided_mistake, is_unchanged_class
+from emulators.course.templates.detection import has_original_template
+from emulators.course.templates.unchanged import has_provided_mistake, is_unchanged_class
 from emulators.grading.cases.case import Case, FitFunction
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.execution.graded_run import GradedRun

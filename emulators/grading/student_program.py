@@ -13,9 +13,12 @@ from typing import TYPE_CHECKING
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.template_detection import detect_template
-from emulators.course.unchanged_classes import find_duplicated_class, is_unchanged_class
-from emulators.course.unfinished import has_unfinished_parts
+from emulators.course.templates.detection import detect_template
+from emulators.course.templates.unchanged import (
+    find_duplicated_class,
+    has_unfinished_parts,
+    is_unchanged_class,
+)
 from emulators.grading.classes.matching import match_best_classes, select_student_classes
 from emulators.grading.execution.unfinished_parts import build_missing_class_error, find_template
 from emulators.grading.outcome import CouldNotRun, NotYetImplemented

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.base.errors import UsageError
 from emulators.course.property_registry import promised
-from emulators.course.unfinished import UNTOUCHED, has_unfinished_parts, open_parts
+from emulators.course.templates.unchanged import UNTOUCHED, has_unfinished_parts, open_parts
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_COPY, UNUSED_RUNS, require_use

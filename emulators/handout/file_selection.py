@@ -21,9 +21,8 @@ from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE, Course
 from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
 from emulators.course.module_copies import with_links_to_modules
-from emulators.course.provided_templates import editions_for_updates
-from emulators.course.released_templates import editions_file_name
-from emulators.course.template_detection import TRAITS_FILE
+from emulators.course.templates.detection import TRAITS_FILE
+from emulators.course.templates.editions import editions_file_name, editions_for_updates
 from emulators.export.captioned_run import load_captioned_run
 from emulators.grading.cases.suite_files import list_helper_files, parse_lecture_number
 from emulators.handout import links

@@ -24,7 +24,7 @@ from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.required_packages import SetupError
 from emulators.bootstrap.virtualenv import pip_install_into
 from emulators.course.manifest import Manifest, encode_manifest, make_manifest_entry
-from emulators.course.provided_templates import TEMPLATE_MANIFEST
+from emulators.course.templates.editions import TEMPLATE_MANIFEST
 from emulators.handout.site_edition import PAGE_FOLDER
 
 PYODIDE = "pyodide@314.0.8"

@@ -24,7 +24,7 @@ from emulators.base.clock import counting_waits, running_time
 from emulators.base.errors import Failure, UsageError
 from emulators.base.source_locations import SourceLocation, location_of_frame
 from emulators.base.time_units import Limits
-from emulators.course.unchanged_code import UnchangedCode
+from emulators.course.templates.unchanged import UnchangedCode
 from emulators.Device import lingers, serves
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter

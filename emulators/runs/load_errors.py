@@ -152,7 +152,7 @@ def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
     the file uses them, so editors offer to remove them.
     """
     # Imported here, so that an ordinary run starts faster.
-    from emulators.course.provided_templates import template_editions
+    from emulators.course.templates.editions import template_editions
     from emulators.inspection.imported_files import import_statements
 
     course = current_course()

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
-from emulators.course.unchanged_code import UnchangedCode
+from emulators.course.templates.unchanged import UnchangedCode
 from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, activate_scheduler

@@ -137,7 +137,7 @@ def substitute_syntax_tree(config: RunConfig, path: Path) -> ast.Module | None:
     if not config.provided_harness or path.name != exercise_file(config).name:
         return None
     # Imported here, so that an ordinary run starts faster.
-    from emulators.course.harness import tree_with_provided_harness
+    from emulators.course.templates.harness import tree_with_provided_harness
 
     return tree_with_provided_harness(config.lecture, path, config.template)
 

@@ -32,7 +32,7 @@ from emulators.base.outcomes import (
     format_not_implemented,
 )
 from emulators.base.phrases import devices, listed, wait_or_waits
-from emulators.course.unfinished import UNTOUCHED, open_parts
+from emulators.course.templates.unchanged import UNTOUCHED, open_parts
 from emulators.events.model import as_event
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultLog, FaultSummary

@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.template_detection import TRAITS_FILE, extract_traits
+from emulators.course.templates.detection import TRAITS_FILE, extract_traits
 
 
 def editions(repository, file):

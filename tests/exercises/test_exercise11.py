@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from emulators.course.harness import changed_harness_parts
+from emulators.course.templates.harness import changed_harness_parts
 from emulators.runs.load_errors import Misfit
 from exercises import exercise11 as template
 from tests.exercise_runs import EXERCISES, run

@@ -7,8 +7,8 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.cli import main as command_line
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.harness import changed_harness_parts
-from emulators.course.released_templates import released_editions
+from emulators.course.templates.editions import released_editions
+from emulators.course.templates.harness import changed_harness_parts
 from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import Mutant

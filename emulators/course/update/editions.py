@@ -7,7 +7,7 @@ one never has to merge a later edition by hand.
 from __future__ import annotations
 
 from emulators.course.manifest import content_digest, normalize_text
-from emulators.course.released_templates import closest_edition
+from emulators.course.templates.editions import closest_edition
 
 
 class EditionHistory:

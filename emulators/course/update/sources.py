@@ -22,8 +22,11 @@ from emulators.course.manifest import (
     decode_manifest,
     make_manifest_entry,
 )
-from emulators.course.provided_templates import editions_for_updates
-from emulators.course.released_templates import decode_editions, editions_file_name
+from emulators.course.templates.editions import (
+    decode_editions,
+    editions_file_name,
+    editions_for_updates,
+)
 from emulators.scenarios.network import scenario_files
 
 _FOR_ALL_LECTURES = ("exercises/*", "exercise_runner*.py", "docs/lectures/README.md")

@@ -17,7 +17,7 @@ from emulators.base.blame import raise_if_framework_fault
 from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation, location_of_method
-from emulators.course.unchanged_code import UnchangedCode
+from emulators.course.templates.unchanged import UnchangedCode
 from emulators.events.event_text import EventDescriber
 from emulators.events.header_schema import StoredViolation
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
-from emulators.course.unchanged_classes import find_duplicated_class
+from emulators.course.templates.unchanged import find_duplicated_class
 from emulators.inspection.class_source import defines_class
 from emulators.inspection.device_classes import find_algorithms
 

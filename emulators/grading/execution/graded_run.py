@@ -21,8 +21,8 @@ from emulators.base.time_units import ROUND
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.provided_code import per_run_sources
-from emulators.course.provided_templates import template_editions
+from emulators.course.templates.editions import template_editions
+from emulators.course.templates.provided_code import per_run_sources
 from emulators.Device import Device
 from emulators.events.model import CALL, MESSAGE_KINDS, Event, Trace, as_event
 from emulators.events.statistics import Statistics

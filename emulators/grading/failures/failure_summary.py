@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from emulators.base.errors import Failure
 from emulators.base.phrases import devices
-from emulators.course.unchanged_code import UnchangedCode
+from emulators.course.templates.unchanged import UnchangedCode
 from emulators.events.model import Event, as_event
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
 from emulators.grading.execution.case_run import is_omission

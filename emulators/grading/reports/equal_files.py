@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
 from emulators.course.catalog import current_course
-from emulators.course.provided_templates import template_editions
-from emulators.course.template_detection import count_added_statements
+from emulators.course.templates.detection import count_added_statements
+from emulators.course.templates.editions import template_editions
 from emulators.grading.reports.program_fingerprint import fingerprint_program, split_into_pieces
 from emulators.inspection.source import decode_source_leniently, parse_source
 

@@ -16,7 +16,7 @@ from typing import Any
 from emulators.base import outcomes
 from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
-from emulators.course.unfinished import has_unfinished_parts
+from emulators.course.templates.unchanged import has_unfinished_parts
 from emulators.Device import Device
 from emulators.explore.answer import BOUNDED, HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices

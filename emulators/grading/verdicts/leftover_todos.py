@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from emulators.base.phrases import listed
-from emulators.course.unchanged_code import UnchangedCode
+from emulators.course.templates.unchanged import UnchangedCode
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict

@@ -9,9 +9,9 @@ from collections.abc import Collection, Iterable
 
 from emulators.course.catalog import Course, current_course
 from emulators.course.earlier_templates import earlier_templates
-from emulators.course.provided_code import ProvidedCode, load_provided_code
-from emulators.course.provided_templates import template_edition_paths
-from emulators.course.template_detection import classes_with_removed_code
+from emulators.course.templates.detection import classes_with_removed_code
+from emulators.course.templates.editions import template_edition_paths
+from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from emulators.base.phrases import listed
 from emulators.course.catalog import current_course
-from emulators.course.harness import can_restore_harness, changed_harness_parts
+from emulators.course.templates.harness import can_restore_harness, changed_harness_parts
 from emulators.grading.execution.builtin_checks import NO_FAILURE
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission

@@ -3,9 +3,13 @@
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.provided_templates import provided_template_path, template_editions
-from emulators.course.released_templates import closest_edition, decode_editions
-from emulators.course.template_detection import count_added_statements, detect_template
+from emulators.course.templates.detection import count_added_statements, detect_template
+from emulators.course.templates.editions import (
+    closest_edition,
+    decode_editions,
+    provided_template_path,
+    template_editions,
+)
 from emulators.inspection.source import parse_source
 
 OLD = b"import random\n\ndef draw():\n    return random.random()\n\ndef run():\n    todo()\n"

@@ -6,12 +6,12 @@ import pytest
 
 from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
-from emulators.course.harness import (
+from emulators.course.templates.editions import template_editions
+from emulators.course.templates.harness import (
     can_restore_harness,
     changed_harness_parts,
     tree_with_provided_harness,
 )
-from emulators.course.provided_templates import template_editions
 from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.suites import load_cases

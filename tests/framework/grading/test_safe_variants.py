@@ -3,7 +3,7 @@
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.released_templates import released_editions
+from emulators.course.templates.editions import released_editions
 from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader

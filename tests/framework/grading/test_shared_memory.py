@@ -10,7 +10,7 @@ from emulators.base.errors import UsageError
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.gradebook.rows import compose_note, compute_grade
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.released_templates import released_editions
+from emulators.course.templates.editions import released_editions
 from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grades import Student

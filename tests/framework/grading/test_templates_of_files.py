@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.template_detection import detect_template, has_original_template
+from emulators.course.templates.detection import detect_template, has_original_template
 from emulators.grading.mutants import SOLUTIONS
 from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import command, refusal

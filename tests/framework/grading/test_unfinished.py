@@ -2,8 +2,11 @@
 
 import pytest
 
-from emulators.course.unchanged_classes import find_duplicated_class, is_unchanged_class
-from emulators.course.unfinished import open_parts
+from emulators.course.templates.unchanged import (
+    find_duplicated_class,
+    is_unchanged_class,
+    open_parts,
+)
 from emulators.inspection.class_source import used_classes
 from emulators.runs.run import EXERCISES
 from tests.framework.grading.small_submissions import GREETER, handed_in, verdicts

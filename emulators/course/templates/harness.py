@@ -9,14 +9,14 @@ from __future__ import annotations
 
 import ast
 import copy
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.inputs import RandomInput
-from emulators.course.provided_code import ProvidedCode, load_provided_code
-from emulators.course.template_detection import detect_template
+from emulators.course.templates.detection import detect_template
+from emulators.course.templates.inputs import RandomInput
+from emulators.course.templates.provided_code import ProvidedCode, load_provided_code, used_names
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
 from emulators.inspection.syntax_trees import find_nodes
@@ -27,7 +27,6 @@ _IMPORTS = (ast.Import, ast.ImportFrom)
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the inputs and parts of the harness that a file has changed.
 
-    The harness is the provided code that makes demands on a solution, such as its clients.
     `template` is the kind of template that the file is based on, or empty to detect it.
     Raises SyntaxError and OSError.
     """
@@ -38,7 +37,8 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
         # The original course's code cannot be restored, and its tasks often ask for changes to
         # clients.
         return []
-    return _changed_harness(course.roots, lecture, file, read_source(file))
+    harness = _load_harness(course.roots, lecture, file, read_source(file))
+    return [] if harness is None else harness.changed_parts
 
 
 def can_restore_harness(lecture: int, file: Path) -> bool:
@@ -48,7 +48,8 @@ def can_restore_harness(lecture: int, file: Path) -> bool:
     solution would fail with that harness.
     Raises SyntaxError and OSError.
     """
-    return _harness_fits(current_course().roots, lecture, file, read_source(file))
+    harness = _load_harness(current_course().roots, lecture, file, read_source(file))
+    return harness is None or harness.can_be_restored
 
 
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
@@ -58,47 +59,64 @@ def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> 
     `template` is the kind of template that the file is based on, or empty to detect it. The tree is
     cached, so do not modify it. Raises SyntaxError and OSError.
     """
-    if not changed_harness_parts(lecture, file, template) or not can_restore_harness(lecture, file):
+    if not changed_harness_parts(lecture, file, template):
         return None
-    return _restore_harness(current_course().roots, lecture, file, read_source(file))
+    harness = _load_harness(current_course().roots, lecture, file, read_source(file))
+    if harness is None or not harness.can_be_restored:
+        return None
+    return harness.restored_tree
 
 
 @lru_cache(maxsize=16)
-def _changed_harness(
+def _load_harness(
     course_roots: tuple[str, ...], lecture: int, file: Path, source: bytes
-) -> list[str]:
-    """Return the parts of the harness that `source`, the content of `file`, has changed.
+) -> _Harness | None:
+    """Return the harness in `source`, the content of `file`, or None if nothing can have changed.
 
-    `course_roots` are the root folders of the current course. They keep the cached results of
-    different courses apart.
+    `course_roots` only keep the cached results of different courses apart.
     """
     provided = load_provided_code(lecture, file)
-    if provided is None:
-        return []
-    parts = provided.parse_parts(source)
-    changes = [part for part in provided.changed_parts(parts) if provided.is_harness(part, parts)]
-    return list(dict.fromkeys(changes + provided.changed_inputs(parts)))
+    return None if provided is None else _Harness(provided, source)
 
 
-@lru_cache(maxsize=16)
-def _harness_fits(course_roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
-    """Return whether `source`, the content of `file`, has every name that its harness needs.
+class _Harness:
+    """The harness in a student's file. Every run asks about it, so the answers are cached."""
 
-    `course_roots` are the root folders of the current course. They keep the cached results of
-    different courses apart.
-    """
-    provided = load_provided_code(lecture, file)
-    if provided is None:
-        return True
-    parts = provided.parse_parts(source)
-    changed_inputs = provided.changed_inputs(parts)
-    if changed_inputs and changed_inputs == _changed_harness(course_roots, lecture, file, source):
-        return True
-    if provided.has_own_messages(parts):  # The provided harness would send the wrong classes.
-        return False
-    if parts.classes_extending_template:  # it gets the names from the template
-        return True
-    return _harness_interface_names(provided).issubset(identifiers([parts.tree]))
+    def __init__(self, provided: ProvidedCode, source: bytes) -> None:
+        self._provided = provided
+        self._source = source
+        self._file = provided.parse_parts(source)
+
+    @cached_property
+    def changed_parts(self) -> list[str]:
+        changes = self._provided.changed_parts(self._file)
+        in_harness = [part for part in changes if self._provided.is_harness(part, self._file)]
+        return list(dict.fromkeys(in_harness + self._provided.changed_inputs(self._file)))
+
+    @cached_property
+    def can_be_restored(self) -> bool:
+        changed_inputs = self._provided.changed_inputs(self._file)
+        if changed_inputs and changed_inputs == self.changed_parts:  # Only draws are put back.
+            return True
+        if self._provided.has_own_messages(self._file):  # The harness would send the wrong classes.
+            return False
+        if self._file.classes_extending_template:  # It gets the names from the template.
+            return True
+        return _harness_interface_names(self._provided).issubset(identifiers([self._file.tree]))
+
+    @cached_property
+    def restored_tree(self) -> ast.Module:
+        # The source is parsed again, because the tree of `self._file` is shared.
+        file = FileParts(parse_source(self._source), self._provided.template_name)
+        restorer = _Restorer(self._provided, file)
+        inputs = {drawn.part: drawn for drawn in self._provided.inputs_in(file)}
+        for part in self.changed_parts:
+            if part in inputs:
+                restorer.restore_input(inputs[part])
+            else:
+                restorer.restore(part)
+        restorer.restore_imports()
+        return file.tree
 
 
 def _harness_interface_names(provided: ProvidedCode) -> set[str]:
@@ -119,9 +137,7 @@ def _harness_interface_names(provided: ProvidedCode) -> set[str]:
 
 def identifiers(trees: list[ast.AST]) -> set[str]:
     """Return every name that some code uses or defines, including attribute names."""
-    names = {node.id for node in find_nodes(ast.Name, *trees)}
-    names |= {node.attr for node in find_nodes(ast.Attribute, *trees)}
-    return names.union(*map(_defined_names, trees))
+    return used_names(*trees).union(*map(_defined_names, trees))
 
 
 def _defined_names(tree: ast.AST) -> set[str]:
@@ -130,28 +146,6 @@ def _defined_names(tree: ast.AST) -> set[str]:
     names |= {node.name for node in find_nodes(ast.FunctionDef, tree)}
     attributes = find_nodes(ast.Attribute, tree)
     return names | {node.attr for node in attributes if isinstance(node.ctx, ast.Store)}
-
-
-@lru_cache(maxsize=16)
-def _restore_harness(
-    course_roots: tuple[str, ...], lecture: int, file: Path, source: bytes
-) -> ast.Module:
-    """Parse `source`, the content of `file`, and undo its changes to the harness.
-
-    `course_roots` are the root folders of the current course. They keep the cached results of
-    different courses apart.
-    """
-    provided = load_provided_code(lecture, file)
-    assert provided is not None  # The caller has found changes, so there is a template.
-    restorer = _Restorer(provided, FileParts(parse_source(source), provided.template_name))
-    inputs = {drawn.part: drawn for drawn in provided.inputs_in(restorer.file)}
-    for part in _changed_harness(course_roots, lecture, file, source):
-        if part in inputs:
-            restorer.restore_input(inputs[part])
-        else:
-            restorer.restore(part)
-    restorer.restore_imports()
-    return restorer.file.tree
 
 
 class _Restorer:
@@ -163,10 +157,7 @@ class _Restorer:
         self._template = provided.template
 
     def restore(self, part: str) -> None:
-        """Undo every change to a part, and put the part back if the student has deleted it.
-
-        A part is a top-level name such as `Client`, or a member such as `Client.run`.
-        """
+        """Undo every change to a part, and put the part back if the student has deleted it."""
         # An import is narrowed to the part, or it would also undo the student's other definitions.
         originals = [
             _single_import(part, statement) if isinstance(statement, _IMPORTS) else statement
@@ -180,8 +171,7 @@ class _Restorer:
             _restore_header(self.file.classes[owner], self._template.classes[owner])
         for binding in self._provided.student_bindings(part, self.file):
             self._undo(binding, originals)
-        was_deleted = part not in self.file.bindings
-        if not was_deleted:
+        if part in self.file.bindings:  # It was not deleted.
             return
         if member:
             definition = self.file.classes[owner]

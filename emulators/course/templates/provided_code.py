@@ -3,6 +3,10 @@
 Files are compared part by part, without running them. A part is a top-level name such as `Client`,
 or a member such as `Client.run`. It is unchanged if any edition of the template has it in the same
 form, because an update may have merged two editions.
+
+Not every change matters. The *harness*, which tests a solution, and the *inputs*, which the
+template draws at random, must stay as they are. Other finished code is protected unless the
+reference solution changes it too.
 """
 
 from __future__ import annotations
@@ -16,9 +20,9 @@ from itertools import chain
 from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
-from emulators.course.inputs import RandomInput, find_inputs, mentioned_names
-from emulators.course.provided_templates import provided_template_path, template_editions
-from emulators.course.unfinished import is_left_to_student
+from emulators.course.templates.editions import provided_template_path, template_editions
+from emulators.course.templates.inputs import RandomInput, find_inputs, mentioned_names
+from emulators.course.templates.unchanged import is_left_to_student
 from emulators.Device import Device, WorkerDevice
 from emulators.inspection.class_source import FunctionNode, methods_of
 from emulators.inspection.device_classes import per_run_files
@@ -36,6 +40,22 @@ ALL_FINISHED_CODE = "*"
 _DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
 _PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
 _FRAMEWORK_BASES = {"Device": Device, "WorkerDevice": WorkerDevice, "System": System}
+
+
+def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
+    """Return the provided code that a file is based on.
+
+    Return None if the lecture is unknown, the file equals its template, or either cannot be read.
+    """
+    if lecture not in current_course():
+        return None
+    template = provided_template_path(lecture, file)
+    try:
+        if read_source(template) == read_source(file):
+            return None
+        return ProvidedCode(current_course(), lecture, template)
+    except (OSError, SyntaxError):
+        return None
 
 
 class ProvidedCode:
@@ -108,10 +128,7 @@ class ProvidedCode:
 
     @cached_property
     def _names_in_template(self) -> set[str]:
-        """All variable and attribute names that occur in the template."""
-        tree = self.template.tree
-        names = {node.id for node in find_nodes(ast.Name, tree)}
-        return names | {node.attr for node in find_nodes(ast.Attribute, tree)}
+        return used_names(self.template.tree)
 
     def _affects_provided_code(self, part: str, file: FileParts) -> bool:
         """Return whether a part replaces something provided, rather than being a new helper."""
@@ -123,6 +140,162 @@ class ProvidedCode:
         # A new method matters if a decorator registers it, or if it overrides an inherited name.
         is_registered = any(map(_is_registered, file.definitions(part)))
         return is_registered or _member(part) in self._attribute_names(owner)
+
+    def _is_deleted(self, part: str, file: FileParts) -> bool:
+        """Return whether a file has deleted a part of the template that it should still have."""
+        if part in file.bindings:
+            return False
+        is_import = any(binding.is_import for binding in self.template.bindings[part])
+        if is_import or not self.template.definitions(part):
+            return False  # The template only patches or imports it.
+        owner = _owner(part)
+        is_class_member = part != owner
+        if is_class_member:
+            # A class that extends the template's class inherits the member.
+            return owner in file.classes and owner not in file.classes_extending_template
+        # A top-level name is missed only if the file still uses it, and cannot get it by import.
+        return not file.imports_template and part in _names_read_by(file, file.bindings)
+
+    def _attribute_names(self, name: str) -> set[str]:
+        """Return the names that a class of the template defines or inherits."""
+        names = set(dir(object))
+        for ancestor in lineage_names(self._path, name):
+            names.update(dir(self._import_class(ancestor)))
+        for definition in classes_in_lineage(self._path, name):
+            names.update(_members_of(definition))
+        return names
+
+    def _import_class(self, name: str) -> object:
+        """Return the class that a name in the template refers to, or `object` if it is unknown.
+
+        Only classes of the framework and of lecture declarations are imported.
+        """
+        for statement in self.template.definitions(name):
+            module = getattr(statement, "module", None) or ""  # Only `from … import` has one.
+            if module.startswith(("emulators.", "lectures.")):
+                with suppress(ImportError):
+                    return getattr(import_module(module), name, object)
+        return _FRAMEWORK_BASES.get(name, object)
+
+    # -- which changes are forbidden
+
+    def forbidden_changes(
+        self, file: FileParts, graded: Collection[str], solution_edits: Collection[str]
+    ) -> list[str]:
+        """Return the parts that a file has changed although no task asks for that.
+
+        `graded` names the classes for which a test case awards points. `solution_edits` names the
+        parts that the reference solution changes, which a student may also change unless they
+        belong to the harness.
+        """
+        changes = self.changed_parts(file)
+        if not changes:
+            return self.changed_inputs(file)
+        # What students have no reason to edit: finished classes and functions, and what they use.
+        finished = {
+            name
+            for name in self.template.bindings
+            if "." not in name and self._has_no_task(name, graded)
+        }
+        finished_parts = [part for part in self.template.bindings if _owner(part) in finished]
+        protected = finished | _dependencies(self.template, finished_parts) | self.harness
+
+        forbidden = []
+        for part in changes:
+            is_in_declared_harness = _is_listed(part, self.declared_harness)
+            changes_harness = is_in_declared_harness or self._replaces_harness(part, file)
+            is_needless = part not in solution_edits and _is_listed(part, protected)
+            if changes_harness or is_needless:
+                forbidden.append(part)
+        return list(dict.fromkeys(forbidden + self.changed_inputs(file)))
+
+    def _has_no_task(self, name: str, graded: Collection[str]) -> bool:
+        """Return whether a name is a class or function in which students have nothing to do."""
+        if name in self._declaration.editable:
+            return False
+        definition = self.template.classes.get(name)
+        if definition is None:
+            functions = _functions_named(self.template, name)
+            return bool(functions) and not any(map(is_left_to_student, functions))
+        methods = [
+            method for method in methods_of(definition) if method.name not in _DISPLAY_METHODS
+        ]
+        if any(map(is_left_to_student, methods)):
+            return False
+        ancestors = lineage_names(self._path, name)
+        if "MessageStub" in ancestors:
+            return False  # Most solutions add fields to the message classes.
+        # A graded class is normally a task. The exception is one that only chooses the class of
+        # each device: a `System`, or another class that does so in `__new__`.
+        lineage = classes_in_lineage(self._path, name)
+        is_factory = any("__new__" in _members_of(ancestor) for ancestor in lineage)
+        assigns_roles = "System" in ancestors or is_factory
+        return assigns_roles or name not in graded
+
+    # -- the harness
+
+    @cached_property
+    def harness(self) -> set[str]:
+        """The declared harness, with the constants, functions and imports that it uses."""
+        declared = self.declared_harness
+        parts = [part for part in self.template.bindings if _is_listed(part, declared)]
+        return {*declared, *_dependencies(self.template, parts)}
+
+    @cached_property
+    def declared_harness(self) -> list[str]:
+        """The names in `Lecture.harness`, with `ALL_FINISHED_CODE` spelled out."""
+        names = [name for name in self._declaration.harness if name != ALL_FINISHED_CODE]
+        if ALL_FINISHED_CODE in self._declaration.harness:
+            names += sorted(self._find_finished_code())
+        return names
+
+    def _find_finished_code(self) -> set[str]:
+        """Return the classes and functions that `ALL_FINISHED_CODE` stands for."""
+        finished: set[str] = set()
+        left_open = set(self._declaration.editable)
+        # A class of a per-run module is either imported, or referred to as in `given.Client`.
+        attributes = find_nodes(ast.Attribute, self.template.tree)
+        for reference in {*self.template.bindings, *map(ast.unparse, attributes)}:
+            lineage = classes_in_lineage(self._path, reference)
+            if not lineage:
+                if self._is_finished_function(reference):
+                    finished.add(reference)
+                continue
+            ancestors = lineage_names(self._path, reference)
+            methods = {node.name: node for base in reversed(lineage) for node in methods_of(base)}
+            behavior = [methods[name] for name in methods.keys() - _DISPLAY_METHODS]
+            is_task = any(map(is_left_to_student, behavior)) or not _members_of(lineage[0])
+            assigns_roles = "System" in ancestors or "__new__" in methods
+            if is_task or reference in self._declaration.editable:
+                left_open.update(ancestors)  # A solution may adapt what it inherits.
+            elif behavior and not assigns_roles and "MessageStub" not in ancestors:
+                finished.add(_member(reference) or reference)
+        return finished - left_open
+
+    def _is_finished_function(self, name: str) -> bool:
+        files = (self.template, *self._modules)
+        return "." not in name and any(
+            _functions_named(file, name) and _is_dependency(file, name) for file in files
+        )
+
+    @cached_property
+    def _harness_in_modules(self) -> set[str]:
+        """The names in the template's per-run modules that belong to the harness, or that it uses.
+
+        A student can change these only with a patch, such as ``given.ENTRIES = 0``.
+        """
+        names: set[str] = set()
+        for module in self._modules:
+            wanted = self.harness | names  # The harness may continue from module to module.
+            classes = wanted & module.classes.keys()
+            wanted.update(base for name in classes for base in module.bases(name))
+            parts = [part for part in module.bindings if _is_listed(part, wanted)]
+            names.update(parts, _dependencies(module, parts))
+        return {name for name in names if not _is_listed(name, self._declaration.editable)}
+
+    def is_harness(self, part: str, file: FileParts) -> bool:
+        """Return whether a part of a file is in the lecture's harness, or overrides it."""
+        return _is_listed(part, self.harness) or self._replaces_harness(part, file)
 
     def _replaces_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a part patches the harness in a module, or overrides a harness member."""
@@ -152,26 +325,6 @@ class ProvidedCode:
                 members += _members_of(definition)
         return members
 
-    def _is_deleted(self, part: str, file: FileParts) -> bool:
-        """Return whether a file has deleted a part of the template that it should still have."""
-        if part in file.bindings:
-            return False
-        if not self.template.definitions(part) or self._is_import(part):
-            return False  # The template only patches or imports it.
-        owner = _owner(part)
-        is_class_member = part != owner
-        if is_class_member:
-            # A class that extends the template's class inherits the member.
-            return owner in file.classes and owner not in file.classes_extending_template
-        # A top-level name is missed only if the file still uses it, and cannot get it by import.
-        return not file.imports_template and part in _names_read_by(file, file.bindings)
-
-    # -- which changes matter
-
-    def is_harness(self, part: str, file: FileParts) -> bool:
-        """Return whether a part of a file is in the lecture's harness, or overrides it."""
-        return _is_listed(part, self.harness) or self._replaces_harness(part, file)
-
     def has_own_messages(self, file: FileParts) -> bool:
         """Return whether a file replaces a message class that a harness in a module uses."""
         used: set[str] = set()
@@ -183,6 +336,8 @@ class ProvidedCode:
                 if isinstance(provided, type) and issubclass(provided, MessageStub):
                     return True
         return False
+
+    # -- the inputs
 
     @cached_property
     def inputs(self) -> list[RandomInput]:
@@ -225,154 +380,6 @@ class ProvidedCode:
             is_renamed = drawn.owner in missing and len(similar) == 1 and not file.imports_template
             yield drawn._replace(owner=similar[0]) if is_renamed else drawn
 
-    @cached_property
-    def declared_harness(self) -> list[str]:
-        """The names in `Lecture.harness`, with `ALL_FINISHED_CODE` spelled out."""
-        names = [name for name in self._declaration.harness if name != ALL_FINISHED_CODE]
-        if ALL_FINISHED_CODE not in self._declaration.harness:
-            return names
-        finished: set[str] = set()
-        left_open = set(self._declaration.editable)
-        # A class of a per-run module is either imported, or referred to as in `given.Client`.
-        attributes = find_nodes(ast.Attribute, self.template.tree)
-        for reference in {*self.template.bindings, *map(ast.unparse, attributes)}:
-            lineage = classes_in_lineage(self._path, reference)
-            if not lineage:
-                for file in (self.template, *self._modules):
-                    is_function = "." not in reference and _functions_named(file, reference)
-                    if is_function and _is_dependency(file, reference):
-                        finished.add(reference)
-                continue
-            ancestors = lineage_names(self._path, reference)
-            methods = {node.name: node for base in reversed(lineage) for node in methods_of(base)}
-            behavior = [methods[name] for name in methods.keys() - _DISPLAY_METHODS]
-            is_task = any(map(is_left_to_student, behavior)) or not _members_of(lineage[0])
-            assigns_roles = "System" in ancestors or "__new__" in methods
-            if is_task or reference in self._declaration.editable:
-                left_open.update(ancestors)  # A solution may adapt what it inherits.
-            elif behavior and not assigns_roles and "MessageStub" not in ancestors:
-                finished.add(_member(reference) or reference)
-        return names + sorted(finished - left_open)
-
-    @cached_property
-    def harness(self) -> set[str]:
-        """The declared harness, with the constants, functions and imports that it uses."""
-        declared = self.declared_harness
-        parts = [part for part in self.template.bindings if _is_listed(part, declared)]
-        return {*declared, *_dependencies(self.template, parts)}
-
-    @cached_property
-    def _harness_in_modules(self) -> set[str]:
-        """The names in the template's per-run modules that belong to the harness, or that it uses.
-
-        A student can change these only with a patch, such as ``given.ENTRIES = 0``.
-        """
-        names: set[str] = set()
-        for module in self._modules:
-            wanted = self.harness | names  # The harness may continue from module to module.
-            classes = wanted & module.classes.keys()
-            wanted.update(base for name in classes for base in module.bases(name))
-            parts = [part for part in module.bindings if _is_listed(part, wanted)]
-            names.update(parts, _dependencies(module, parts))
-        return {name for name in names if not _is_listed(name, self._declaration.editable)}
-
-    def forbidden_changes(
-        self, file: FileParts, graded: Collection[str], solution_edits: Collection[str]
-    ) -> list[str]:
-        """Return the parts that a file has changed although no task asks for that.
-
-        `graded` names the classes for which a test case awards points. `solution_edits` names the
-        parts that the reference solution changes, which a student may also change unless they
-        belong to the harness.
-        """
-        changes = self.changed_parts(file)
-        if not changes:
-            return self.changed_inputs(file)
-        # What students have no reason to edit: finished classes and functions, and what they use.
-        finished = {
-            name
-            for name in self.template.bindings
-            if "." not in name and self._has_no_task(name, graded)
-        }
-        finished_parts = [part for part in self.template.bindings if _owner(part) in finished]
-        protected = finished | _dependencies(self.template, finished_parts) | self.harness
-
-        forbidden = []
-        for part in changes:
-            is_in_declared_harness = _is_listed(part, self.declared_harness)
-            changes_harness = is_in_declared_harness or self._replaces_harness(part, file)
-            is_needless = part not in solution_edits and _is_listed(part, protected)
-            if changes_harness or is_needless:
-                forbidden.append(part)
-        return list(dict.fromkeys(forbidden + self.changed_inputs(file)))
-
-    def _has_no_task(self, name: str, graded: Collection[str]) -> bool:
-        """Return whether a name is a class or function in which students have nothing to do.
-
-        `graded` names the classes for which a test case awards points.
-        """
-        if name in self._declaration.editable:
-            return False
-        definition = self.template.classes.get(name)
-        if definition is None:
-            functions = _functions_named(self.template, name)
-            return bool(functions) and not any(map(is_left_to_student, functions))
-        methods = [
-            method for method in methods_of(definition) if method.name not in _DISPLAY_METHODS
-        ]
-        if any(map(is_left_to_student, methods)):
-            return False
-        ancestors = lineage_names(self._path, name)
-        if "MessageStub" in ancestors:
-            return False  # Most solutions add fields to the message classes.
-        # A graded class is normally a task. The exception is one that only chooses the class of
-        # each device: a `System`, or another class that does so in `__new__`.
-        lineage = classes_in_lineage(self._path, name)
-        is_factory = any("__new__" in _members_of(ancestor) for ancestor in lineage)
-        assigns_roles = "System" in ancestors or is_factory
-        return assigns_roles or name not in graded
-
-    def _is_import(self, part: str) -> bool:
-        """Return whether the template imports this part."""
-        return any(binding.is_import for binding in self.template.bindings[part])
-
-    def _attribute_names(self, name: str) -> set[str]:
-        """Return the names that a class of the template defines or inherits."""
-        names = set(dir(object))
-        for ancestor in lineage_names(self._path, name):
-            names.update(dir(self._import_class(ancestor)))
-        for definition in classes_in_lineage(self._path, name):
-            names.update(_members_of(definition))
-        return names
-
-    def _import_class(self, name: str) -> object:
-        """Return the class that a name in the template refers to, or `object` if it is unknown.
-
-        Only classes of the framework and of lecture declarations are imported.
-        """
-        for statement in self.template.definitions(name):
-            module = getattr(statement, "module", None) or ""  # Only `from … import` has one.
-            if module.startswith(("emulators.", "lectures.")):
-                with suppress(ImportError):
-                    return getattr(import_module(module), name, object)
-        return _FRAMEWORK_BASES.get(name, object)
-
-
-def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
-    """Return the provided code that a file is based on.
-
-    Return None if the lecture is unknown, the file equals its template, or either cannot be read.
-    """
-    if lecture not in current_course():
-        return None
-    template = provided_template_path(lecture, file)
-    try:
-        if read_source(template) == read_source(file):
-            return None
-        return ProvidedCode(current_course(), lecture, template)
-    except (OSError, SyntaxError):
-        return None
-
 
 def per_run_sources(template: bytes) -> list[bytes]:
     """Return the source of each per-run module that a template imports, directly or not.
@@ -386,6 +393,12 @@ def per_run_sources(template: bytes) -> list[bytes]:
             if file is not None and read_source(file) not in sources:
                 sources.append(read_source(file))
     return sources[1:]  # without the template itself
+
+
+def used_names(*trees: ast.AST) -> set[str]:
+    """Return the names of all variables and attributes that occur in some code."""
+    names = {node.id for node in find_nodes(ast.Name, *trees)}
+    return names | {node.attr for node in find_nodes(ast.Attribute, *trees)}
 
 
 def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:
@@ -436,7 +449,6 @@ def _is_listed(part: str, names: Collection[str]) -> bool:
 
 
 def _names_read_by(file: FileParts, parts: Iterable[str]) -> set[str]:
-    """Return the names that the definitions of these parts read."""
     statements = [statement for part in parts for statement in file.definitions(part)]
     return {name for statement in statements for name in names_read(statement)}
 

@@ -24,7 +24,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
-from emulators.course.provided_templates import provided_template_path, template_editions
+from emulators.course.templates.editions import provided_template_path, template_editions
 from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.imported_files import imported_module_names
 from emulators.inspection.source import cached_syntax_tree
@@ -88,6 +88,47 @@ def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
     return ORIGINAL if original_score > max(current_score, 0) else CURRENT_TEMPLATE
 
 
+def similarity_scores(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
+    """Return how similar a file is to the current template, and to the original one.
+
+    The arguments are the contents of the file, the current template and the `TRAITS_FILE`. The
+    original has several editions, and the closest one counts.
+    """
+    imported = _imported_names(cached_syntax_tree(file))
+    current = _traits_of_source(template)
+    traits = dict(_traits_of_source(file))
+    # Importing a class or a name from the current template counts as keeping it.
+    for name in imported & current.keys():
+        traits[name] = current[name]
+    imported_traits = {_hash_trait(name) for name in imported}
+    traits[""] = traits[""] | imported_traits  # The name "" holds the traits outside any class.
+    original_score = max(_similarity(traits, edition) for edition in _parse_editions(editions))
+    return _similarity(traits, current), original_score
+
+
+def _imported_names(tree: ast.Module) -> set[str]:
+    """Return the names that a file imports, or extends through a module as in ``module.Base``."""
+    names = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
+    for statement in tree.body:
+        if isinstance(statement, ast.ClassDef):
+            names.update(base.attr for base in statement.bases if isinstance(base, ast.Attribute))
+    return names
+
+
+def _similarity(file: Traits, template: Traits) -> int:
+    """Score how much of a template's code a file has kept, class by class.
+
+    Classes that the file lacks do not count.
+    """
+    score = 0
+    for name, traits in template.items():
+        if name in file:
+            retained = traits & file[name]
+            lost = traits - file[name]
+            score += _RETAINED_TRAIT_WEIGHT * len(retained) - len(lost)
+    return score
+
+
 def _has_current_imports(source: bytes) -> bool:
     modules = imported_module_names(source)
     uses_api = any(module.startswith("emulators.api") for module in modules)
@@ -96,7 +137,7 @@ def _has_current_imports(source: bytes) -> bool:
 
 def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
     """Return whether a file's classes have enough traits that no template of this course has."""
-    templates = [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
+    templates = _current_editions(lecture)
     file_traits = _traits_of_source(source)
     for edition in _original_editions(lecture):
         exclusive_count = 0
@@ -111,15 +152,16 @@ def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
     return False
 
 
+# -- what a student has added or removed
+
+
 def count_added_statements(lecture: int, tree: ast.Module) -> int:
     """Count the distinct statement shapes in a file that no template of the lecture has.
 
-    The shape of a statement is the list of its syntax node types, without any names. Statements
-    that do nothing or only print are not counted.
+    Statements that do nothing or only print are not counted.
     """
-    editions = [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
     provided: set[str] = set()
-    for template in (*editions, *_original_editions(lecture)):
+    for template in (*_current_editions(lecture), *_original_editions(lecture)):
         provided.update(*template.values())
 
     shapes = set()
@@ -151,20 +193,27 @@ def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) ->
     return shortened_classes
 
 
-def _traits_file(lecture: int) -> Path | None:
-    """Return the path of a lecture's `TRAITS_FILE`, or None if it has none."""
-    course = current_course()
-    folder = course.declaration_path(lecture) if lecture in course else None
-    if folder is None:
-        return None
-    file = folder / TRAITS_FILE
-    return file if file.is_file() else None
+# -- traits
+
+
+def _current_editions(lecture: int) -> list[Traits]:
+    """Return the traits of each edition of this course's template."""
+    return [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
 
 
 def _original_editions(lecture: int) -> list[Traits]:
     """Return the traits of each edition of a lecture's original template, if it had one."""
     file = _traits_file(lecture)
     return [] if file is None else _parse_editions(file.read_bytes())
+
+
+def _traits_file(lecture: int) -> Path | None:
+    course = current_course()
+    folder = course.declaration_path(lecture) if lecture in course else None
+    if folder is None:
+        return None
+    file = folder / TRAITS_FILE
+    return file if file.is_file() else None
 
 
 def _parse_editions(content: bytes) -> list[Traits]:
@@ -175,60 +224,13 @@ def _parse_editions(content: bytes) -> list[Traits]:
     ]
 
 
-def similarity_scores(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
-    """Return how similar a file is to the current template, and to the original one.
-
-    The arguments are the contents of the file, the current template and the `TRAITS_FILE`. The
-    original has several editions, and the closest one counts. Traits are the names and statement
-    shapes of each class; a higher score means that more of them were kept.
-    """
-    imported = _imported_names(cached_syntax_tree(file))
-    current = _traits_of_source(template)
-    traits = dict(_traits_of_source(file))
-    # Importing a class or a name from the current template counts as keeping it.
-    for name in imported & current.keys():
-        traits[name] = current[name]
-    imported_traits = {_hash_trait(name) for name in imported}
-    traits[""] = traits[""] | imported_traits  # The name "" holds the traits outside any class.
-    original_score = max(_similarity(traits, edition) for edition in _parse_editions(editions))
-    return _similarity(traits, current), original_score
-
-
-def _imported_names(tree: ast.Module) -> set[str]:
-    """Return the names that a file imports, or extends through a module as in ``module.Base``."""
-    names = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
-    for statement in tree.body:
-        if isinstance(statement, ast.ClassDef):
-            names.update(base.attr for base in statement.bases if isinstance(base, ast.Attribute))
-    return names
-
-
-def _similarity(file: Traits, template: Traits) -> int:
-    """Score how much of a template's code a file has kept, class by class.
-
-    Each trait (a defined name, or the shape of a statement) adds to the score if it is kept, and
-    subtracts from it if it is lost. Classes that the file lacks do not count.
-    """
-    score = 0
-    for name, traits in template.items():
-        if name in file:
-            retained = traits & file[name]
-            lost = traits - file[name]
-            score += _RETAINED_TRAIT_WEIGHT * len(retained) - len(lost)
-    return score
-
-
 @lru_cache(maxsize=32)
 def _traits_of_source(source: bytes) -> Traits:
     return extract_traits(cached_syntax_tree(source))
 
 
 def extract_traits(tree: ast.Module) -> Traits:
-    """Return the hashed traits of a file, by the name of the class that has them.
-
-    A trait is a name that the code defines, or the shape of a statement. The traits outside any
-    class are under the name "".
-    """
+    """Return the hashed traits of a file, by the name of the class that has them."""
     traits: dict[str, set[str]] = {"": set()}
     for statement in tree.body:
         class_name = statement.name if isinstance(statement, ast.ClassDef) else ""
@@ -238,11 +240,6 @@ def extract_traits(tree: ast.Module) -> Traits:
             if trait is not None:
                 hashes.add(_hash_trait(trait))
     return traits
-
-
-def _hash_trait(trait: str) -> str:
-    """Hash a trait to four hexadecimal digits, the form in which `TRAITS_FILE` stores it."""
-    return f"{zlib.crc32(trait.encode()) & 0xFFFF:04x}"
 
 
 def _trait_of(node: ast.AST) -> str | None:
@@ -276,3 +273,8 @@ def _node_types(node: ast.AST) -> list[str]:
             if not isinstance(child, (ast.stmt, ast.expr_context)):
                 types += _node_types(child)
     return types
+
+
+def _hash_trait(trait: str) -> str:
+    """Hash a trait to four hexadecimal digits, the form in which `TRAITS_FILE` stores it."""
+    return f"{zlib.crc32(trait.encode()) & 0xFFFF:04x}"
