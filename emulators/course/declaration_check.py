@@ -1,4 +1,8 @@
-"""Validates the fields of a declaration, so that an instructor gets a clear message early."""
+"""Validates the fields of a declaration, so that an instructor gets a clear message early.
+
+`_RULES` has a rule for each field: a predicate, and the phrase for the message. To validate a new
+field, add it there.
+"""
 
 from __future__ import annotations
 
@@ -13,6 +17,44 @@ from emulators.scenarios.fault_kinds import MODEL_FAULTS
 
 FieldRule = tuple[Callable[[Any], bool], str]
 """A predicate for a field's value, and a phrase that completes "the field must be ..."."""
+
+
+def find_invalid_fields(
+    declared: Lecture | Algorithm | Assumptions | Picture | Measure,
+) -> Iterator[tuple[str, str]]:
+    """Yield the name of each invalid field, with a phrase that says what the field must be.
+
+    Nested declarations, such as the algorithms of a lecture, are checked too. A field that has its
+    default value is not checked.
+    """
+    defaults = declared._field_defaults
+    for name, value in declared._asdict().items():
+        is_default = name in defaults and value is defaults[name]
+        if name not in _RULES or is_default:
+            continue
+        is_valid, expected = _RULES[name]
+        if not is_valid(value):
+            yield name, expected
+        elif name == "laws":
+            yield from _find_invalid_laws(value)
+        elif name in ("picture", "assumes"):
+            yield from find_invalid_fields(value)
+        elif name in ("algorithms", "measures"):
+            for nested in value.values():
+                yield from find_invalid_fields(nested)
+
+
+def _find_invalid_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
+    """Yield the field name "laws" and what it must be, for each cost that cannot be parsed."""
+    from emulators.course.laws import is_valid_law
+
+    expected = 'formulas in n, such as "2(n - 1)", or words, such as "linear"'
+    for text in laws.values():
+        if not is_valid_law(text):
+            yield "laws", f"{expected}; {text!r} is neither"
+
+
+# -- predicates
 
 
 def _are_names(value: object) -> bool:
@@ -83,7 +125,6 @@ def _are_corners(value: object) -> bool:
 
 
 def _is_corner(value: object) -> bool:
-    """Return whether a value is a `Corner` whose fields are all valid."""
     return (
         isinstance(value, Corner)
         and all(isinstance(table, Mapping) for table in (value.constants, value.network))
@@ -119,8 +160,7 @@ def _is_reason(value: object) -> bool:
     """Return whether a value is a function, or a text with no braces but {left} and {right}."""
     if not isinstance(value, str):
         return callable(value)
-    remainder = re.sub("{(left|right)}", "", value)
-    return "{" not in remainder and "}" not in remainder
+    return _has_braces_only_in("{(left|right)}", value)
 
 
 def _has_valid_placeholders(key: str, sentence: str) -> bool:
@@ -134,8 +174,7 @@ def _has_valid_placeholders(key: str, sentence: str) -> bool:
         allowed = "device|to|message"
     else:
         allowed = "device|name|value|devices"
-    remainder = re.sub("{(" + allowed + ")}", "", sentence)
-    return "{" not in remainder and "}" not in remainder
+    return _has_braces_only_in("{(" + allowed + ")}", sentence)
 
 
 def _are_labels(value: object) -> bool:
@@ -152,18 +191,15 @@ def _is_template(value: object) -> bool:
     """Return whether a value is a text in which every placeholder starts with a field's name."""
     if not isinstance(value, str) or not value.strip():
         return False
-    remainder = re.sub(r"\{\{|\}\}|\{[^\W\d][^{}]*\}", "", value)
+    return _has_braces_only_in(r"\{\{|\}\}|\{[^\W\d][^{}]*\}", value)
+
+
+def _has_braces_only_in(pattern: str, text: str) -> bool:
+    remainder = re.sub(pattern, "", text)
     return "{" not in remainder and "}" not in remainder
 
 
-def _find_invalid_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
-    """Yield the field name "laws" and what it must be, for each cost that cannot be parsed."""
-    from emulators.course.laws import is_valid_law
-
-    expected = 'formulas in n, such as "2(n - 1)", or words, such as "linear"'
-    for text in laws.values():
-        if not is_valid_law(text):
-            yield "laws", f"{expected}; {text!r} is neither"
+# -- rules
 
 
 def _dictionary_rule(item_type: type) -> FieldRule:
@@ -255,28 +291,3 @@ _RULES: dict[str, FieldRule] = {
         'a dictionary, such as {"messages": "2(n - 1)"}',
     ),
 }
-
-
-def find_invalid_fields(
-    declared: Lecture | Algorithm | Assumptions | Picture | Measure,
-) -> Iterator[tuple[str, str]]:
-    """Yield the name of each invalid field, with a phrase that says what the field must be.
-
-    Nested declarations, such as the algorithms of a lecture, are checked too. A field that has its
-    default value is not checked.
-    """
-    defaults = declared._field_defaults
-    for name, value in declared._asdict().items():
-        is_default = name in defaults and value is defaults[name]
-        if name not in _RULES or is_default:
-            continue
-        is_valid, expected = _RULES[name]
-        if not is_valid(value):
-            yield name, expected
-        elif name == "laws":
-            yield from _find_invalid_laws(value)
-        elif name in ("picture", "assumes"):
-            yield from find_invalid_fields(value)
-        elif name in ("algorithms", "measures"):
-            for nested in value.values():
-                yield from find_invalid_fields(nested)

@@ -1,9 +1,15 @@
-"""A line-based three-way merge. As in diff3, changes that overlap or touch are a conflict."""
+"""A line-based three-way merge. As in diff3, changes that overlap or touch are a conflict.
+
+A merge that is clean line by line can still break the student's work. So it is also refused if the
+result has a syntax error, or has lost a name that it needs.
+"""
 
 from __future__ import annotations
 
+import ast
 import codecs
 import json
+import symtable
 import sys
 import warnings
 from collections.abc import Iterator
@@ -11,7 +17,8 @@ from difflib import SequenceMatcher
 
 from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_MERGE_LINES
 from emulators.course.manifest import is_text, normalize_text
-from emulators.course.update.name_check import describe_broken_name
+from emulators.inspection.file_parts import FileParts
+from emulators.inspection.source import parse_source, symbol_table_of
 
 _MAX_LINES_COMPARED_EXACTLY = 1000
 """In a longer file, difflib does not start a match at a frequent line, which would be too slow."""
@@ -26,8 +33,8 @@ def three_way_merge(name: str, base: bytes, own: bytes, new: bytes) -> bytes:
     merged = b"".join(_merge_lines(_split_lines(base), _split_lines(own), _split_lines(new)))
     if not _is_well_formed(name, merged):
         raise Unmergeable("merged with yours, it would have a syntax error")
-    if name.endswith(".py") and (problem := describe_broken_name(base, own, new, merged)):
-        raise Unmergeable(problem)
+    if name.endswith(".py"):
+        _check_names(base, own, new, merged)
     return match_line_endings(own, merged)
 
 
@@ -61,13 +68,6 @@ def _split_lines(content: bytes) -> list[bytes]:
     return [line + b"\n" for line in text.removesuffix(b"\n").split(b"\n")]
 
 
-def _match_lines(base: list[bytes], changed: list[bytes]) -> dict[int, int]:
-    """Map the index of each line of `base` that survives in `changed` to its index there."""
-    is_long = len(base) > _MAX_LINES_COMPARED_EXACTLY
-    blocks = SequenceMatcher(None, base, changed, autojunk=is_long).get_matching_blocks()
-    return {block.a + offset: block.b + offset for block in blocks for offset in range(block.size)}
-
-
 def _merge_lines(base: list[bytes], student: list[bytes], new: list[bytes]) -> Iterator[bytes]:
     """Yield the merged lines. Raises `Unmergeable` if both sides changed a chunk differently.
 
@@ -99,6 +99,16 @@ def _merge_lines(base: list[bytes], student: list[bytes], new: list[bytes]) -> I
         new_start = new_end + 1
 
 
+def _match_lines(base: list[bytes], changed: list[bytes]) -> dict[int, int]:
+    """Map the index of each line of `base` that survives in `changed` to its index there."""
+    is_long = len(base) > _MAX_LINES_COMPARED_EXACTLY
+    blocks = SequenceMatcher(None, base, changed, autojunk=is_long).get_matching_blocks()
+    return {block.a + offset: block.b + offset for block in blocks for offset in range(block.size)}
+
+
+# -- checking the result
+
+
 def _is_well_formed(name: str, text: bytes) -> bool:
     """Return whether a Python, TOML or JSON file has valid syntax. Other files always pass."""
     if sys.version_info >= (3, 11):
@@ -118,3 +128,64 @@ def _is_well_formed(name: str, text: bytes) -> bool:
     except (SyntaxError, ValueError, RecursionError, MemoryError):
         return False
     return True
+
+
+def _check_names(base: bytes, own: bytes, new: bytes, merged: bytes) -> None:
+    """Raise `Unmergeable` if the `merged` file would not work as the student's `own` does."""
+    try:
+        # Names that one side defines, and that the merged file uses without defining them.
+        lost_names = _undefined_names(merged) & (_global_names(own) | _global_names(new))
+        # Names that the student has changed, and that the new version no longer defines.
+        moved_names = _changed_names(base, own) & (_defined_names(base) - _defined_names(new))
+    except (SyntaxError, ValueError):
+        return  # Only the merged file is valid Python, so there is nothing to compare it with.
+    if lost_names:
+        raise Unmergeable(f"merged with yours, it would use {min(lost_names)} without defining it")
+    if moved_names:
+        raise Unmergeable(
+            f"it no longer defines {min(moved_names)}, so your change to that would be ignored"
+        )
+
+
+def _global_names(source: bytes) -> set[str]:
+    """Return the names that a file defines, assigns or imports at its top level."""
+    symbols = symbol_table_of(source).get_symbols()
+    return {symbol.get_name() for symbol in symbols if symbol.is_assigned() or symbol.is_imported()}
+
+
+def _undefined_names(source: bytes) -> set[str]:
+    """Return the global names that a file uses but does not bind, including the built-ins."""
+    used: set[str] = set()
+    pending: list[symtable.SymbolTable] = [symbol_table_of(source)]
+    while pending:
+        scope = pending.pop()
+        pending += scope.get_children()
+        for symbol in scope.get_symbols():
+            if symbol.is_global() and symbol.is_referenced():
+                used.add(symbol.get_name())
+    return used - _global_names(source)
+
+
+def _defined_names(source: bytes) -> set[str]:
+    """Return the top-level names that a file defines or assigns, as opposed to importing them."""
+    symbols = symbol_table_of(source).get_symbols()
+    return {symbol.get_name() for symbol in symbols if symbol.is_assigned()}
+
+
+def _changed_names(base: bytes, student_source: bytes) -> set[str]:
+    """Return the top-level names that the student has edited, defined again or patched."""
+    provided = _statements_by_part(base)
+    return {
+        part.partition(".")[0]
+        for part, statements in _statements_by_part(student_source).items()
+        if statements != provided.get(part)
+    }
+
+
+def _statements_by_part(source: bytes) -> dict[str, list[str]]:
+    """Return the statements that bind each part of a file, in a form that can be compared."""
+    parts = FileParts(parse_source(source), template_name="")
+    return {
+        part: [ast.dump(binding.statement) for binding in bindings]
+        for part, bindings in parts.bindings.items()
+    }

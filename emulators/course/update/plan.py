@@ -1,4 +1,9 @@
-"""Plans an update: decides what happens to each file before any file is changed."""
+"""Plans an update: decides what happens to each file before any file is changed.
+
+An untouched file is replaced, and a changed one is merged. A new version that cannot be merged
+becomes a *side copy*: it is saved next to the student's file, as in ``name.new``, and the manifest
+records that path as `beside`. Students delete the copy once they have merged it by hand.
+"""
 
 from __future__ import annotations
 
@@ -90,9 +95,8 @@ class UpdatePlan:
     def _plan_file(self, name: str, old: ProvidedFile | None, new: bytes) -> str:
         """Plan the update of one file from its `old` manifest entry to the content `new`.
 
-        If `new` cannot be merged with the student's changes, it is saved next to the file. Returns
-        the path of such a side copy, from this update or an earlier one, or "" if there is none
-        that the student has to merge.
+        Returns the new entry's `beside`: the path of a side copy that the student has to merge,
+        from this update or an earlier one, or "" if there is none.
         """
         current = self._folder.content(name)
         new_digest = content_digest(new)
@@ -110,14 +114,10 @@ class UpdatePlan:
     def _plan_changed_file(
         self, name: str, old: ProvidedFile | None, current: bytes | None, new: bytes
     ) -> str:
-        """Plan the update to `new` of a file that differs from its `old` manifest entry.
+        """Do the work of `_plan_file` for a file that differs from its `old` manifest entry.
 
         `current` is the file's content, or None if it is unreadable. An unedited earlier template
-        is replaced, and any other file is merged if possible. If the merge fails, `new` is saved
-        next to the file.
-
-        Returns the path of the side copy that the student has to merge by hand, or "" if there is
-        none. Work on a superseded template never has to be merged by hand.
+        is replaced. Work on a superseded template never has to be merged by hand.
         """
         editions = () if current is None else self._source.editions_of(name)
         history = EditionHistory(name, editions, current or b"", new, old.text if old else None)
@@ -196,10 +196,7 @@ class UpdatePlan:
         self.outcomes.append(FileOutcome("kept", name, note))
 
     def _remind_of_side_copy(self, name: str, old: ProvidedFile) -> str:
-        """Remind the student of a new version that an earlier update saved next to the file.
-
-        Returns the path of that side copy, or "" if there is none.
-        """
+        """Report the side copy of an earlier update, and return its path, or "" if it is gone."""
         if not self._has_side_copy(old):
             return ""
         note = f"the new version is still in {old.beside}"
@@ -233,30 +230,17 @@ class UpdatePlan:
         self.changes[outcome.name] = content
 
     def _remove_obsolete_side_copy(self, old: ProvidedFile | None) -> None:
-        """Plan to remove the side copy of an earlier update, unless the student has edited it.
-
-        A side copy is a new version that could not be merged, and was saved next to the student's
-        file at the path `old.beside`. `old` is None for a file that was not provided before.
-        """
+        """Plan to remove the side copy of an earlier update, unless the student has edited it."""
         if old and self._has_untouched_side_copy(old):
             outcome = FileOutcome("removed", old.beside, "it is no longer needed")
             self._add_change(outcome, content=None)
 
     def _has_side_copy(self, old: ProvidedFile) -> bool:
-        """Return whether an unmerged version is still next to the file, at `old.beside`.
-
-        Students delete that copy once they have merged it.
-        """
         return bool(old.beside) and self._folder.exists(old.beside)
 
     def _has_untouched_side_copy(self, old: ProvidedFile) -> bool:
-        """Return whether a file has a side copy that the student has not edited.
-
-        A side copy, such as ``name.new``, is a version that an earlier update could not merge into
-        the student's file. If it is unedited, it can be replaced or removed without losing work.
-        """
-        side_copy_path = old.beside  # empty if the earlier update saved none
-        return bool(side_copy_path) and self._is_untouched(side_copy_path, old)
+        """Return whether there is a side copy that can be replaced without losing work."""
+        return bool(old.beside) and self._is_untouched(old.beside, old)
 
     def _is_untouched(self, name: str, old: ProvidedFile) -> bool:
         """Return whether a path is a regular file with the content that the manifest records."""
