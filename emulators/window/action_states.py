@@ -1,7 +1,8 @@
 """Enables, disables and checks the actions of a window as its run changes.
 
 Each disabled action has a refusal: a sentence that tells the user why it cannot be used now.
-An empty refusal means that the action is enabled.
+An empty refusal means that the action is enabled. The functions that find the refusals for a group
+of actions return them by action id.
 """
 
 from __future__ import annotations
@@ -9,15 +10,14 @@ from __future__ import annotations
 from PyQt6.QtCore import QObject
 
 from emulators.base.device_names import capitalize_first, device_name
-from emulators.visualization.description import NO_ROW, Step
-from emulators.visualization.failure.failures import DEADLOCK
+from emulators.visualization.description import NO_ROW
 from emulators.window.actions import Actions
 from emulators.window.model.navigation import WAITING_NOTE
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
 from emulators.window.views.menu_items import escape_ampersands
-from emulators.window.views.open_questions import has_pending_question
+from emulators.window.views.open_questions import has_open_question, has_pending_question
 from emulators.window.widgets.labels import shorten_label
 
 SELECT_A_DEVICE = "Select a device first: click it, or press ← or →"
@@ -57,7 +57,7 @@ class ActionStates(QObject):
         refusals = _find_navigation_refusals(session, snapshot)
         if session.story is None:
             refusals.update(_find_editing_refusals(session, snapshot))
-            refusals.update(self._find_explanation_refusals(snapshot))
+            refusals.update(_find_explanation_refusals(self._questions, snapshot))
             actions.mirror("clients", snapshot.has_been_live)
             self._label_undo_and_redo(snapshot)
         refusals["properties"] = _refuse_if(
@@ -78,49 +78,9 @@ class ActionStates(QObject):
                 label = name.capitalize()
             self._actions[name].setText(label)
 
-    def _find_explanation_refusals(self, snapshot: Snapshot) -> dict[str, str]:
-        """Return the refusals for the menu "Why", by action id."""
-        has_question = self._questions.answer is not None or self._questions.can_go_back
-        has_failure = snapshot.step.failure is not None
-        has_subject = (
-            snapshot.step.event != NO_ROW
-            or snapshot.step.is_focused
-            or self._questions.can_trace_message
-        )
-        return {
-            "why": _refuse_if(not has_subject, "Click a value or a message to ask why"),
-            "why-back": _refuse_if(not has_question, "No question is open"),
-            "avoid": _refuse_if(not has_failure, "This run has no violation so far"),
-            "explore": _find_explore_refusal(snapshot),
-        }
-
-
-def find_avoidable_failure(step: Step) -> str:
-    """Return "violation" or "deadlock" if the step shows one, and otherwise an empty string.
-
-    These are the failures that a different order of messages might avoid.
-    """
-    if not step.is_focused:
-        return ""
-    if step.failure is not None and step.failure.title == DEADLOCK:
-        return "deadlock"
-    # `holds` is None for a property that is still undecided.
-    if any(indicator.holds is False for indicator in step.lights):
-        return "violation"
-    return ""
-
-
-def _find_explore_refusal(snapshot: Snapshot) -> str:
-    """Return why no search can start from this step, or an empty string if one can."""
-    if snapshot.step.failure is not None:
-        return "This run has already gone wrong: go back first"
-    if snapshot.ended:
-        return "This is the end of the run: go back first"
-    return ""
-
 
 def _find_navigation_refusals(session: Session, snapshot: Snapshot) -> dict[str, str]:
-    """Return the refusals for the actions that move through the run, by action id."""
+    """Return the refusals for the actions that move through the run."""
     backward_refusal = _refuse_if(_is_at_start(session, snapshot), "This is the start of the run")
     forward_refusal = _refuse_if(_is_at_end(session, snapshot), "This is the end of the run")
     refusals = dict.fromkeys(_BACKWARD_ACTIONS, backward_refusal)
@@ -156,12 +116,11 @@ def _is_at_end(session: Session, snapshot: Snapshot) -> bool:
         return False
     if snapshot.caption is None:
         return True
-    has_hidden_answer = bool(snapshot.caption.answer) and not snapshot.is_answered
-    return snapshot.caption == snapshot.captions[-1] and not has_hidden_answer
+    return snapshot.caption == snapshot.captions[-1] and not has_open_question(snapshot)
 
 
 def _find_editing_refusals(session: Session, snapshot: Snapshot) -> dict[str, str]:
-    """Return the refusals for the actions that change the run or its bookmarks, by action id."""
+    """Return the refusals for the actions that change the run or its bookmarks."""
     refusals = {
         "undo": _refuse_if(not session.undo_text, "There is nothing to undo"),
         "redo": _refuse_if(not session.redo_text, "There is nothing to redo"),
@@ -190,6 +149,24 @@ def _find_fault_refusal(session: Session, fault: str) -> str:
     return ""
 
 
+def _find_explanation_refusals(questions: WhyNavigator, snapshot: Snapshot) -> dict[str, str]:
+    """Return the refusals for the menu "Why"."""
+    has_question = questions.answer is not None or questions.can_go_back
+    has_failure = snapshot.step.failure is not None
+    has_subject = (
+        snapshot.step.event != NO_ROW or snapshot.step.is_focused or questions.can_trace_message
+    )
+    if has_failure:
+        explore_refusal = "This run has already gone wrong: go back first"
+    else:
+        explore_refusal = _refuse_if(snapshot.ended, "This is the end of the run: go back first")
+    return {
+        "why": _refuse_if(not has_subject, "Click a value or a message to ask why"),
+        "why-back": _refuse_if(not has_question, "No question is open"),
+        "avoid": _refuse_if(not has_failure, "This run has no violation so far"),
+        "explore": explore_refusal,
+    }
+
+
 def _refuse_if(is_refused: bool, reason: str) -> str:
-    """Return the reason if an action is refused, and otherwise the empty string that enables it."""
     return reason if is_refused else ""

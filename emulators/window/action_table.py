@@ -1,7 +1,7 @@
 """The table of all actions of the main window, with their keys, labels and tooltips.
 
-`menus` arranges these actions, `action_states` says when one cannot be used, and the reference
-page of keys is generated from this table.
+`views.menus` arranges these actions, `action_states` says when one cannot be used, and the
+reference page of keys is generated from this table.
 """
 
 from __future__ import annotations
@@ -63,30 +63,8 @@ def _create_theme_entry(name: str, number: int) -> ActionEntry:
 
 
 # fmt: off
-_FILE = (
-    ActionEntry("open", "Open a run …", ("Ctrl+O",),
-        "Open a saved or recorded run and step through it", "ask_open", only_for=PROGRAM),
-    ActionEntry("save", "Save the run …", ("Ctrl+S",),
-        "Save this run to a file, with your actions and bookmarks", "ask_save", only_for=PROGRAM),
-    ActionEntry("picture", "Export …", ("Ctrl+P",),
-        "Export the bookmarked steps as slides or an animation, or the run as an HTML replay or "
-        "image", "ask_export"),
-    ActionEntry("close", "Close", ("Ctrl+W", "Ctrl+Q"),
-        "End the run and close the window", "close"),
-)
-_EDIT = (
-    ActionEntry("undo", "Undo", ("Ctrl+Z",),
-        "Undo the last thing that you did: an action, a restart, or a change to a bookmark",
-        "session.undo", only_for=PROGRAM),
-    ActionEntry("redo", "Redo", ("Ctrl+Shift+Z", "Ctrl+Y"),
-        "Do again what you have just undone", "session.redo", only_for=PROGRAM),
-    ActionEntry("bookmark", "Bookmark this step …", ("*", "F2"),
-        "Bookmark this step and type its caption, or edit the existing caption",
-        "editor.begin", only_for=PROGRAM),
-    ActionEntry("unbookmark", "Remove the bookmark", ("Ctrl+Shift+B", "Shift+F2"),
-        "Remove the bookmark from this step", "editor.remove", only_for=PROGRAM),
-)
-_RUN = (
+ACTIONS: tuple[ActionEntry, ...] = (
+    # -- Run
     ActionEntry("step", "Next", ("Space",),
         "Go to the next step (a send or a receive), or to the next caption in a captioned run",
         "session.step", repeats=True),
@@ -117,8 +95,7 @@ _RUN = (
     ActionEntry("new-seed", "Restart with a new seed", ("Ctrl+Shift+R",),
         "Restart the run with a different random seed",
         "session.request", ("restart", True), only_for=PROGRAM),
-)
-_GO = (
+    # -- Go
     ActionEntry("moment", "Next key moment", ("Z",),
         "Go to the next step that the lecture is about, or to the next change if the run has no "
         "key moments", "session.request", ("go_to_key_moment",)),
@@ -151,8 +128,7 @@ _GO = (
     ActionEntry("end", "Run to the end", ("Return", "Enter"),
         "Go to the end of the run. A live run finishes without waiting for further requests, "
         "and reports whether it passed", "session.request", ("finish",)),
-)
-_ACT = (
+    # -- Act
     ActionEntry("device", "Act on a device …", ("X",),
         "Open the selected device's menu (requests, timeout, faults), or a list of all devices",
         "network.open_menu", only_for=PROGRAM),
@@ -199,8 +175,18 @@ _ACT = (
     ActionEntry("type", "Type a command …", ("Ctrl+T",),
         "Type any command of the terminal, for example to go to a step, cut a link in one "
         "direction or call a device's method", "ask_command", only_for=PROGRAM),
-)
-_WHY = (
+    # -- Edit
+    ActionEntry("undo", "Undo", ("Ctrl+Z",),
+        "Undo the last thing that you did: an action, a restart, or a change to a bookmark",
+        "session.undo", only_for=PROGRAM),
+    ActionEntry("redo", "Redo", ("Ctrl+Shift+Z", "Ctrl+Y"),
+        "Do again what you have just undone", "session.redo", only_for=PROGRAM),
+    ActionEntry("bookmark", "Bookmark this step …", ("*", "F2"),
+        "Bookmark this step and type its caption, or edit the existing caption",
+        "editor.begin", only_for=PROGRAM),
+    ActionEntry("unbookmark", "Remove the bookmark", ("Ctrl+Shift+B", "Shift+F2"),
+        "Remove the bookmark from this step", "editor.remove", only_for=PROGRAM),
+    # -- Why
     ActionEntry("why", "Why?", ("Y",),
         "Explain the selected message, this step or the failure; press again to trace the cause "
         "further back", "questions.ask_again", only_for=PROGRAM),
@@ -219,8 +205,7 @@ _WHY = (
     ActionEntry("explore", "Can anything go wrong from here?", ("Shift+W",),
         "Try every order of messages from this step on, and open a run that goes wrong as a new "
         "branch", "session.explore", only_for=PROGRAM),
-)
-_VIEW = (
+    # -- View
     ActionEntry("lecture", "Lecture view", ("Shift+L", "F4"),
         "Switch between the lecture view, which is meant for a class, and the full view",
         "show_lecture_view", is_switch=True),
@@ -274,11 +259,18 @@ _VIEW = (
     ActionEntry("panel-back", "Focus the previous pane", ("Ctrl+Shift+G", "Shift+F6"),
         "Move the keyboard focus to the previous pane, or to the buttons",
         "focus_previous_pane"),
-)
-_HELP = (
+    # -- File
+    ActionEntry("open", "Open a run …", ("Ctrl+O",),
+        "Open a saved or recorded run and step through it", "ask_open", only_for=PROGRAM),
+    ActionEntry("save", "Save the run …", ("Ctrl+S",),
+        "Save this run to a file, with your actions and bookmarks", "ask_save", only_for=PROGRAM),
+    ActionEntry("picture", "Export …", ("Ctrl+P",),
+        "Export the bookmarked steps as slides or an animation, or the run as an HTML replay or "
+        "image", "ask_export"),
+    ActionEntry("close", "Close", ("Ctrl+W", "Ctrl+Q"),
+        "End the run and close the window", "close"),
+    # -- Help
     ActionEntry("controls", "All keys", ("?", "F1"),
         "Show all actions and their keys", "show_keys"),
 )
 # fmt: on
-
-ACTIONS: tuple[ActionEntry, ...] = (*_RUN, *_GO, *_ACT, *_EDIT, *_WHY, *_VIEW, *_FILE, *_HELP)

@@ -25,7 +25,6 @@ from emulators.window.diagram_picture import DiagramPicture
 from emulators.window.held_key import HeldKey
 from emulators.window.keyboard_focus import KeyboardFocus
 from emulators.window.legend import LegendLabel
-from emulators.window.menus import add_menus
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
@@ -41,6 +40,7 @@ from emulators.window.views.header import Header
 from emulators.window.views.headline import Headline
 from emulators.window.views.inspector import Inspector
 from emulators.window.views.main_area import MainArea
+from emulators.window.views.menus import add_menus
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.panels import Panels
 from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView

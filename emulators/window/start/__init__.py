@@ -9,7 +9,6 @@ workspace       knows which folder or file holds the program of each lecture
 student_work    a lecture's tasks, with the results of one program
 checker         checks a program in a process that was started in advance
 locator         searches for a faulty line in another process; locate_row has its button
-file_watcher    notices when a program has been saved
 job_process     a process for one job, which is ended together with its children
 lecture_list    the lectures with their points
 task_bar        the tasks of a lecture with their status

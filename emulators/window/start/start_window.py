@@ -23,8 +23,8 @@ from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.runs.config import RunConfig, exercise_arguments
 from emulators.runs.recording_reader import locate_recorded_program
 from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.window.file_watcher import FileWatcher
 from emulators.window.start.editor import EditorLauncher, set_preferred_editor
-from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.start.key_table import START_KEYS, describe_keys
 from emulators.window.start.run_form import omit_default_folder, parse_int
 from emulators.window.start.run_view import RunView

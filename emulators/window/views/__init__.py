@@ -2,6 +2,7 @@
 
 Start with `main_area`, which arranges them. The two diagrams are `network_view` and
 `spacetime_view`. Above them are `header` and `headline`, and `footer` has the controls.
+`menus` has the menu bar, and `context_menus` the menus of what the user clicks.
 
 A view reads the `Session` and listens to its signals. It changes the run only by asking the
 session. Several terms recur:

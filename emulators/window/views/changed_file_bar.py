@@ -7,9 +7,9 @@ from PyQt6.QtWidgets import QHBoxLayout
 
 from emulators.checklists.program_version import ProgramVersion
 from emulators.window.actions import Actions
+from emulators.window.file_watcher import FileWatcher
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.widgets.banner import Banner
 from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.qt_helpers import describe_widget, signal

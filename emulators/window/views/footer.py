@@ -8,16 +8,18 @@ from PyQt6.QtCore import QEvent, QObject, QPoint, Qt
 from PyQt6.QtGui import QAction, QPalette, QResizeEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.window.action_states import find_avoidable_failure
+from emulators.visualization.description import NOBODY, Step
+from emulators.visualization.failure.failures import DEADLOCK
+from emulators.visualization.sentences import name_device
 from emulators.window.actions import Actions
-from emulators.window.menus import add_menus
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.condition_field import ConditionField
+from emulators.window.views.menus import add_menus
 from emulators.window.views.open_questions import has_open_question, list_later_captions
-from emulators.window.views.step_menus import describe_filter
 from emulators.window.views.timeline import TimelineRow
 from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.labels import shorten_label
 from emulators.window.widgets.theme import MARGIN
 
 Wordings = tuple[str, ...]
@@ -26,43 +28,14 @@ Wordings = tuple[str, ...]
 # The label of each button, by the name of its action.
 _LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "moment": "Next key moment", "run": "Play"}
 _RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo"}
-_FULL_VIEW_BUTTONS = ("why",)
 _PAUSE_LABEL = "Pause"
+_MAX_FILTER_NAME_LENGTH = 24
 _BUTTON_KEYS_HINT = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
 
 # These are in pixels.
 _BUTTON_SPACING = 6
 _ROW_SPACING = 4
 _BOTTOM_MARGIN = 8
-
-
-class Hint(QLabel):
-    """A muted line that shows the longest wording of a hint that fits, or else nothing."""
-
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
-        self._wordings: Wordings = ()
-        self.setAccessibleDescription("Hint")
-        self.setTextFormat(Qt.TextFormat.PlainText)
-        self.setAlignment(Qt.AlignmentFlag.AlignCenter)
-        self.setForegroundRole(QPalette.ColorRole.PlaceholderText)
-        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-
-    def set_wordings(self, wordings: Wordings) -> None:
-        """Show the first of these wordings that fits, and keep them for when the width changes."""
-        self._wordings = wordings
-        self.setText(self._choose_wording())
-
-    def _choose_wording(self) -> str:
-        """Return the first wording that fits into the label, or "" if none does."""
-        for wording in self._wordings:
-            if self.fontMetrics().horizontalAdvance(wording) < self.width():
-                return wording
-        return ""
-
-    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Choose the wording for the new width."""
-        self.setText(self._choose_wording())
 
 
 class Footer(QWidget):
@@ -90,7 +63,13 @@ class Footer(QWidget):
         add_menus(self.more_menu, session, actions)
         self.hint = Hint(self)
         self.until_field = ConditionField("Run until", session)
-        self.remote_indicator = self._create_remote_indicator()
+
+        self.remote_indicator = QLabel("● remote on", self)
+        self.remote_indicator.setForegroundRole(QPalette.ColorRole.BrightText)
+        keys = actions.describe_keys("remote")
+        self.remote_indicator.setToolTip(
+            f"The presenter remote is listening to all keys; {keys} stops it"
+        )
 
         self._lay_out()
         self.until_field.hide()
@@ -113,17 +92,9 @@ class Footer(QWidget):
         return buttons
 
     def _mirror_action(self, button: FlatButton, action: QAction) -> None:
-        """Give a button the enabled state, the tooltip and the accessible name of its action."""
         button.setEnabled(action.isEnabled())
         button.setToolTip(action.toolTip())
         button.setAccessibleName(action.text().replace("&&", "&"))
-
-    def _create_remote_indicator(self) -> QLabel:
-        label = QLabel("● remote on", self)
-        keys = self._actions.describe_keys("remote")
-        label.setToolTip(f"The presenter remote is listening to all keys; {keys} stops it")
-        label.setForegroundRole(QPalette.ColorRole.BrightText)
-        return label
 
     def _lay_out(self) -> None:
         button_row = QHBoxLayout()
@@ -167,7 +138,7 @@ class Footer(QWidget):
         """Show the buttons whose actions are available. An audience sees none for debugging."""
         has_audience = self._is_lecture_view or self.session.is_presented
         for name, button in self.buttons.items():
-            is_left_out = has_audience and name in _FULL_VIEW_BUTTONS
+            is_left_out = has_audience and name == "why"
             button.setVisible(self._actions[name].isVisible() and not is_left_out)
 
     def _update_play_button(self, is_running: bool) -> None:
@@ -227,35 +198,88 @@ class Footer(QWidget):
         elif self._is_button_focused:
             self.hint.set_wordings(_BUTTON_KEYS_HINT)
         elif snapshot is not None:
-            self.hint.set_wordings(self._choose_step_hint(snapshot))
+            self.hint.set_wordings(_choose_step_hint(self.session, snapshot, self._is_lecture_view))
 
-    def _choose_step_hint(self, snapshot: Snapshot) -> Wordings:
-        """Return the wordings of the hint that is most useful at a step."""
-        is_story = self.session.story is not None
-        if has_open_question(snapshot):
-            if is_story:
-                return "Space shows the answer", "Space: answer"
-            return "J or Page Down shows the answer", "J: answer"
-        failure = "" if is_story else find_avoidable_failure(snapshot.step)
-        if failure:
-            return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"
-        if filter_description := describe_filter(self.session):
-            return filter_description, "Some steps are skipped"
+
+class Hint(QLabel):
+    """A muted line that shows the longest wording of a hint that fits, or else nothing."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._wordings: Wordings = ()
+        self.setAccessibleDescription("Hint")
+        self.setTextFormat(Qt.TextFormat.PlainText)
+        self.setAlignment(Qt.AlignmentFlag.AlignCenter)
+        self.setForegroundRole(QPalette.ColorRole.PlaceholderText)
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+
+    def set_wordings(self, wordings: Wordings) -> None:
+        """Show the first of these wordings that fits, and keep them for when the width changes."""
+        self._wordings = wordings
+        self.setText(self._choose_wording())
+
+    def _choose_wording(self) -> str:
+        for wording in self._wordings:
+            if self.fontMetrics().horizontalAdvance(wording) < self.width():
+                return wording
+        return ""
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Choose the wording for the new width."""
+        self.setText(self._choose_wording())
+
+
+# -- choosing the hint for a step
+
+
+def _choose_step_hint(session: Session, snapshot: Snapshot, is_lecture_view: bool) -> Wordings:
+    """Return the wordings of the hint that is most useful at a step."""
+    is_story = session.story is not None
+    if has_open_question(snapshot):
         if is_story:
-            return _choose_story_hint(snapshot)
-        return self._choose_interaction_hint(snapshot)
+            return "Space shows the answer", "Space: answer"
+        return "J or Page Down shows the answer", "J: answer"
+    failure = None if is_story else _find_avoidable_failure(snapshot.step)
+    if failure is not None:
+        return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"
+    if filter_description := _describe_filter(session):
+        return filter_description, "Some steps are skipped"
+    if is_story:
+        return _choose_story_hint(snapshot)
+    return _choose_interaction_hint(snapshot, is_lecture_view)
 
-    def _choose_interaction_hint(self, snapshot: Snapshot) -> Wordings:
-        """Return the wordings of a hint on how to act on the run with the mouse."""
-        if self._is_lecture_view:
-            how_to_act = "Click a device to act"
-            how_to_ask = "a value to ask why"
-        else:
-            how_to_act = "Right-click a device to act"
-            how_to_ask = "click a value to ask why"
-        if snapshot.is_waiting:
-            return f"The run waits for you. {how_to_act}", how_to_act
-        return f"{how_to_act}, or {how_to_ask}", how_to_act
+
+def _find_avoidable_failure(step: Step) -> str | None:
+    """Return "violation" or "deadlock" if the step shows one.
+
+    These are the failures that a different order of messages might avoid.
+    """
+    if not step.is_focused:
+        return None
+    if step.failure is not None and step.failure.title == DEADLOCK:
+        return "deadlock"
+    # `holds` is None for a property that is still undecided.
+    if any(indicator.holds is False for indicator in step.lights):
+        return "violation"
+    return None
+
+
+def _describe_filter(session: Session) -> str:
+    """Return a text that says at which steps the run stops, or "" if it stops at all of them."""
+    step_filter = session.step_filter
+    names = []
+    if step_filter.device != NOBODY:
+        names.append(name_device(step_filter.device, session.names).text)
+    if step_filter.type:
+        names.append(step_filter.type)
+
+    phrases = []
+    if names:
+        listing = ", ".join(shorten_label(name, _MAX_FILTER_NAME_LENGTH) for name in names)
+        phrases.append(f"Stops only at {listing}")
+    if step_filter.broadcasts:
+        phrases.append("Broadcast as one step")
+    return " · ".join(phrases)
 
 
 def _choose_story_hint(snapshot: Snapshot) -> Wordings:
@@ -265,3 +289,16 @@ def _choose_story_hint(snapshot: Snapshot) -> Wordings:
     if snapshot.captions:
         return ("B goes back to the last caption",)
     return ()
+
+
+def _choose_interaction_hint(snapshot: Snapshot, is_lecture_view: bool) -> Wordings:
+    """Return the wordings of a hint on how to act on the run with the mouse."""
+    if is_lecture_view:
+        how_to_act = "Click a device to act"
+        how_to_ask = "a value to ask why"
+    else:
+        how_to_act = "Right-click a device to act"
+        how_to_ask = "click a value to ask why"
+    if snapshot.is_waiting:
+        return f"The run waits for you. {how_to_act}", how_to_act
+    return f"{how_to_act}, or {how_to_ask}", how_to_act

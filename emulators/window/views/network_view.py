@@ -21,14 +21,17 @@ from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.why_questions.question_parser import format_question
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
-from emulators.window.views.device_menu import build_device_menu, build_network_menu
+from emulators.window.views.context_menus import (
+    build_device_menu,
+    build_message_menu,
+    build_network_menu,
+)
 from emulators.window.views.input_events import (
     HORIZONTAL_DIRECTIONS,
     KEY_ZOOM_FACTORS,
     VERTICAL_DIRECTIONS,
     is_shift_held,
 )
-from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.network_canvas import NetworkCanvas
 from emulators.window.views.network_targets import NetworkHitTest, NetworkTarget, get_message_serial
 from emulators.window.views.partition_stroke import PartitionStroke

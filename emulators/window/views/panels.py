@@ -9,8 +9,8 @@ from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
 from emulators.window.views.condition_field import ConditionField
+from emulators.window.views.context_menus import build_message_menu
 from emulators.window.views.event_list import EventView
-from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.tables import TransitTable
 from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.containers import TextTabs

@@ -14,7 +14,7 @@ from emulators.visualization.history import IN_TRANSIT, LOST, UNDELIVERABLE
 from emulators.visualization.shapes import Point
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.model.snapshot import MessageInTransit
-from emulators.window.views.device_menu import build_device_menu
+from emulators.window.views.context_menus import build_device_menu, build_message_menu
 from emulators.window.views.input_events import (
     HORIZONTAL_DIRECTIONS,
     KEY_ZOOM_FACTORS,
@@ -23,7 +23,6 @@ from emulators.window.views.input_events import (
     is_control_held,
     is_shift_held,
 )
-from emulators.window.views.message_menu import build_message_menu
 from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
 from emulators.window.widgets.keyboard import CONTROL_KEY_NAME, find_jump_direction
 from emulators.window.widgets.labels import to_tooltip_html

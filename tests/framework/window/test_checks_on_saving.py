@@ -19,8 +19,8 @@ from emulators.course.catalog import using_course
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.runs.config import RunConfig
 from emulators.window.app import run_stepping
+from emulators.window.file_watcher import FileWatcher
 from emulators.window.main_window import MainWindow
-from emulators.window.start.file_watcher import FileWatcher
 from emulators.window.start.markdown_html import parse_command, render_markdown
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import CardContent

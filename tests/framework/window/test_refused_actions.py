@@ -5,7 +5,7 @@ import pytest
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.window.model import run_controller
-from emulators.window.views.device_menu import build_device_menu
+from emulators.window.views.context_menus import build_device_menu
 from tests.framework.window.window_helpers import SOLUTIONS, Heard, go_to, settled, started, window
 
 

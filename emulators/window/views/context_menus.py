@@ -1,0 +1,156 @@
+"""The context menus of a device, of the whole network, and of messages in transit."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from itertools import groupby
+
+from PyQt6.QtCore import Qt
+from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
+
+from emulators.base.device_names import capitalize_first
+from emulators.properties import subjects
+from emulators.visualization.description import DeviceView
+from emulators.visualization.device_menu import Offer, list_offers
+from emulators.visualization.sentences import name_device
+from emulators.visualization.why_questions.question_parser import make_annotation_subject
+from emulators.window.model.session import Session
+from emulators.window.model.snapshot import MessageInTransit
+from emulators.window.views.action_forms import PartitionForm, RequestForm, format_request_name
+from emulators.window.views.menu_items import (
+    add_item,
+    add_note,
+    add_submenu,
+    create_menu,
+    escape_ampersands,
+    format_menu_text,
+)
+from emulators.window.widgets.labels import shorten_label
+
+_MAX_LISTED_DEVICES = 24
+_MAX_LISTED_MESSAGES = 12
+_MESSAGE_ACTION_TITLES = {
+    "pick": "Deliver this message next",
+    "drop": "Lose",
+    "duplicate": "Duplicate",
+    "delay": "Delay",
+    "hold": "Hold back",
+    "release": "Release",
+}
+
+
+def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
+    """Return the menu of the device `view`: its name, the actions on it, and questions about it.
+
+    A story is read-only, so there the menu only offers to filter the steps.
+    """
+    menu = create_menu(parent)
+    name = name_device(view.index, session.names).text
+    menu.setTitle(format_menu_text(name))
+    _add_heading(menu, capitalize_first(name), session.theme.get_device_color(view.index))
+
+    if session.story is None and session.snapshot is not None:
+        offers = list_offers(session.snapshot.step, view.index)
+        for _, group in groupby(offers, key=lambda offer: offer.group):
+            for offer in group:
+                _add_offer(menu, session, offer, parent)
+            menu.addSeparator()
+        _add_why_menu(menu, session, view)
+
+    device_filter = session.step_filter._replace(device=view.index)
+    add_item(menu, "Stop only at its messages", partial(session.set_filter, device_filter))
+    return menu
+
+
+def _add_heading(menu: QMenu, text: str, color: str) -> None:
+    """Add a bold, colored line that cannot be chosen."""
+    font = menu.font()
+    font.setBold(True)
+    label = QLabel(shorten_label(text))
+    label.setTextFormat(Qt.TextFormat.PlainText)
+    label.setStyleSheet(f"color: {color}; padding: 4px 10px")
+    label.setFont(font)
+    heading = QWidgetAction(menu)
+    heading.setDefaultWidget(label)
+    heading.setEnabled(False)
+    menu.addAction(heading)
+
+
+def _add_offer(menu: QMenu, session: Session, offer: Offer, form_parent: QWidget) -> None:
+    """Add the item for an action. A request with fields also gets one that opens its form."""
+    carry_out = partial(session.request, "act_as_typed", offer.line)
+    add_item(menu, offer.title, carry_out, offer.refusal)
+    request = offer.request
+    if request is not None and request.fields:
+        add_item(
+            menu,
+            f"{format_request_name(request)}…",
+            lambda: RequestForm(session, request, form_parent).open(),
+            offer.form_refusal,
+        )
+
+
+def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
+    """Add a submenu that asks where a device is waiting, or why it has an annotation."""
+    why_menu = add_submenu(menu, "Why")
+    device_subject = subjects.device(device.index)
+    add_item(why_menu, "Where is it waiting?", partial(session.ask, device_subject))
+    for annotation in device.marks:
+        annotation_subject = make_annotation_subject(device.index, annotation.name)
+        add_item(why_menu, f"Why “{annotation.name}”?", partial(session.ask, annotation_subject))
+
+
+def build_network_menu(session: Session, parent: QWidget) -> QMenu:
+    """Return a menu with a submenu for each device, and the items for partitions."""
+    menu = create_menu(parent)
+    if session.snapshot is None:
+        return menu
+
+    for device in session.snapshot.devices[:_MAX_LISTED_DEVICES]:
+        submenu = build_device_menu(session, device, parent)
+        # The submenu has to be deleted with the menu. Without its flags, it would be no popup.
+        submenu.setParent(menu, submenu.windowFlags())
+        number = device.label
+        if len(number) == 1:  # The ampersand makes this digit the key that opens the submenu.
+            submenu.setTitle(submenu.title().replace(number, f"&{number}", 1))
+        menu.addMenu(submenu)
+
+    if session.story is None:
+        menu.addSeparator()
+        refusal = session.find_refusal("partition")
+        add_item(menu, "Partition…", lambda: PartitionForm(session, parent).open(), refusal)
+        heal = partial(session.request, "act_as_typed", "heal")
+        add_item(menu, "Heal the network", heal, session.find_refusal("heal"))
+    return menu
+
+
+def build_message_menu(
+    session: Session, messages: Sequence[MessageInTransit], parent: QWidget
+) -> QMenu:
+    """Return a menu with the actions on a message, or with a submenu for each of several.
+
+    A story is read-only, so there the menu is empty.
+    """
+    menu = create_menu(parent)
+    if session.story is not None:
+        return menu
+    if len(messages) == 1:
+        _add_message_actions(menu, session, messages[0].serial)
+        return menu
+    for message in messages[:_MAX_LISTED_MESSAGES]:
+        title = shorten_label(f"{message.serial}: {message.text}")
+        submenu = add_submenu(menu, escape_ampersands(title))
+        _add_message_actions(submenu, session, message.serial)
+    if len(messages) > _MAX_LISTED_MESSAGES:
+        add_note(menu, f"and {len(messages) - _MAX_LISTED_MESSAGES} more")
+    return menu
+
+
+def _add_message_actions(menu: QMenu, session: Session, serial: int) -> None:
+    deliver = partial(session.request, "deliver", serial)
+    add_item(menu, "Deliver now", deliver, session.find_refusal("deliver", serial))
+    for kind, title in _MESSAGE_ACTION_TITLES.items():
+        act = partial(session.request, "act", kind, serial)
+        add_item(menu, title, act, session.find_refusal(kind, serial))
+    add_item(menu, "Why was it sent?", partial(session.ask, subjects.message(serial)))
