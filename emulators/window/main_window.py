@@ -43,7 +43,8 @@ from emulators.window.views.main_area import MainArea
 from emulators.window.views.menus import add_menus
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.panels import Panels
-from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
+from emulators.window.views.spacetime_canvas import CLOCKS
+from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets.buttons import FlatButton

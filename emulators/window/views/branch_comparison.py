@@ -58,7 +58,6 @@ def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[Ev
 
 
 def _make_match_key(event: EventRow) -> tuple[str, int | None, str]:
-    """Return a key that is equal for events that differ only in time and message number."""
     return event.kind, event.device, format_event_row(event)
 
 
@@ -70,7 +69,6 @@ def _list_unmatched(left: Sequence[EventRow], right: Sequence[EventRow]) -> list
 
 
 def _count_common_prefix(first: Sequence[object], second: Sequence[object]) -> int:
-    """Return how many items at the start of two sequences are equal."""
     for index, (first_item, second_item) in enumerate(zip(first, second, strict=False)):
         if first_item != second_item:
             return index
@@ -134,10 +132,9 @@ class BranchComparison:
             difference = format_event_row(branch.history.rows[self._first_different_row])
         else:
             difference = "ends here"
+        text_width = width - 2 * _TITLE_TEXT_INSET
         max_lines = 1
-        lines = wrap_lines(
-            f"{branch.title}: {difference}", width - 2 * _TITLE_TEXT_INSET, max_lines
-        )
+        lines = wrap_lines(f"{branch.title}: {difference}", text_width, max_lines)
         box = Box(
             _TITLE_MARGIN_X,
             _TITLE_MARGIN_TOP,

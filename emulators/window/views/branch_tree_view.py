@@ -57,18 +57,39 @@ class HistoryView(QWidget):
         self._current_branch = NO_BRANCH
         self._items_by_branch: dict[int, QTreeWidgetItem] = {}
 
-        self.tree = self._create_branch_tree()
-        self.miniature = self._create_miniature_label()
+        self.tree = self._create_tree(
+            "History", "All branches; Shift+Return goes to the end of one"
+        )
+        self.tree.setHeaderLabels(["Branch", "Steps"])
+        self.tree.setSelectionMode(QTreeWidget.SelectionMode.ExtendedSelection)
+        self.tree.setMouseTracking(True)
+
+        self.miniature = QLabel(self)
+        describe_widget(
+            self.miniature, "Miniature", "The last view of the branch under the pointer"
+        )
+        self.miniature.setFixedWidth(_MINIATURE_SIZE.width())
+        self.miniature.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
+        self.miniature.setAlignment(Qt.AlignmentFlag.AlignCenter)
+
         self.compare_button = FlatButton(
             "Compare", "Select two branches to put them side by side", self
         )
         self.compare_button.setEnabled(False)
-        self.comparison_list = self._create_comparison_list()
+        self.comparison_list = self._create_tree(
+            "Comparison", "Two branches side by side; differences are highlighted"
+        )
+        self.comparison_list.setRootIsDecorated(False)
+        header = self.comparison_list.header()
+        assert header is not None
+        header.setSectionResizeMode(QHeaderView.ResizeMode.Stretch)
+        self.comparison_list.hide()  # It appears when two branches are compared.
+
         self.setFocusProxy(self.tree)
         self._lay_out()
         self._connect_signals()
 
-    def _create_tree_widget(self, name: str, description: str) -> QTreeWidget:
+    def _create_tree(self, name: str, description: str) -> QTreeWidget:
         """Return a frameless tree with tall rows. The texts are for screen readers."""
         tree = QTreeWidget(self)
         describe_widget(tree, name, description)
@@ -76,35 +97,6 @@ class HistoryView(QWidget):
         tree.setUniformRowHeights(True)
         tree.setItemDelegate(TallRows(tree))
         return tree
-
-    def _create_branch_tree(self) -> QTreeWidget:
-        tree = self._create_tree_widget(
-            "History", "All branches; Shift+Return goes to the end of one"
-        )
-        tree.setHeaderLabels(["Branch", "Steps"])
-        tree.setSelectionMode(QTreeWidget.SelectionMode.ExtendedSelection)
-        tree.setMouseTracking(True)
-        return tree
-
-    def _create_miniature_label(self) -> QLabel:
-        label = QLabel(self)
-        describe_widget(label, "Miniature", "The last view of the branch under the pointer")
-        label.setFixedWidth(_MINIATURE_SIZE.width())
-        label.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
-        label.setAlignment(Qt.AlignmentFlag.AlignCenter)
-        return label
-
-    def _create_comparison_list(self) -> QTreeWidget:
-        """Return the list for the events of two branches. It is hidden until they are compared."""
-        event_list = self._create_tree_widget(
-            "Comparison", "Two branches side by side; differences are highlighted"
-        )
-        event_list.setRootIsDecorated(False)
-        header = event_list.header()
-        assert header is not None
-        header.setSectionResizeMode(QHeaderView.ResizeMode.Stretch)
-        event_list.hide()
-        return event_list
 
     def _lay_out(self) -> None:
         layout = QHBoxLayout(self)
@@ -177,7 +169,6 @@ class HistoryView(QWidget):
             self._go_to_branch(item)
 
     def _go_to_branch(self, item: QTreeWidgetItem) -> None:
-        """Go to the end of an item's branch, unless the run is already on that branch."""
         number = _get_branch_number(item)
         if number == self._current_branch:
             return

@@ -47,7 +47,14 @@ class CaptionEditor(QWidget):
         self.remove_button = FlatButton("Remove", "Remove the bookmark from this step", self)
         self.remove_button.clicked.connect(self.remove)
         self.remove_button.installEventFilter(self)
-        self._lay_out()
+
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(MARGIN, 0, MARGIN, 0)
+        layout.addWidget(QLabel(STAR))
+        layout.addWidget(self.caption_field, stretch=3)
+        layout.addWidget(self.answer_field, stretch=2)
+        layout.addWidget(self.done_button)
+        layout.addWidget(self.remove_button)
         self.hide()
 
         session.moved.connect(self._on_moved)
@@ -62,15 +69,6 @@ class CaptionEditor(QWidget):
         field.returnPressed.connect(self.finish)
         field.installEventFilter(self)
         return field
-
-    def _lay_out(self) -> None:
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 0, MARGIN, 0)
-        layout.addWidget(QLabel(STAR))
-        layout.addWidget(self.caption_field, stretch=3)
-        layout.addWidget(self.answer_field, stretch=2)
-        layout.addWidget(self.done_button)
-        layout.addWidget(self.remove_button)
 
     @property
     def has_unsaved_changes(self) -> bool:

@@ -16,7 +16,6 @@ from PyQt6.QtGui import (
     QTextOption,
 )
 
-from emulators.window.model.session import Session
 from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.rich_text import (
     NO_BREAK_SPACE,
@@ -30,7 +29,6 @@ from emulators.window.views.syntax_colors import (
     format_code_line,
     measure_indent,
 )
-from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.fonts import resize_font
 from emulators.window.widgets.theme import Theme
 
@@ -58,32 +56,6 @@ class CodeView(ParagraphView):
         self._monospace_font = make_monospace_font(self.font())
         self._documents: dict[object, QTextDocument] = {}
         """Each file is formatted once, so that a step only moves the highlight."""
-
-    def measure_min_width(self, theme: Theme) -> int:
-        """Return the width that the usual number of columns needs in the smallest font."""
-        return self._measure_width(
-            resize_font(self._monospace_font, _MIN_FONT_SIZE * theme.font_scale)
-        )
-
-    def _measure_width(self, font: QFont) -> int:
-        text_width = QFontMetricsF(font).horizontalAdvance("0") * _COLUMNS
-        return ceil(text_width) + 2 * _TEXT_MARGIN + self.scroll_bar.sizeHint().width()
-
-    def fit_font(self, theme: Theme) -> None:
-        """Use the largest font in which the usual number of columns fits, or else the smallest."""
-        for size in range(_MAX_FONT_SIZE, _MIN_FONT_SIZE - 1, -1):
-            font = resize_font(self._monospace_font, size * theme.font_scale)
-            if self._measure_width(font) <= self.width():
-                break
-        self.setFont(font)
-
-    def forget_sources(self) -> None:
-        """Show nothing, and drop the formatted files."""
-        self.marked = ()
-        self.setDocument(None)
-        for document in self._documents.values():
-            document.deleteLater()
-        self._documents.clear()
 
     def show_source(self, source: Sequence[str], current_number: int | None, theme: Theme) -> None:
         """Show the lines of a file, and highlight the one with `current_number`, counted from 1."""
@@ -132,9 +104,28 @@ class CodeView(ParagraphView):
         document.setHtml("".join(paragraphs))
         return document
 
+    def forget_sources(self) -> None:
+        """Show nothing, and drop the formatted files."""
+        self.marked = ()
+        self.setDocument(None)
+        for document in self._documents.values():
+            document.deleteLater()
+        self._documents.clear()
 
-def create_show_code_button(session: Session) -> FlatButton:
-    """Return a button that reveals the hidden code."""
-    button = FlatButton("Show the code", "Show the program's code to everyone who sees the window")
-    button.clicked.connect(lambda: session.show_code(True))
-    return button
+    def fit_font(self, theme: Theme) -> None:
+        """Use the largest font in which the usual number of columns fits, or else the smallest."""
+        for size in range(_MAX_FONT_SIZE, _MIN_FONT_SIZE - 1, -1):
+            font = resize_font(self._monospace_font, size * theme.font_scale)
+            if self._measure_width(font) <= self.width():
+                break
+        self.setFont(font)
+
+    def measure_min_width(self, theme: Theme) -> int:
+        """Return the width that the usual number of columns needs in the smallest font."""
+        return self._measure_width(
+            resize_font(self._monospace_font, _MIN_FONT_SIZE * theme.font_scale)
+        )
+
+    def _measure_width(self, font: QFont) -> int:
+        text_width = QFontMetricsF(font).horizontalAdvance("0") * _COLUMNS
+        return ceil(text_width) + 2 * _TEXT_MARGIN + self.scroll_bar.sizeHint().width()

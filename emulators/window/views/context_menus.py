@@ -92,7 +92,6 @@ def _add_offer(menu: QMenu, session: Session, offer: Offer, form_parent: QWidget
 
 
 def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
-    """Add a submenu that asks where a device is waiting, or why it has an annotation."""
     why_menu = add_submenu(menu, "Why")
     device_subject = subjects.device(device.index)
     add_item(why_menu, "Where is it waiting?", partial(session.ask, device_subject))

@@ -23,9 +23,6 @@ from emulators.window.model.session import Session
 from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.widgets.qt_helpers import describe_widget, fit_to_screen
 
-_KEYS_DIALOG_WIDTH = 940
-_KEYS_DIALOG_HEIGHT = 640
-
 # The keys of these two tables are HTML-escaped when they are shown. Their values are HTML.
 _COMMAND_EXAMPLES = {
     "goto 12": "go to step 12",
@@ -62,22 +59,20 @@ class KeysDialog(QDialog):
         layout = QVBoxLayout(self)
         layout.addWidget(self.table)
         layout.addWidget(buttons)
-        fit_to_screen(self, _KEYS_DIALOG_WIDTH, _KEYS_DIALOG_HEIGHT)
+        fit_to_screen(self, width=940, height=640)
 
         session.theme_changed.connect(self._fill_table)
         self._fill_table()
 
     def _fill_table(self) -> None:
-        """List the keys. Unless the run is a read-only story, also list the typed actions."""
         is_story = self._session.story is not None
         html = format_controls_html(self._session.theme, is_story)
-        if not is_story:
+        if not is_story:  # A story is read-only.
             html += f"<h3>Actions that you can type</h3>{_format_action_table()}"
         self.table.setHtml(html)
 
 
 def _format_action_table() -> str:
-    """Return an HTML table of all actions that can be typed, with an example of each."""
     rows = "".join(
         f"<tr><td><b>{syntax.keyword} {syntax.usage}</b>&nbsp;&nbsp;</td>"
         f"<td>{_format_help_text(syntax.description)}&nbsp;&nbsp;</td>"
@@ -115,7 +110,6 @@ def create_question_dialog(session: Session, parent: QWidget) -> QInputDialog:
 
 
 def _create_input_dialog(title: str, help_html: str, parent: QWidget) -> QInputDialog:
-    """Return a dialog for one line of text, which deletes itself when it is closed."""
     dialog = QInputDialog(parent)
     dialog.setWindowTitle(title)
     dialog.setLabelText(help_html)
@@ -124,7 +118,6 @@ def _create_input_dialog(title: str, help_html: str, parent: QWidget) -> QInputD
 
 
 def _format_examples(examples: Mapping[str, str]) -> str:
-    """Return an HTML table with each example in bold, and its explanation beside it."""
     rows = "".join(
         f"<tr><td><b>{escape(example)}</b>&nbsp;&nbsp;</td><td>{explanation}</td></tr>"
         for example, explanation in examples.items()

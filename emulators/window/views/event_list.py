@@ -23,43 +23,6 @@ _TYPING_DELAY_MILLISECONDS = 150
 _SPACING = 4
 
 
-class EventFilter(QSortFilterProxyModel):
-    """Filters the table of events by device, by kind and by text."""
-
-    def __init__(self, table: EventTable, parent: QObject | None = None) -> None:
-        super().__init__(parent)
-        self._table = table
-        self._device = NOBODY
-        self._kind = ""
-        self._search_text = ""
-        self.setSourceModel(table)
-
-    def set_criteria(self, device: int, kind: str, text: str) -> None:
-        """Show only the events that involve a device, are of a kind and contain a text.
-
-        `kind` may also be a message type. A negative device or an empty string matches all events.
-        """
-        self._device = device
-        self._kind = kind
-        self._search_text = text.casefold()
-        self.invalidate()
-
-    def filterAcceptsRow(self, row: int, parent: QModelIndex) -> bool:  # noqa: N802
-        """Return whether the event in a row meets all criteria."""
-        has_device = self._device >= 0
-        if not (has_device or self._kind or self._search_text):
-            return True
-        event = self._table.get_event(row)
-        if has_device and self._device not in (event.device, event.source, event.destination):
-            return False
-        if self._kind and self._kind not in (event.kind, event.type):
-            return False
-        if not self._search_text:
-            return True
-        sentence = format_event_row(event, self._table.session.names)
-        return self._search_text in f"{event.type} {sentence}".casefold()
-
-
 class EventView(QWidget):
     """The list of events below the fields of its filter. Without a selection, it shows the last."""
 
@@ -68,7 +31,13 @@ class EventView(QWidget):
         self.session = session
         self.table = EventTable(session, self)
         self.filtered = EventFilter(self.table, self)
-        self.list = self._create_list()
+        self.list = TableView(
+            "Events", "All events of the run; select one to see it everywhere", self
+        )
+        self.list.show_model(self.filtered, _WIDEST_TEXTS)
+        self.list.on_enter(lambda index: session.go_to_event(self._get_event_row(index)))
+        self.list.on_select(self._on_list_row_selected)
+
         self.device = self._create_drop_down()
         self.kind = self._create_drop_down()
         self.text = LineEdit(self)
@@ -87,13 +56,6 @@ class EventView(QWidget):
         session.message_selected.connect(self._deselect_other_message)
         session.moved.connect(self._on_moved)
 
-    def _create_list(self) -> TableView:
-        view = TableView("Events", "All events of the run; select one to see it everywhere", self)
-        view.show_model(self.filtered, _WIDEST_TEXTS)
-        view.on_enter(lambda index: self.session.go_to_event(self._get_event_row(index)))
-        view.on_select(self._on_list_row_selected)
-        return view
-
     def _create_drop_down(self) -> QComboBox:
         drop_down = QComboBox(self)
         drop_down.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToContents)
@@ -102,7 +64,6 @@ class EventView(QWidget):
         return drop_down
 
     def _lay_out(self) -> None:
-        """Put the fields of the filter, each with a label, in a bar above the list."""
         fields = (
             ("&Device", self.device, "Show only the events of one device"),
             ("&Kind", self.kind, "Show only the events of one kind or message type"),
@@ -136,7 +97,6 @@ class EventView(QWidget):
     # -- the filter
 
     def _apply_filter(self) -> None:
-        """Filter the list by the values of the fields, and keep the selected event in view."""
         # The first item of both drop-down lists is "all".
         device_index = self.device.currentIndex() - 1
         kind = self.kind.currentText() if self.kind.currentIndex() > 0 else ""
@@ -144,7 +104,6 @@ class EventView(QWidget):
         self.show_row(self.session.selected_row)
 
     def _update_device_choices(self, snapshot: Snapshot) -> None:
-        """Fill the drop-down list of devices again if their number has changed."""
         listed_device_count = self.device.count() - 1  # The first item is "all".
         if listed_device_count != len(snapshot.devices):
             names = [device.name or str(device.index) for device in snapshot.devices]
@@ -194,3 +153,40 @@ class EventView(QWidget):
             self.list.scrollTo(list_index)
         else:
             self.list.highlight_row(None)
+
+
+class EventFilter(QSortFilterProxyModel):
+    """Filters the table of events by device, by kind and by text."""
+
+    def __init__(self, table: EventTable, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self._table = table
+        self._device = NOBODY
+        self._kind = ""
+        self._search_text = ""
+        self.setSourceModel(table)
+
+    def set_criteria(self, device: int, kind: str, text: str) -> None:
+        """Show only the events that involve a device, are of a kind and contain a text.
+
+        `kind` may also be a message type. A negative device or an empty string matches all events.
+        """
+        self._device = device
+        self._kind = kind
+        self._search_text = text.casefold()
+        self.invalidate()
+
+    def filterAcceptsRow(self, row: int, parent: QModelIndex) -> bool:  # noqa: N802
+        """Return whether the event in a row meets all criteria."""
+        has_device = self._device >= 0
+        if not (has_device or self._kind or self._search_text):
+            return True
+        event = self._table.get_event(row)
+        if has_device and self._device not in (event.device, event.source, event.destination):
+            return False
+        if self._kind and self._kind not in (event.kind, event.type):
+            return False
+        if not self._search_text:
+            return True
+        sentence = format_event_row(event, self._table.session.names)
+        return self._search_text in f"{event.type} {sentence}".casefold()

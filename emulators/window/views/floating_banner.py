@@ -53,18 +53,15 @@ class FloatingBanner(Banner):
     def _update_geometry(self) -> None:
         self.raise_()
         for widget in self._coverable_widgets:
-            rect = self._map_widget_rect(widget)
+            rect = QRect(widget.mapTo(self.parentWidget(), QPoint(0, 0)), widget.size())
             overhang = max(0, self.heightForWidth(rect.width()) - rect.height())
             if widget.isVisible() and overhang <= _GAP:
                 self.setGeometry(rect.adjusted(0, -overhang, 0, 0))
                 self.spacer.setMaximumHeight(0)
                 return
+
+        # The text fits over neither, so make room for it.
         width = self.spacer.width() - 2 * MARGIN
         height = self.heightForWidth(width)
         self.spacer.setMaximumHeight(height + _GAP)
         self.setGeometry(MARGIN, self.spacer.y() + self.spacer.height() - height, width, height)
-
-    def _map_widget_rect(self, widget: QWidget) -> QRect:
-        """Return the bounds of a widget in the coordinates of the banner's parent."""
-        top_left = widget.mapTo(self.parentWidget(), QPoint(0, 0))
-        return QRect(top_left, widget.size())

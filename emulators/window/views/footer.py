@@ -233,7 +233,6 @@ class Hint(QLabel):
 
 
 def _choose_step_hint(session: Session, snapshot: Snapshot, is_lecture_view: bool) -> Wordings:
-    """Return the wordings of the hint that is most useful at a step."""
     is_story = session.story is not None
     if has_open_question(snapshot):
         if is_story:

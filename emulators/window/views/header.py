@@ -37,85 +37,6 @@ _PRELIMINARY_NOTE = "✓ means not violated so far. Some properties can only be 
 _SEED_PATTERN = re.compile(r", seed -?\d+")
 
 
-class Indicator(FlatButton):
-    """Says in a few words whether the properties hold. It looks like text, but is a button."""
-
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__("", "", parent)
-        self.label = Label("", NEUTRAL)
-        self._color = ""
-
-    def show_label(self, label: Label, theme: Theme) -> None:
-        """Show a label in the color of its verdict, with a tooltip that says what a click does."""
-        self.label = label
-        self._color = theme.get_tone_color(label.tone) if label.tone else theme.muted
-        self.setText(label.text)
-        self.setAccessibleName(f"Properties: {label.text}")
-        has_violation = label.step != NO_STEP
-        self.setToolTip(f"Go to step {label.step}" if has_violation else "List all properties")
-        self.update()
-
-    def measure_label(self, label: Label) -> int:
-        """Return the width that the indicator would need for a label."""
-        width = measure_text_width(self.font(), label.text, bold=label.tone == BAD)
-        return width + 2 * _INDICATOR_PADDING_X
-
-    def sizeHint(self) -> QSize:  # noqa: N802
-        """Return the size of the text, with room for the focus mark."""
-        height = self.fontMetrics().height() + 2 * _INDICATOR_PADDING_Y
-        return QSize(self.measure_label(self.label), height)
-
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the text without a frame, and in bold for a violation."""
-        font = self.font()
-        font.setBold(self.label.tone == BAD)
-        with QPainter(self) as painter:
-            painter.setFont(font)
-            painter.setPen(make_color(self._color))
-            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.label.text)
-            if self.hasFocus():
-                paint_focus_mark(painter, self)
-
-
-class PropertyListing(QTextBrowser):
-    """A popup that lists every property of the run with its status."""
-
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setWindowFlag(Qt.WindowType.Popup)
-        describe_widget(self, "All properties", "Each property, and what it has found so far")
-
-    def pop_up(self, html: str, anchor: QWidget) -> None:
-        """Show a text below the right end of the widget `anchor`, keeping it inside the window."""
-        window = anchor.window()
-        assert window is not None
-        self.setFont(resize_font(anchor.font(), MIN_LEGIBLE_SIZE))
-        self.setHtml(html)
-
-        width = min(anchor.width() - 2 * MARGIN, _MAX_LISTING_WIDTH)
-        top_left = QPoint(anchor.width() - MARGIN - width, anchor.height())
-        max_height = window.height() - anchor.mapTo(window, top_left).y() - MARGIN
-        self.resize(width, min(self._wrap_to_width(width), max_height))
-        self.move(anchor.mapToGlobal(top_left))
-        self.show()
-        self.setFocus()
-
-    def _wrap_to_width(self, width: int) -> int:
-        """Wrap the text for a popup of this width, and return the height that it then needs."""
-        document = self.document()
-        assert document is not None
-        document.setDocumentMargin(MARGIN / 2)
-        document.setTextWidth(width - MARGIN)
-        return ceil(document.size().height()) + 2 * self.frameWidth()
-
-    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Close the popup on Escape, or on I, which is the key that opens it."""
-        if event is not None and event.key() in (Qt.Key.Key_Escape, Qt.Key.Key_I):
-            self.close()
-        else:
-            super().keyPressEvent(event)
-
-
 class Header(QWidget):
     """Shows the `title` of the run, and an `indicator` that opens the `listing` of its properties.
 
@@ -197,7 +118,6 @@ class Header(QWidget):
         return list_indicator_labels(snapshot.lights, snapshot.ended, snapshot.step.failure)
 
     def _choose_label(self, labels: Sequence[Label], max_width: int) -> Label:
-        """Return the first label that fits into a width, or else the last and shortest one."""
         for label in labels:
             if self.indicator.measure_label(label) <= max_width:
                 return label
@@ -227,6 +147,83 @@ class Header(QWidget):
             self._session.request("go_to", violation_step)
         else:
             self.open_listing()
+
+
+class Indicator(FlatButton):
+    """Says in a few words whether the properties hold. It looks like text, but is a button."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__("", "", parent)
+        self.label = Label("", NEUTRAL)
+        self._color = ""
+
+    def show_label(self, label: Label, theme: Theme) -> None:
+        """Show a label in the color of its verdict, with a tooltip that says what a click does."""
+        self.label = label
+        self._color = theme.get_tone_color(label.tone) if label.tone else theme.muted
+        self.setText(label.text)
+        self.setAccessibleName(f"Properties: {label.text}")
+        has_violation = label.step != NO_STEP
+        self.setToolTip(f"Go to step {label.step}" if has_violation else "List all properties")
+        self.update()
+
+    def measure_label(self, label: Label) -> int:
+        """Return the width that the indicator would need for a label."""
+        width = measure_text_width(self.font(), label.text, bold=label.tone == BAD)
+        return width + 2 * _INDICATOR_PADDING_X
+
+    def sizeHint(self) -> QSize:  # noqa: N802
+        """Return the size of the text, with room for the focus mark."""
+        height = self.fontMetrics().height() + 2 * _INDICATOR_PADDING_Y
+        return QSize(self.measure_label(self.label), height)
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the text without a frame, and in bold for a violation."""
+        font = self.font()
+        font.setBold(self.label.tone == BAD)
+        with QPainter(self) as painter:
+            painter.setFont(font)
+            painter.setPen(make_color(self._color))
+            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.label.text)
+            if self.hasFocus():
+                paint_focus_mark(painter, self)
+
+
+class PropertyListing(QTextBrowser):
+    """A popup that lists every property of the run with its status."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setWindowFlag(Qt.WindowType.Popup)
+        describe_widget(self, "All properties", "Each property, and what it has found so far")
+
+    def pop_up(self, html: str, anchor: QWidget) -> None:
+        """Show a text below the right end of the widget `anchor`, keeping it inside the window."""
+        window = anchor.window()
+        assert window is not None
+        self.setFont(resize_font(anchor.font(), MIN_LEGIBLE_SIZE))
+        self.setHtml(html)
+
+        width = min(anchor.width() - 2 * MARGIN, _MAX_LISTING_WIDTH)
+        document = self.document()
+        assert document is not None
+        document.setDocumentMargin(MARGIN / 2)
+        document.setTextWidth(width - MARGIN)
+        needed_height = ceil(document.size().height()) + 2 * self.frameWidth()
+
+        top_left = QPoint(anchor.width() - MARGIN - width, anchor.height())
+        max_height = window.height() - anchor.mapTo(window, top_left).y() - MARGIN
+        self.resize(width, min(needed_height, max_height))
+        self.move(anchor.mapToGlobal(top_left))
+        self.show()
+        self.setFocus()
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Close the popup on Escape, or on I, which is the key that opens it."""
+        if event is not None and event.key() in (Qt.Key.Key_Escape, Qt.Key.Key_I):
+            self.close()
+        else:
+            super().keyPressEvent(event)
 
 
 def _format_listing(lights: Sequence[Light], has_ended: bool, theme: Theme) -> str:

@@ -177,141 +177,26 @@ class Headline(QWidget):
         if self._session.snapshot is None:
             self.show_step(_FAILED_TO_START_STEP)
 
-    # -- the texts
-
-    @property
-    def _is_editing(self) -> bool:
-        """Whether the caption editor is open."""
-        return self._editor_height > 0
-
-    @property
-    def _is_key_step(self) -> bool:
-        """Whether the headline is itself the last key moment."""
-        return self._step.key_moment == KeyMoment(self._step.sentence, self._step.number)
-
-    @property
-    def _sentence(self) -> Sentence:
-        """The sentence of the step, or of its whole broadcast if that counts as one step."""
-        broadcast = self._step.broadcast
-        if broadcast is not None and self._session.step_filter.broadcasts:
-            return broadcast.sentence
-        return self._step.sentence
-
-    def _style_sentence(self, size: float, bold: bool = True) -> list[Span]:
-        """Return the sentence of the step in a font size, and in the color of its verdict."""
-        theme = self._session.theme
-        return style_parts(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
-
-    def _get_current_caption(self) -> ScalableText | None:
-        """Return the caption of the step, or None if it has none or that is being edited."""
-        snapshot = self._session.snapshot
-        if snapshot is None or snapshot.caption is None or self._is_editing:
-            return None
-        return self._make_scalable_caption(snapshot.caption, is_answered=snapshot.is_answered)
-
-    def _make_scalable_caption(self, caption: Caption, *, is_answered: bool) -> ScalableText:
-        """Return a caption for any font size. In a presentation it is the lead, and so bold."""
-        session = self._session
-        return partial(
-            style_caption,
-            caption,
-            session.theme,
-            is_answered=is_answered,
-            bold=session.is_presented,
-        )
-
-    @property
-    def _highlight_color(self) -> str:
-        """The background of a key moment."""
-        theme = self._session.theme
-        return blend(theme.window, theme.lit, _HIGHLIGHT_STRENGTH)
-
-    # -- fitting the texts
-
-    @property
-    def _text_width(self) -> float:
-        return self.width() - 2.0 * MARGIN
-
-    @property
-    def _font_sizes(self) -> _FontSizes:
-        """The preferred font sizes for the current width and view."""
-        size_by_font = _LEAD_SIZE_PER_FONT_SIZE * self.fontInfo().pixelSize()
-        size_by_width = _LEAD_SIZE_PER_WIDTH * self.width()
-        lead_size = min(_MAX_LEAD_SIZE, max(size_by_font, size_by_width))
-        if not (self._is_lecture_view or self._session.is_presented):
-            lead_size *= _FULL_VIEW_SCALE
-        return _FontSizes(
-            lead=lead_size,
-            note=max(MIN_LEGIBLE_SIZE, _NOTE_SCALE * lead_size),
-            key_moment=max(MIN_LEGIBLE_SIZE, _KEY_MOMENT_SCALE * lead_size),
-        )
-
-    def _fit_on_one_line(self, text: ScalableText, max_size: float) -> TextBlock:
-        """Shrink a text until it fits on one line. In the smallest font, it wraps instead."""
-        return fit_text_block(text, max_size, self.font(), self._text_width)
-
-    def _fit_lead(self, text: ScalableText, height: float) -> TextBlock:
-        """Lay out the lead, which is the large text of the headline, within `height` pixels.
-
-        A single line is preferred. If that would need too small a font, the text wraps instead.
-        """
-        preferred_size = self._font_sizes.lead
-        line_height = estimate_line_height(self.font(), preferred_size)
-        height_ratio = (height + _ROUNDING_SLACK) / line_height
-        max_size = preferred_size * min(1.0, height_ratio)
-        block = self._fit_on_one_line(text, max_size)
-        if block.line_count > 1 or block.size < _MIN_ONE_LINE_SCALE * preferred_size:
-            return fit_text_block(text, max_size, self.font(), self._text_width, height)
-        return block
-
-    def _fit_key_moment(self, key_moment: KeyMoment) -> TextBlock:
-        text = partial(style_key_moment, key_moment, self._session.theme)
-        return self._fit_on_one_line(text, self._font_sizes.key_moment)
-
-    def _fit_notes(self, notes: Sequence[Sentence], *, keeps_all: bool) -> TextBlock | None:
-        """Return the notes as one block, or None if there are none.
-
-        If `keeps_all` is false, notes are dropped from the front until the rest fit on a line or
-        only one is left.
-        """
-        block = None
-        for dropped_count in range(len(notes)):
-            text = partial(style_notes, notes[dropped_count:], self._session.theme)
-            block = self._fit_on_one_line(text, self._font_sizes.note)
-            if keeps_all or block.line_count == 1:
-                break
-        return block
-
-    def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
-        """Lay out the large text (the lead) and the small note below it, within `height` pixels.
-
-        The lead is the step's sentence, and the note is its caption or its reasons. In a
-        presentation, caption and sentence swap roles. The note is None if there is none, or if it
-        is not essential and would leave the lead too little height.
-        """
-        caption = self._get_current_caption()
-        note_size = self._font_sizes.note
-        lead_text: ScalableText = self._style_sentence
-        is_note_essential = self._step.is_end or is_failure_step(self._step)
-        if self._is_editing:
-            note = None
-        elif caption is None:
-            note = self._fit_notes(list_notes(self._step), keeps_all=is_note_essential)
-        elif self._session.is_presented:
-            lead_text = caption
-            note = self._fit_on_one_line(partial(self._style_sentence, bold=False), note_size)
-        else:
-            is_note_essential = True
-            note = self._fit_on_one_line(caption, note_size)
-
-        height_for_lead = height if note is None else height - note.height
-        lead = self._fit_lead(lead_text, height_for_lead)
-        is_lead_squeezed = lead.size < _MIN_LEAD_SIZE or lead.height > height_for_lead
-        if is_lead_squeezed and not is_note_essential:
-            return self._fit_lead(lead_text, height), None
-        return lead, note
-
     # -- placing the texts
+
+    def _lay_out(self) -> None:
+        """Fit and place all lines for the current step, and set the height of the headline."""
+        step = self._step
+        steady_height = self._get_steady_height()
+        upper_height = steady_height - self._editor_height  # This is for the lead and the note.
+        key_moment_block = None
+        if step.key_moment is not None and not self._is_key_step and not self._is_editing:
+            key_moment_block = self._fit_key_moment(step.key_moment)
+            upper_height -= key_moment_block.height + 2 * _PADDING
+
+        note_bottom = self._place_lead_and_note(upper_height)
+        key_moment_top = max(note_bottom, upper_height) + _PADDING
+        output_top = self.key_moment.show_block(
+            key_moment_block, key_moment_top, self._highlight_color
+        )
+        bottom = self.output.show_block(self._build_output_block(), output_top)
+        self.setFixedHeight(ceil(max(steady_height + _PADDING, bottom + self._editor_height)))
+        self._update_descriptions()
 
     def _get_steady_height(self) -> float:
         """Return the height that the headline keeps at all steps. It is measured only if needed."""
@@ -343,30 +228,6 @@ class Headline(QWidget):
         lead_height = estimate_line_height(self.font(), sizes.lead)
         return lead_height + note_height + key_moment_height + 2 * _PADDING
 
-    def _lay_out(self) -> None:
-        """Fit and place all lines for the current step, and set the height of the headline."""
-        step = self._step
-        steady_height = self._get_steady_height()
-        upper_height = steady_height - self._editor_height  # This is for the lead and the note.
-        key_moment_block = None
-        if step.key_moment is not None and not self._is_key_step and not self._is_editing:
-            key_moment_block = self._fit_key_moment(step.key_moment)
-            upper_height -= key_moment_block.height + 2 * _PADDING
-
-        note_bottom = self._place_lead_and_note(upper_height)
-        key_moment_top = max(note_bottom, upper_height) + _PADDING
-        output_top = self.key_moment.show_block(
-            key_moment_block, key_moment_top, self._highlight_color
-        )
-        bottom = self.output.show_block(self._build_output_block(), output_top)
-        self.setFixedHeight(ceil(max(steady_height + _PADDING, bottom + self._editor_height)))
-        self._update_descriptions()
-
-    def _build_output_block(self) -> TextBlock | None:
-        """Return the program's last output before a failure, or None if the step has none."""
-        spans = style_output(self._step, self._session.theme, MIN_LEGIBLE_SIZE)
-        return TextBlock(spans, self.font(), self._text_width) if spans else None
-
     def _place_lead_and_note(self, height: float) -> float:
         """Place the lead and the note within a height, and return the y at which they end."""
         lead, note = self._fit_lead_and_note(height)
@@ -387,8 +248,144 @@ class Headline(QWidget):
         is_lead_a_caption = self._session.is_presented and bool(self.caption)
         return self._is_key_step and not is_lead_a_caption and not is_failure_step(self._step)
 
+    def _build_output_block(self) -> TextBlock | None:
+        """Return the program's last output before a failure, or None if the step has none."""
+        spans = style_output(self._step, self._session.theme, MIN_LEGIBLE_SIZE)
+        return TextBlock(spans, self.font(), self._text_width) if spans else None
+
     def _update_descriptions(self) -> None:
         """Update the text for screen readers, and the tooltip, which has even the dropped notes."""
         self.setAccessibleDescription(self.spoken_text)
         notes = [to_plain_text(note) for note in list_notes(self._step)]
         self.setToolTip(to_tooltip_html("\n".join(notes)))
+
+    # -- fitting the texts
+
+    def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
+        """Lay out the large text (the lead) and the small note below it, within `height` pixels.
+
+        The note is None if there is none, or if it is not essential and would leave the lead too
+        little height.
+        """
+        caption = self._get_current_caption()
+        note_size = self._font_sizes.note
+        lead_text: ScalableText = self._style_sentence
+        is_note_essential = self._step.is_end or is_failure_step(self._step)
+        if self._is_editing:
+            note = None
+        elif caption is None:
+            note = self._fit_notes(list_notes(self._step), keeps_all=is_note_essential)
+        elif self._session.is_presented:
+            lead_text = caption
+            note = self._fit_on_one_line(partial(self._style_sentence, bold=False), note_size)
+        else:
+            is_note_essential = True
+            note = self._fit_on_one_line(caption, note_size)
+
+        height_for_lead = height if note is None else height - note.height
+        lead = self._fit_lead(lead_text, height_for_lead)
+        is_lead_squeezed = lead.size < _MIN_LEAD_SIZE or lead.height > height_for_lead
+        if is_lead_squeezed and not is_note_essential:
+            return self._fit_lead(lead_text, height), None
+        return lead, note
+
+    def _fit_lead(self, text: ScalableText, height: float) -> TextBlock:
+        """Lay out the lead within `height` pixels.
+
+        A single line is preferred. If that would need too small a font, the text wraps instead.
+        """
+        preferred_size = self._font_sizes.lead
+        line_height = estimate_line_height(self.font(), preferred_size)
+        height_ratio = (height + _ROUNDING_SLACK) / line_height
+        max_size = preferred_size * min(1.0, height_ratio)
+        block = self._fit_on_one_line(text, max_size)
+        if block.line_count > 1 or block.size < _MIN_ONE_LINE_SCALE * preferred_size:
+            return fit_text_block(text, max_size, self.font(), self._text_width, height)
+        return block
+
+    def _fit_notes(self, notes: Sequence[Sentence], *, keeps_all: bool) -> TextBlock | None:
+        """Return the notes as one block, or None if there are none.
+
+        If `keeps_all` is false, notes are dropped from the front until the rest fit on a line or
+        only one is left.
+        """
+        block = None
+        for dropped_count in range(len(notes)):
+            text = partial(style_notes, notes[dropped_count:], self._session.theme)
+            block = self._fit_on_one_line(text, self._font_sizes.note)
+            if keeps_all or block.line_count == 1:
+                break
+        return block
+
+    def _fit_key_moment(self, key_moment: KeyMoment) -> TextBlock:
+        text = partial(style_key_moment, key_moment, self._session.theme)
+        return self._fit_on_one_line(text, self._font_sizes.key_moment)
+
+    def _fit_on_one_line(self, text: ScalableText, max_size: float) -> TextBlock:
+        """Shrink a text until it fits on one line. In the smallest font, it wraps instead."""
+        return fit_text_block(text, max_size, self.font(), self._text_width)
+
+    @property
+    def _font_sizes(self) -> _FontSizes:
+        """The preferred font sizes for the current width and view."""
+        size_by_font = _LEAD_SIZE_PER_FONT_SIZE * self.fontInfo().pixelSize()
+        size_by_width = _LEAD_SIZE_PER_WIDTH * self.width()
+        lead_size = min(_MAX_LEAD_SIZE, max(size_by_font, size_by_width))
+        if not (self._is_lecture_view or self._session.is_presented):
+            lead_size *= _FULL_VIEW_SCALE
+        return _FontSizes(
+            lead=lead_size,
+            note=max(MIN_LEGIBLE_SIZE, _NOTE_SCALE * lead_size),
+            key_moment=max(MIN_LEGIBLE_SIZE, _KEY_MOMENT_SCALE * lead_size),
+        )
+
+    @property
+    def _text_width(self) -> float:
+        return self.width() - 2.0 * MARGIN
+
+    # -- the texts
+
+    @property
+    def _is_editing(self) -> bool:
+        return self._editor_height > 0
+
+    @property
+    def _is_key_step(self) -> bool:
+        """Whether the headline is itself the last key moment."""
+        return self._step.key_moment == KeyMoment(self._step.sentence, self._step.number)
+
+    @property
+    def _sentence(self) -> Sentence:
+        """The sentence of the step, or of its whole broadcast if that counts as one step."""
+        broadcast = self._step.broadcast
+        if broadcast is not None and self._session.step_filter.broadcasts:
+            return broadcast.sentence
+        return self._step.sentence
+
+    def _style_sentence(self, size: float, bold: bool = True) -> list[Span]:
+        theme = self._session.theme
+        return style_parts(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
+
+    def _get_current_caption(self) -> ScalableText | None:
+        """Return the caption of the step, or None if it has none or that is being edited."""
+        snapshot = self._session.snapshot
+        if snapshot is None or snapshot.caption is None or self._is_editing:
+            return None
+        return self._make_scalable_caption(snapshot.caption, is_answered=snapshot.is_answered)
+
+    def _make_scalable_caption(self, caption: Caption, *, is_answered: bool) -> ScalableText:
+        """Return a caption for any font size. In a presentation it is the lead, and so bold."""
+        session = self._session
+        return partial(
+            style_caption,
+            caption,
+            session.theme,
+            is_answered=is_answered,
+            bold=session.is_presented,
+        )
+
+    @property
+    def _highlight_color(self) -> str:
+        """The background of a key moment."""
+        theme = self._session.theme
+        return blend(theme.window, theme.lit, _HIGHLIGHT_STRENGTH)

@@ -36,21 +36,12 @@ def list_notes(step: Step) -> list[Sentence]:
     notes = [tuple(parts) for is_separator, parts in groups if not is_separator]
     if notes:
         # The last note is worded to lead up to the sentence, but here it comes after it.
-        notes[-1] = _remove_final_colon(notes[-1])
+        *first_parts, last_part = notes[-1]
+        text = last_part.text.removesuffix(":")
+        notes[-1] = (*first_parts, Part(text, last_part.device, last_part.is_message))
     if step.detail and not get_clock_text(step):
         notes.append((Part(step.detail),))
     return notes
-
-
-def _remove_final_colon(sentence: Sentence) -> Sentence:
-    *first_parts, last_part = sentence
-    text = last_part.text.removesuffix(":")
-    return (*first_parts, Part(text, last_part.device, last_part.is_message))
-
-
-def _remove_message_tints(sentence: Sentence) -> list[Part]:
-    """Return a sentence whose messages keep their senders' colors, but get no background."""
-    return [Part(part.text, part.device) for part in sentence]
 
 
 def style_notes(notes: Sequence[Sentence], theme: Theme, size: float) -> list[Span]:
@@ -61,6 +52,11 @@ def style_notes(notes: Sequence[Sentence], theme: Theme, size: float) -> list[Sp
             parts.append(NOTE_SEPARATOR)
         parts.extend(_remove_message_tints(note))
     return style_parts(parts, theme, size, theme.muted)
+
+
+def _remove_message_tints(sentence: Sentence) -> list[Part]:
+    """Return a sentence whose messages keep their senders' colors, but get no background."""
+    return [Part(part.text, part.device) for part in sentence]
 
 
 def style_caption(

@@ -7,7 +7,7 @@ from html import escape
 from pathlib import Path
 from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, Qt, QUrl
+from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtWidgets import QSizePolicy, QSplitter, QWidget
 
 from emulators.base.device_names import capitalize_first, device_name
@@ -27,7 +27,6 @@ from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
 _MAX_LISTED_MESSAGES = 200
-_RESULTS_HEADING = "Results\n"
 _FIRST_TAB = 0
 _SIDE_MARGIN = 4
 _CARD_PADDING = 4
@@ -75,17 +74,14 @@ class Inspector(QSplitter):
         fill_splitter(self, {self.code_tab: CODE_SHARE, self.tabs: STATE_SHARE})
         self.setContentsMargins(_SIDE_MARGIN, 0, _SIDE_MARGIN, 0)
         self.code_tab.setVisible(session.shows_code)
-        self._connect_signals()
 
-    def _connect_signals(self) -> None:
-        session = self.session
         self.state.asked.connect(session.ask)
-        self.messages.anchorClicked.connect(self._ask_about_message)
-        self.tabs.currentChanged.connect(lambda index: self.refresh())
+        self.messages.anchorClicked.connect(lambda link: session.ask(int(link.toString())))
+        self.tabs.currentChanged.connect(self.refresh)
         session.code_toggled.connect(self._on_code_toggled)
-        session.moved.connect(lambda snapshot: self.refresh())
-        session.device_selected.connect(lambda index: self.refresh())
-        session.theme_changed.connect(lambda theme: self.refresh())
+        session.moved.connect(self.refresh)
+        session.device_selected.connect(self.refresh)
+        session.theme_changed.connect(self.refresh)
 
     @property
     def width_for_code(self) -> int:
@@ -129,7 +125,7 @@ class Inspector(QSplitter):
         if device is None or snapshot is None or not self.isVisible():
             return
         is_error = device.index == find_raising_device(snapshot.step)
-        results = None if is_error else self._find_results()
+        results = None if is_error else self._find_results(snapshot)
         title = self._format_state_title(device.index) if results is None else "Results"
         self.tabs.setTabText(_FIRST_TAB, title)
 
@@ -142,12 +138,11 @@ class Inspector(QSplitter):
         if session.shows_code:
             self._show_code(snapshot, device.place)
 
-    def _find_results(self) -> str | None:
+    def _find_results(self, snapshot: Snapshot) -> str | None:
         """Return the results that an ended run has printed, unless a device is selected."""
-        snapshot = self.session.snapshot
-        if snapshot is None or not snapshot.ended or self.session.selected_device != NO_SELECTION:
+        if not snapshot.ended or self.session.selected_device != NO_SELECTION:
             return None
-        _, heading, results = snapshot.output.rpartition(_RESULTS_HEADING)
+        _, heading, results = snapshot.output.rpartition("Results\n")
         return results if heading else None
 
     def _format_state_title(self, device_index: int) -> str:
@@ -224,10 +219,6 @@ class Inspector(QSplitter):
             html = escape(f"{message.text} {preposition} {peer_name}")
             lines.append(format_link(str(message.serial), html, self.session.theme.text))
         return "<br>".join(lines)
-
-    def _ask_about_message(self, link: QUrl) -> None:
-        serial = int(link.toString())
-        self.session.ask(serial)
 
 
 def _find_class_line(source: Sequence[str], name: str) -> int | None:

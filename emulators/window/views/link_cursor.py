@@ -92,7 +92,6 @@ class LinkCursor(QObject):
             self._view.setTextCursor(cursor)
 
     def _find_links(self) -> list[_TextLink]:
-        """Return all links of the view, in the order of its text."""
         document = self._view.document()
         assert document is not None
         links = []

@@ -77,6 +77,7 @@ class MainArea(QSplitter):
     The side pane is in a column to the right of the pictures, and the other two are below them.
     If the area is too low for that, they join the column. Beside code, the lists always do, so
     that Tab does not move the pictures. Unless the window is tall, they then replace the state.
+    Every change of the situation ends in `make_room`.
     """
 
     def __init__(
@@ -125,7 +126,6 @@ class MainArea(QSplitter):
         self._connect_signals()
 
     def _lay_out(self) -> None:
-        """Put the pictures and the panes into their initial places."""
         fill_splitter(self._stack, {self.pictures: 2, self.answer: 1, self.lists: 1})
         fill_splitter(self._column, {self.side: 1})
         fill_splitter(self, {self._stack: 1, self._column: 1})
@@ -145,7 +145,7 @@ class MainArea(QSplitter):
 
     def _connect_signals(self) -> None:
         self.lists.installEventFilter(self)
-        self._session.compared.connect(lambda comparison: self.make_room())
+        self._session.compared.connect(self.make_room)
         self._session.code_toggled.connect(self._on_code_toggled)
         self._questions.changed.connect(self._on_answer_changed)
         # This is queued because the network emits it in the middle of its layout.
@@ -171,109 +171,7 @@ class MainArea(QSplitter):
         """Forget that the network was crowded. Call this when another run is opened."""
         self._is_network_crowded = False
 
-    # -- events
-
-    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Move the panes to where they have room."""
-        super().resizeEvent(event)
-        self._placement_timer.start()
-
-    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Divide the space again when the lists are opened or closed."""
-        if event is not None and event.type() in _VISIBILITY_EVENTS:
-            self.make_room()
-        return False
-
-    def _on_code_toggled(self, shows_code: bool) -> None:
-        if shows_code:
-            self.show_side(True)
-        else:
-            self.make_room()
-
-    def _on_answer_enlarged(self, is_enlarged: bool) -> None:
-        if is_enlarged:  # The pictures are about to be hidden, and may have the focus.
-            self._why.steps.setFocus()
-        self.make_room()
-
-    def _on_network_crowded(self) -> None:
-        if not self._is_network_crowded:
-            self._is_network_crowded = True
-            self.make_room()
-
-    def _on_answer_changed(self) -> None:
-        """Show or hide the answer pane. If it is hidden, pass its focus on to the network."""
-        if not self._has_answer and self.answer.isAncestorOf(self.focusWidget()):
-            self._network.setFocus()
-        self.answer.setVisible(self._has_answer)
-        self.make_room()
-
-    # -- what is shown
-
-    @property
-    def _has_answer(self) -> bool:
-        return self._questions.answer is not None
-
-    @property
-    def _is_presenting(self) -> bool:
-        return self._actions["present"].isChecked()
-
-    @property
-    def _is_window_tall(self) -> bool:
-        window = self.window()
-        assert window is not None
-        return window.height() >= _TALL_WINDOW_HEIGHT
-
-    @property
-    def _wants_side(self) -> bool:
-        """Whether the side pane should be shown now, by the user's choice or else by default."""
-        context = self._side_context
-        if context in self._side_choices:
-            return self._side_choices[context]
-        if context is _SideContext.AT_EXCEPTION:
-            return True
-        if context is _SideContext.SHORT_OF_SPACE or self._session.story is not None:
-            return False
-        # In the lecture view, only a student's own program opens with its code.
-        return not (self.is_lecture_view and self._session.is_reference)
-
-    @property
-    def _side_context(self) -> _SideContext:
-        """The current situation, as far as it matters for showing the side pane."""
-        if self._has_unexplained_exception and not self._spacetime.is_comparing:
-            return _SideContext.AT_EXCEPTION
-        if self._is_short_of_space:
-            return _SideContext.SHORT_OF_SPACE
-        return _SideContext.NORMAL
-
-    @property
-    def _has_unexplained_exception(self) -> bool:
-        """Whether a device has raised an exception at this step, and no answer shows the line."""
-        snapshot = self._session.snapshot
-        if snapshot is None or find_raising_device(snapshot.step) == NOBODY:
-            return False
-        answer = self._questions.answer
-        return answer is None or not any(line.is_marked for line in answer.why.lines)
-
-    @property
-    def _is_short_of_space(self) -> bool:
-        """Whether the diagram needs the space that the side pane would take."""
-        if self._spacetime.is_comparing or self._is_presenting:
-            return True
-        if self._is_window_tall:
-            return False
-        snapshot = self._session.snapshot
-        shows_failure = snapshot is not None and snapshot.step.is_focused
-        lists_need_column = not self.lists.isHidden() and self.width() < _NARROW_WIDTH
-        return shows_failure or self._has_answer or lists_need_column
-
     # -- where the panes are, and how large
-
-    @property
-    def _min_picture_height(self) -> float:
-        """The height, in pixels, that the pictures need in order to stay readable."""
-        table = self._network.lane_board
-        lines = _MIN_NETWORK_LINES if table is None else measure_comfortable_height(table)
-        return (_CARD_PADDING_LINES + lines) * MIN_LEGIBLE_SIZE
 
     def make_room(self) -> None:
         """Show, place and size the panes and the pictures as the situation requires."""
@@ -368,3 +266,105 @@ class MainArea(QSplitter):
         sizes[self._stack.indexOf(self.pictures)] = total_height - sum(sizes)
         self._stack.setSizes(sizes)
         self._why.enlarge_button.setVisible(full_answer_height > self.answer.height())
+
+    @property
+    def _min_picture_height(self) -> float:
+        """The height, in pixels, that the pictures need in order to stay readable."""
+        table = self._network.lane_board
+        lines = _MIN_NETWORK_LINES if table is None else measure_comfortable_height(table)
+        return (_CARD_PADDING_LINES + lines) * MIN_LEGIBLE_SIZE
+
+    # -- what is shown
+
+    @property
+    def _has_answer(self) -> bool:
+        return self._questions.answer is not None
+
+    @property
+    def _is_presenting(self) -> bool:
+        return self._actions["present"].isChecked()
+
+    @property
+    def _is_window_tall(self) -> bool:
+        window = self.window()
+        assert window is not None
+        return window.height() >= _TALL_WINDOW_HEIGHT
+
+    @property
+    def _wants_side(self) -> bool:
+        """Whether the side pane should be shown now, by the user's choice or else by default."""
+        context = self._side_context
+        if context in self._side_choices:
+            return self._side_choices[context]
+        if context is _SideContext.AT_EXCEPTION:
+            return True
+        if context is _SideContext.SHORT_OF_SPACE or self._session.story is not None:
+            return False
+        # In the lecture view, only a student's own program opens with its code.
+        return not (self.is_lecture_view and self._session.is_reference)
+
+    @property
+    def _side_context(self) -> _SideContext:
+        """The current situation, as far as it matters for showing the side pane."""
+        if self._has_unexplained_exception and not self._spacetime.is_comparing:
+            return _SideContext.AT_EXCEPTION
+        if self._is_short_of_space:
+            return _SideContext.SHORT_OF_SPACE
+        return _SideContext.NORMAL
+
+    @property
+    def _has_unexplained_exception(self) -> bool:
+        """Whether a device has raised an exception at this step, and no answer shows the line."""
+        snapshot = self._session.snapshot
+        if snapshot is None or find_raising_device(snapshot.step) == NOBODY:
+            return False
+        answer = self._questions.answer
+        return answer is None or not any(line.is_marked for line in answer.why.lines)
+
+    @property
+    def _is_short_of_space(self) -> bool:
+        """Whether the diagram needs the space that the side pane would take."""
+        if self._spacetime.is_comparing or self._is_presenting:
+            return True
+        if self._is_window_tall:
+            return False
+        snapshot = self._session.snapshot
+        shows_failure = snapshot is not None and snapshot.step.is_focused
+        lists_need_column = not self.lists.isHidden() and self.width() < _NARROW_WIDTH
+        return shows_failure or self._has_answer or lists_need_column
+
+    # -- events
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Move the panes to where they have room."""
+        super().resizeEvent(event)
+        self._placement_timer.start()
+
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Divide the space again when the lists are opened or closed."""
+        if event is not None and event.type() in _VISIBILITY_EVENTS:
+            self.make_room()
+        return False
+
+    def _on_code_toggled(self, shows_code: bool) -> None:
+        if shows_code:
+            self.show_side(True)
+        else:
+            self.make_room()
+
+    def _on_answer_enlarged(self, is_enlarged: bool) -> None:
+        if is_enlarged:  # The pictures are about to be hidden, and may have the focus.
+            self._why.steps.setFocus()
+        self.make_room()
+
+    def _on_network_crowded(self) -> None:
+        if not self._is_network_crowded:
+            self._is_network_crowded = True
+            self.make_room()
+
+    def _on_answer_changed(self) -> None:
+        """Show or hide the answer pane. If it is hidden, pass its focus on to the network."""
+        if not self._has_answer and self.answer.isAncestorOf(self.focusWidget()):
+            self._network.setFocus()
+        self.answer.setVisible(self._has_answer)
+        self.make_room()

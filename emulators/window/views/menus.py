@@ -158,7 +158,6 @@ class FilterMenu(QMenu):
         self._fill_submenu(self.types, type_filters)
 
     def _list_devices(self) -> list[int]:
-        """Return the indices of the first devices, the selected one and the one in the filter."""
         session = self._session
         device_count = 0 if session.snapshot is None else len(session.snapshot.devices)
         indices = set(range(min(device_count, _MAX_LISTED_DEVICES)))
@@ -183,7 +182,6 @@ class FilterMenu(QMenu):
         return sorted(message_types)
 
     def _fill_submenu(self, submenu: QMenu, filters_by_title: Mapping[str, StepFilter]) -> None:
-        """Replace the items of a submenu with one for each filter, and check the current one."""
         submenu.clear()
         for title, step_filter in filters_by_title.items():
             set_filter = partial(self._session.set_filter, step_filter)

@@ -79,33 +79,29 @@ class NetworkCanvas(QWidget):
         """The pixel at which the top left corner of the zoomed picture lies."""
 
         self.is_animated = False
-        self.motion = self._create_animation()
+        self.motion = QVariantAnimation(self)
+        """Moves the message of a step. Its value goes from 0 to 1."""
+        self.motion.setStartValue(0.0)
+        self.motion.setEndValue(1.0)
+        self.motion.setDuration(_ANIMATION_MILLISECONDS)
+        self.motion.setEasingCurve(QEasingCurve.Type.OutCubic)
+        self.motion.valueChanged.connect(lambda progress: self.update())
         self._traffic: Traffic | None = None
         """The moving messages, while Play follows the clock."""
         self._previous_position = NO_STEP
 
         self.setMinimumSize(MIN_NETWORK_SIZE)
-        self._connect_session()
+        self._connect_signals()
 
-    def _create_animation(self) -> QVariantAnimation:
-        """Return the animation that moves a step's message. Its value goes from 0 to 1."""
-        animation = QVariantAnimation(self)
-        animation.setStartValue(0.0)
-        animation.setEndValue(1.0)
-        animation.setDuration(_ANIMATION_MILLISECONDS)
-        animation.setEasingCurve(QEasingCurve.Type.OutCubic)
-        animation.valueChanged.connect(lambda progress: self.update())
-        return animation
-
-    def _connect_session(self) -> None:
+    def _connect_signals(self) -> None:
         session = self._session
         session.playback.ticked.connect(self.update)
         session.moved.connect(self._on_moved)
-        session.opened.connect(lambda config: self._forget_run())
-        session.device_selected.connect(lambda index: self.refresh())
-        session.message_selected.connect(lambda serial: self.refresh())
-        session.filter_changed.connect(lambda step_filter: self.refresh())
-        session.theme_changed.connect(lambda theme: self.refresh())
+        session.opened.connect(self._forget_run)
+        session.device_selected.connect(self.refresh)
+        session.message_selected.connect(self.refresh)
+        session.filter_changed.connect(self.refresh)
+        session.theme_changed.connect(self.refresh)
 
     @property
     def shows_table(self) -> bool:
@@ -152,7 +148,6 @@ class NetworkCanvas(QWidget):
             self.motion.start()
 
     def _can_animate_step(self) -> bool:
-        """Return whether the current step has a message to move, and animations are wanted."""
         if not self.is_animated or self._session.is_too_fast_to_animate:
             return False
         if self.shows_table or self._traffic is not None:
@@ -275,7 +270,6 @@ class NetworkCanvas(QWidget):
         )
 
     def _list_journeys_in_transit(self, snapshot: Snapshot) -> list[Journey]:
-        """Return each message in transit, with the times at which it leaves and arrives."""
         messages_by_serial = {message.serial: message for message in snapshot.waiting}
         journeys = []
         for send in self._session.history.list_sends_in_transit():

@@ -70,7 +70,9 @@ class NetworkHitTest:
         for piece in device_pieces:
             if self._is_on_disc(piece):
                 return NetworkTarget(piece.device)
-        if messages := self._find_messages_in_transit():
+        in_transit = {message.serial: message for message in self._session.waiting}
+        messages = [in_transit[serial] for serial in self._list_serials() if serial in in_transit]
+        if messages:
             return NetworkTarget(messages=messages)
         if device_pieces:
             return NetworkTarget(device_pieces[0].device)
@@ -87,10 +89,6 @@ class NetworkHitTest:
         """Return the numbers of the messages at the point, each once and the foremost first."""
         serials = dict.fromkeys(get_message_serial(self._session, piece) for piece in self._pieces)
         return [serial for serial in serials if serial != NO_MESSAGE]
-
-    def _find_messages_in_transit(self) -> list[MessageInTransit]:
-        in_transit = {message.serial: message for message in self._session.waiting}
-        return [in_transit[serial] for serial in self._list_serials() if serial in in_transit]
 
     def find_annotation_owner(self) -> int:
         """Return the index of the device whose annotation is at the point, or `NO_SELECTION`."""

@@ -145,7 +145,6 @@ class NetworkView(NetworkCanvas):
     # -- what is where
 
     def _hit_test(self, position: QPointF) -> NetworkHitTest:
-        """Return an object that tells what is at a position in the widget."""
         assert self.picture is not None
         point = self._map_to_picture(position)
         return NetworkHitTest(self._session, self.picture, self.list_pieces(), point)
@@ -251,7 +250,6 @@ class NetworkView(NetworkCanvas):
         self._open_target_menu(self._keyboard_target, self.mapToGlobal(position.toPoint()))
 
     def _open_target_menu(self, target: NetworkTarget, screen_position: QPoint) -> None:
-        """Open the menu of some messages or of a device, or else that of the whole network."""
         device = self._session.get_device(target.device)
         if target.messages:
             menu = build_message_menu(self._session, target.messages, self)
@@ -262,6 +260,27 @@ class NetworkView(NetworkCanvas):
         open_menu(menu, screen_position)
 
     # -- the mouse
+
+    def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
+        """Begin a click or a drag with the left button. Any other button cancels that."""
+        if event is None or self.picture is None or event.button() != Qt.MouseButton.LeftButton:
+            self._set_press(None)
+            return
+        position = event.position()
+        with_shift = is_shift_held(event)
+        target = self._hit_test(position).find_target()
+        press = _MousePress(position, self._choose_click_action(position, with_shift=with_shift))
+        # The rows of a table cannot be dragged, so a stroke may begin anywhere in it.
+        grabs_device = target.is_device and not self.shows_table
+        if grabs_device:
+            press.dragged_device = target.device
+        elif self._can_draw_stroke(with_shift=with_shift):
+            press.stroke_points = [self._map_to_picture(position)]
+
+        self._set_press(press)
+        self._was_message_chosen_last = bool(target.messages)
+        if grabs_device:
+            self._session.select_device(target.device)
 
     def _choose_click_action(self, position: QPointF, *, with_shift: bool) -> _ClickAction | None:
         """Return a function that does what a click at a position means, apart from selecting."""
@@ -289,7 +308,9 @@ class NetworkView(NetworkCanvas):
         if target.messages:
             return partial(self._open_target_menu, target, screen_position)
         if channel := hit.find_channel():
-            return partial(self._cut_link, *channel)
+            source, destination = channel
+            link = source * LINK_BASE + destination  # An action has a single number as subject.
+            return partial(session.request, "act", "cut", link)
         return None
 
     def _click_opens_menu(self, device: int) -> bool:
@@ -298,40 +319,15 @@ class NetworkView(NetworkCanvas):
             return True
         return self.opens_menu_at_once and self._session.story is None
 
-    def _cut_link(self, source: int, destination: int) -> None:
-        link_number = source * LINK_BASE + destination  # An action has a single number as subject.
-        self._session.request("act", "cut", link_number)
+    def _can_draw_stroke(self, *, with_shift: bool) -> bool:
+        """Return whether dragging draws a partition. In a zoomed picture, that takes Shift."""
+        return self._session.story is None and (self._zoom == 1 or with_shift)
 
     def _set_press(self, press: _MousePress | None) -> None:
         """Note that the button is down, or up for None. Play stands still while it is down."""
         self._press = press
         self._session.playback.is_picture_pressed = press is not None
         self.update()
-
-    def _can_draw_stroke(self, *, with_shift: bool) -> bool:
-        """Return whether dragging draws a partition. In a zoomed picture, that takes Shift."""
-        return self._session.story is None and (self._zoom == 1 or with_shift)
-
-    def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Begin a click or a drag with the left button. Any other button cancels that."""
-        if event is None or self.picture is None or event.button() != Qt.MouseButton.LeftButton:
-            self._set_press(None)
-            return
-        position = event.position()
-        with_shift = is_shift_held(event)
-        target = self._hit_test(position).find_target()
-        press = _MousePress(position, self._choose_click_action(position, with_shift=with_shift))
-        # The rows of a table cannot be dragged, so a stroke may begin anywhere in it.
-        grabs_device = target.is_device and not self.shows_table
-        if grabs_device:
-            press.dragged_device = target.device
-        elif self._can_draw_stroke(with_shift=with_shift):
-            press.stroke_points = [self._map_to_picture(position)]
-
-        self._set_press(press)
-        self._was_message_chosen_last = bool(target.messages)
-        if grabs_device:
-            self._session.select_device(target.device)
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Continue a drag, or without a pressed button, show what a click would do."""
@@ -348,7 +344,6 @@ class NetworkView(NetworkCanvas):
             self._continue_drag(press, position)
 
     def _continue_drag(self, press: _MousePress, position: QPointF) -> None:
-        """Extend the stroke, move the device, or pan the picture to the mouse's new position."""
         point = self._map_to_picture(position)
         if press.stroke_points:
             press.stroke_points.append(point)
@@ -443,7 +438,6 @@ class NetworkView(NetworkCanvas):
 
 
 def _draw_menu_button(center: Point) -> list[Shape]:
-    """Return the shapes of a round button with three dots."""
     x, y = center
     face = Shape("disc", (x, y, _BUTTON_DIAMETER / 2), ink="surface", fill="text")
     dot_xs = (x - _BUTTON_DOT_SPACING, x, x + _BUTTON_DOT_SPACING)

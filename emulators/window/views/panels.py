@@ -77,7 +77,6 @@ class TransitList(TableView):
         return build_message_menu(self.session, [self.table.items[row]], self)
 
     def _deliver_next(self, index: QModelIndex) -> None:
-        """Make the message in a row the next one to be received."""
         message = self.table.items[index.row()]
         self.session.request("act", "pick", message.serial)
 
@@ -86,7 +85,6 @@ class TransitList(TableView):
             self.session.select_message(self.table.items[row].serial)
 
     def _show_selection(self) -> None:
-        """Highlight the message that the session has selected, or none if it is not in transit."""
         for row, message in enumerate(self.table.items):
             if message.serial == self.session.selected_message:
                 self.highlight_row(row)
@@ -136,10 +134,7 @@ class BreakpointView(QWidget):
         self.field.returnPressed.connect(self.add)
         self.button = FlatButton("Remove", "Remove the selected breakpoint", self)
         self.button.clicked.connect(self.remove)
-        self._lay_out()
-        session.breakpoints_changed.connect(self._show_breakpoints)
 
-    def _lay_out(self) -> None:
         top_row = QHBoxLayout()
         top_row.addWidget(self.field, stretch=1)
         top_row.addWidget(self.button)
@@ -147,6 +142,7 @@ class BreakpointView(QWidget):
         layout.setContentsMargins(_MARGIN, _MARGIN, _MARGIN, _MARGIN)
         layout.addLayout(top_row)
         layout.addWidget(self.list, stretch=1)
+        session.breakpoints_changed.connect(self._show_breakpoints)
 
     def _show_breakpoints(self, conditions: tuple[str, ...]) -> None:
         self.list.clear()

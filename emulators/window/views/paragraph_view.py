@@ -95,7 +95,6 @@ class ParagraphView(QTextBrowser):
         self._scroll_to_marked()
 
     def _replace_html(self, html: str) -> None:
-        """Replace the text, but keep the scroll position and the selected link."""
         scroll_position = self.scroll_bar.value()
         self._html = html
         # Qt clears the text first. If the scroll bar left and came back, it would lay out twice.

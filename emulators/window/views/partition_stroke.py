@@ -16,8 +16,6 @@ from emulators.visualization.partitions import Partition, combine_splits
 from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session
 
-_DRAWING_HINT = "Draw a line between the devices, or a loop around some"
-
 
 class PartitionStroke:
     """A line through the picture of the current step, and the partition that it would cause."""
@@ -31,17 +29,6 @@ class PartitionStroke:
         self._groups = self._stroke.split_devices(
             picture.centers, picture.radius, self._step.clients
         )
-
-    def _compute_new_partition(self) -> Partition | None:
-        """Return the partition after the stroke, or None if it separates no further devices."""
-        if not self._groups:
-            return None
-        device_count = len(self._centers)
-        old_splits = self._step.network.splits
-        new_split = tuple(tuple(group) for group in self._groups)
-        old_partition = combine_splits(old_splits, device_count)
-        new_partition = combine_splits((*old_splits, new_split), device_count)
-        return None if new_partition == old_partition else new_partition
 
     def draw_preview(self, frame: Box) -> Sequence[Shape]:
         """Return the shapes that show the stroke and name its partition, within `frame`."""
@@ -58,5 +45,17 @@ class PartitionStroke:
             self._session.request("act_as_typed", f"partition {format_groups(self._groups)}")
         elif self._stroke.length >= MIN_STROKE_LENGTH:
             self._session.noted.emit(
-                f"That line does not separate any more devices. {_DRAWING_HINT}"
+                "That line does not separate any more devices. "
+                "Draw a line between the devices, or a loop around some"
             )
+
+    def _compute_new_partition(self) -> Partition | None:
+        """Return the partition after the stroke, or None if it separates no further devices."""
+        if not self._groups:
+            return None
+        device_count = len(self._centers)
+        old_splits = self._step.network.splits
+        new_split = tuple(tuple(group) for group in self._groups)
+        old_partition = combine_splits(old_splits, device_count)
+        new_partition = combine_splits((*old_splits, new_split), device_count)
+        return None if new_partition == old_partition else new_partition

@@ -45,35 +45,6 @@ _MIN_TABLE_CARD_WIDTH = 720
 """In a narrower card, a table may be as wide as in this one, as long as the lanes have room."""
 
 
-class _JoinableCard(QWidget):
-    """A card with round corners. While it is joined, it has no border at the edge `seam`."""
-
-    def __init__(self, view: QWidget, seam: Qt.Edge) -> None:
-        super().__init__()
-        self._seam = seam
-        self._overhang = QMargins()
-        self._layout = QHBoxLayout(self)
-        self._layout.addWidget(view)
-        self.set_joined(False)
-
-    def set_joined(self, is_joined: bool) -> None:
-        """Let the view reach the seam, or give it padding all around."""
-        padding = QMargins(_CARD_PADDING, _CARD_PADDING, _CARD_PADDING, _CARD_PADDING)
-        self._overhang = QMargins()
-        if is_joined and self._seam == Qt.Edge.LeftEdge:
-            padding.setLeft(0)
-            self._overhang.setLeft(_SEAM_OVERHANG)
-        elif is_joined:
-            padding.setRight(0)
-            self._overhang.setRight(_SEAM_OVERHANG)
-        self._layout.setContentsMargins(padding)
-        self.update()
-
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
-        paint_card(self, self.rect().marginsAdded(self._overhang))
-
-
 class Pictures(QSplitter):
     """Holds the card of the `devices`, and beside or below it that of the `diagram`."""
 
@@ -93,12 +64,11 @@ class Pictures(QSplitter):
         # This is queued because the network is also laid out while the splitter resizes it.
         network.laid_out.connect(self._update_orientation, Qt.ConnectionType.QueuedConnection)
         # The diagram was connected earlier, so by then it knows whether it shows a comparison.
-        session.compared.connect(lambda comparison: self._update_table_width())
-        session.moved.connect(lambda snapshot: self._update_table_width())
+        session.compared.connect(self._update_table_width)
+        session.moved.connect(self._update_table_width)
 
     @property
     def _handle(self) -> QSplitterHandle:
-        """The handle between the two cards."""
         handle = self.handle(self.indexOf(self.diagram))
         assert handle is not None
         return handle
@@ -180,21 +150,6 @@ class Pictures(QSplitter):
             self._spacetime.align_lanes(None)
             self._unlock_devices_width()
 
-    def _lock_devices_width(self, width: int) -> None:
-        """Give the card of the devices a fixed width, and the rest to the diagram."""
-        if width != self.devices.maximumWidth():
-            self._network.setMinimumWidth(0)
-            self.devices.setFixedWidth(width)
-            self._apply_width_shares()
-
-    def _unlock_devices_width(self) -> None:
-        """Let the card of the devices be resized again, if its width is fixed."""
-        if self.devices.maximumWidth() != QWIDGETSIZE_MAX:
-            self.devices.setMaximumWidth(QWIDGETSIZE_MAX)
-            self.devices.setMinimumWidth(0)
-            self._network.setMinimumWidth(MIN_NETWORK_SIZE.width())
-            self._apply_width_shares()
-
     def _set_joined(self, is_joined: bool) -> None:
         """Make the two cards look like one, without a handle between them, or separate them."""
         self.is_joined = is_joined
@@ -203,6 +158,48 @@ class Pictures(QSplitter):
         self.setHandleWidth(0 if is_joined else _HANDLE_WIDTH)
         self._handle.setEnabled(not is_joined)
         self._handle.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents, is_joined)
+
+    def _lock_devices_width(self, width: int) -> None:
+        if width != self.devices.maximumWidth():
+            self._network.setMinimumWidth(0)
+            self.devices.setFixedWidth(width)
+            self._apply_width_shares()
+
+    def _unlock_devices_width(self) -> None:
+        if self.devices.maximumWidth() != QWIDGETSIZE_MAX:
+            self.devices.setMaximumWidth(QWIDGETSIZE_MAX)
+            self.devices.setMinimumWidth(0)
+            self._network.setMinimumWidth(MIN_NETWORK_SIZE.width())
+            self._apply_width_shares()
+
+
+class _JoinableCard(QWidget):
+    """A card with round corners. While it is joined, it has no border at the edge `seam`."""
+
+    def __init__(self, view: QWidget, seam: Qt.Edge) -> None:
+        super().__init__()
+        self._seam = seam
+        self._overhang = QMargins()
+        self._layout = QHBoxLayout(self)
+        self._layout.addWidget(view)
+        self.set_joined(False)
+
+    def set_joined(self, is_joined: bool) -> None:
+        """Let the view reach the seam, or give it padding all around."""
+        padding = QMargins(_CARD_PADDING, _CARD_PADDING, _CARD_PADDING, _CARD_PADDING)
+        self._overhang = QMargins()
+        if is_joined and self._seam == Qt.Edge.LeftEdge:
+            padding.setLeft(0)
+            self._overhang.setLeft(_SEAM_OVERHANG)
+        elif is_joined:
+            padding.setRight(0)
+            self._overhang.setRight(_SEAM_OVERHANG)
+        self._layout.setContentsMargins(padding)
+        self.update()
+
+    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
+        """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
+        paint_card(self, self.rect().marginsAdded(self._overhang))
 
 
 def fill_splitter(splitter: QSplitter, shares: Mapping[QWidget, int]) -> None:

@@ -77,10 +77,6 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         self._comparison_location: tuple[int, int] | None = None
         """The branch and the position that the run had when the comparison was made."""
 
-        self._configure_widget()
-        self._connect_signals()
-
-    def _configure_widget(self) -> None:
         describe_widget(self, "Space-time diagram", _DESCRIPTION)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
@@ -88,6 +84,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMinimumSize(_MIN_SIZE)
         self.surface.setAutoFillBackground(False)
+        self._connect_signals()
 
     def _connect_signals(self) -> None:
         session = self._session
@@ -95,10 +92,10 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         session.moved.connect(self._on_moved)
         session.compared.connect(self.compare)
         session.selected.connect(self._on_event_selected)
-        session.device_selected.connect(lambda index: self._update_scroll_range())
+        session.device_selected.connect(self._update_scroll_range)
         session.message_selected.connect(lambda serial: self.surface.update())
         session.filter_changed.connect(lambda step_filter: self.surface.update())
-        session.theme_changed.connect(lambda theme: self._update_scroll_range())
+        session.theme_changed.connect(self._update_scroll_range)
 
     @property
     def _history(self) -> EventIndex:
@@ -394,7 +391,6 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         paint(painter, shapes[mesh.stop :], session.theme, font, em)
 
     def _paint_comparison(self, painter: QPainter, comparison: BranchComparison) -> None:
-        """Paint the parts of a comparison one below the other."""
         self.picture = None  # Nothing in a comparison can be clicked.
         em = self.em
         for strip in comparison.draw(self.surface.width() / em, self.surface.height() / em):

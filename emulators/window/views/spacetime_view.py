@@ -23,12 +23,10 @@ from emulators.window.views.input_events import (
     is_control_held,
     is_shift_held,
 )
-from emulators.window.views.spacetime_canvas import CLOCKS, SpaceTimeCanvas
+from emulators.window.views.spacetime_canvas import SpaceTimeCanvas
 from emulators.window.widgets.keyboard import CONTROL_KEY_NAME, find_jump_direction
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import open_menu
-
-__all__ = ["CLOCKS", "SpaceTimeView"]
 
 _FATE_TEXTS = {IN_TRANSIT: "in transit", LOST: "lost", UNDELIVERABLE: "addressed to nobody"}
 _UNSELECTABLE_EVENT_KINDS = ("round", "swap")
@@ -66,7 +64,6 @@ class SpaceTimeView(SpaceTimeCanvas):
         return Point(position.x() / self.em, position.y() / self.em)
 
     def _find_rows(self, position: QPointF) -> list[int]:
-        """Return the rows of the events at a position."""
         if self.picture is None:
             return []
         rows = self.picture.find_rows_at(self._map_to_diagram(position))
@@ -74,7 +71,6 @@ class SpaceTimeView(SpaceTimeCanvas):
         return [row for row in rows if row < len(self._history)]
 
     def _prefer_selected_row(self, rows: Sequence[int]) -> int:
-        """Return the selected row if it is among `rows`, and otherwise the first of them."""
         selected_row = self._session.selected_row
         return selected_row if selected_row in rows else rows[0]
 
@@ -156,7 +152,6 @@ class SpaceTimeView(SpaceTimeCanvas):
     def _open_message_menu(
         self, messages: Sequence[MessageInTransit], screen_position: QPoint
     ) -> None:
-        """Open the menu of some messages. If there is just one, also select it."""
         if len(messages) == 1:
             self._session.select_message(messages[0].serial)
         open_menu(build_message_menu(self._session, messages, self), screen_position)

@@ -97,7 +97,6 @@ class StateView(ParagraphView):
         ]
 
     def _on_link_clicked(self, url: QUrl) -> None:
-        """Ask why a line has its value, or fold or unfold its children."""
         if self._content is None:
             return
         device, theme, names = self._content
@@ -106,6 +105,8 @@ class StateView(ParagraphView):
         if target.startswith(_WHY_PREFIX):
             self.asked.emit(make_line_subject(device, index))
             return
+
+        # Fold or unfold the line's children.
         path = _list_paths(device.state)[index]
         if path in self._folded_paths:
             self._folded_paths.remove(path)
@@ -114,7 +115,6 @@ class StateView(ParagraphView):
         self.show_state(device, theme, names)
 
     def _describe_state_link(self, target: str) -> str:
-        """Return the tooltip that says what a click on a link does."""
         if self._content is None or not target.startswith(_WHY_PREFIX):
             return "Click to collapse or expand this"
         index = int(target.removeprefix(_WHY_PREFIX))
@@ -164,7 +164,6 @@ def _format_value(value: str, old_value: str | None, theme: Theme, names: Names)
 
 
 def _format_old_value(old_value: str) -> str:
-    """Return the HTML of a note such as "was 3", or "new" if the old value is empty."""
     if not old_value:
         return "new"
     html = escape(shorten_label(old_value, _MAX_OLD_VALUE_LENGTH))

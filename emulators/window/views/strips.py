@@ -30,33 +30,27 @@ _FONT_SCALE = 1.25
 _MAX_LINES = 2
 _LINE_SPACING = 1.26
 _FAILURE_TINT = 0.13
-_CLICK_HINT = "Click to go to this step and see what led to it"
 
 
-class Strip(QWidget):
-    """Base class for a text on a colored background. It is hidden while it has no text."""
+class FailureStrip(QWidget):
+    """A red strip about a failure, which is hidden without one. A click goes to its step."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
         self.block = TextBlock((), self.font(), 0)
         self._spans: list[Span] = []
+        self.setAccessibleName("What went wrong")
+        self.setCursor(Qt.CursorShape.PointingHandCursor)
         self.hide()
-        session.moved.connect(lambda snapshot: self._refresh())
-        session.theme_changed.connect(lambda theme: self._refresh())
+        session.moved.connect(self._refresh)
+        session.moved.connect(self._update_tooltip)
+        session.theme_changed.connect(self._refresh)
 
     @property
     def text(self) -> str:
         """The text of the strip, which is empty while it is hidden."""
         return "".join(span.text for span in self._spans)
-
-    def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
-        """Return the styled text for a font size in pixels. Subclasses override this."""
-        raise NotImplementedError
-
-    def get_background(self, theme: Theme) -> str:
-        """Return the color behind the text. Subclasses override this."""
-        raise NotImplementedError
 
     def _refresh(self) -> None:
         """Show the text for the current step, or hide the strip if there is none."""
@@ -69,6 +63,18 @@ class Strip(QWidget):
                 self._fit_text(snapshot, font_size)
         self.setAccessibleDescription(self.text)
         self.setVisible(bool(self._spans))
+
+    def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
+        """Return the heading of the failure and its sentence, unless the headline has them."""
+        step = snapshot.step
+        failure = step.failure
+        if failure is None or is_failure_step(step):
+            return []
+        spans = [Span(format_failure_heading(step, failure), size, theme.bad, bold=True)]
+        spans.extend(style_parts(failure.sentence, theme, size, theme.text))
+        if failure.beyond not in step.detail:  # Otherwise the headline already has this note.
+            spans.append(Span(f"   {failure.beyond}", size, theme.muted))
+        return spans
 
     def _fit_text(self, snapshot: Snapshot, max_font_size: float) -> None:
         """Wrap the text to the available width, and make the strip as high as that requires."""
@@ -84,6 +90,10 @@ class Strip(QWidget):
         self.setFixedHeight(ceil(text_height) + 2 * _VERTICAL_PADDING + _GAP_BELOW)
         self.update()
 
+    def _update_tooltip(self, snapshot: Snapshot) -> None:
+        lines = [*snapshot.failures, "Click to go to this step and see what led to it"]
+        self.setToolTip(to_tooltip_html("\n".join(lines)))
+
     def event(self, event: QEvent | None) -> bool:
         """Wrap the text again when the width or the font changes."""
         if affects_text_layout(event) and self._spans:
@@ -97,32 +107,6 @@ class Strip(QWidget):
         with QPainter(self) as painter:
             paint_strip(painter, area, make_color(self.get_background(self._session.theme)))
             self.block.paint(painter, MARGIN + _HORIZONTAL_PADDING, text_top)
-
-
-class FailureStrip(Strip):
-    """A red strip that says what has gone wrong at an earlier step. A click goes to that step."""
-
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(session, parent)
-        self.setAccessibleName("What went wrong")
-        self.setCursor(Qt.CursorShape.PointingHandCursor)
-        session.moved.connect(self._update_tooltip)
-
-    def _update_tooltip(self, snapshot: Snapshot) -> None:
-        lines = [*snapshot.failures, _CLICK_HINT]
-        self.setToolTip(to_tooltip_html("\n".join(lines)))
-
-    def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
-        """Return the heading of the failure and its sentence, unless the headline has them."""
-        step = snapshot.step
-        failure = step.failure
-        if failure is None or is_failure_step(step):
-            return []
-        spans = [Span(format_failure_heading(step, failure), size, theme.bad, bold=True)]
-        spans.extend(style_parts(failure.sentence, theme, size, theme.text))
-        if failure.beyond not in step.detail:  # Otherwise the headline already has this note.
-            spans.append(Span(f"   {failure.beyond}", size, theme.muted))
-        return spans
 
     def get_background(self, theme: Theme) -> str:
         """Return a pale red."""

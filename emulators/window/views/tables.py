@@ -36,7 +36,7 @@ class TextTable(QAbstractTableModel):
         self.session = session
         self.items: Sequence[Any] = ()
         session.moved.connect(self.show_snapshot)
-        session.theme_changed.connect(lambda theme: self._report_all_cells_changed())
+        session.theme_changed.connect(self._report_all_cells_changed)
         if session.snapshot is not None:
             self.show_snapshot(session.snapshot)
 

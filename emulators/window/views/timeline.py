@@ -1,4 +1,8 @@
-"""The timeline of the window: the slider over the run, and the number of the current step."""
+"""The timeline of the window: the slider over the run, and the number of the current step.
+
+`TimelineRow` keeps the slider in step with the run. `Timeline` is the slider, which paints itself
+and takes the mouse. `timeline_pins` decides what is marked on it.
+"""
 
 from __future__ import annotations
 
@@ -49,6 +53,84 @@ _SNAP_DISTANCE = 4
 # These are in line heights.
 _LABEL_PADDING = 0.8
 _MAX_LABEL_SHIFT = 11
+
+
+class TimelineRow(QWidget):
+    """The slider, and beside it the number of the step. The full view adds its round or time."""
+
+    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.session = session
+        self._slider_includes_end = False
+        self.slider = Timeline(session, self)
+        self.label = QLabel(self)
+        self.clock = QLabel(self)
+        self.clock.setTextFormat(Qt.TextFormat.PlainText)
+
+        layout = QHBoxLayout(self)
+        layout.setContentsMargins(0, 0, 0, 0)
+        layout.addWidget(self.slider, stretch=1)
+        for label in (self.clock, self.label):
+            label.setAlignment(Qt.AlignmentFlag.AlignRight)
+            label.setForegroundRole(QPalette.ColorRole.PlaceholderText)
+            layout.addWidget(label, alignment=Qt.AlignmentFlag.AlignBottom)
+
+        self.slider.valueChanged.connect(self._on_slider_moved)
+        session.moved.connect(self._on_moved)
+        session.progressed.connect(self._show_progress)
+
+    def show_lecture_view(self, on: bool) -> None:
+        """Switch between the lecture view and the full view."""
+        self.clock.setVisible(not on)
+        self.slider.is_lecture_view = on
+        self.slider.update()
+
+    def _on_slider_moved(self, position: int) -> None:
+        self.session.request("go_to", position)
+        self._show_step_number(position)
+
+    def _show_progress(self, position: int) -> None:
+        """Show how far a long jump has come, unless the user is holding the knob."""
+        if self.slider.isSliderDown():
+            return
+        with QSignalBlocker(self.slider):
+            self.slider.setMaximum(max(self.slider.maximum(), position))
+            self.slider.setValue(position)
+        self._show_step_number(position)
+
+    def _on_moved(self, snapshot: Snapshot) -> None:
+        """Show the new step, but leave the knob alone while the user is holding it."""
+        if not self.slider.isSliderDown():
+            story = self.session.story
+            first_step = 0 if story is None else story.steps[0].number
+            with QSignalBlocker(self.slider):
+                self.slider.setRange(first_step, _find_last_known_step(snapshot))
+                self.slider.setValue(snapshot.position)
+            self._slider_includes_end = snapshot.end == self.slider.maximum()
+            self.slider.is_complete = self._slider_includes_end or story is not None
+            self._show_step_number(snapshot.position)
+        # The minimum width keeps the slider from changing its length with every step.
+        self.clock.setMinimumWidth(self.fontMetrics().horizontalAdvance("round 000"))
+        self.clock.setText(get_clock_text(snapshot.step))
+        self.slider.update()
+
+    def _show_step_number(self, position: int) -> None:
+        """Show "step 4", or "step 4 of 9" if the run has ended or is known to go further."""
+        step_count = self.slider.maximum()
+        if self._slider_includes_end:  # The end has a position on the slider, but is not a step.
+            step_count -= 1
+        self.label.setMinimumWidth(self.fontMetrics().horizontalAdvance("step 000 of 000"))
+        if self.slider.is_complete or position < step_count:
+            self.label.setText(f"step {min(position, step_count)} of {step_count}")
+        else:
+            self.label.setText(f"step {position}")
+
+
+def _find_last_known_step(snapshot: Snapshot) -> int:
+    """Return the last step that the current branch has reached, or at which it has a caption."""
+    branch = next(branch for branch in snapshot.branches if branch.number == snapshot.branch)
+    caption_steps = [caption.step for caption in snapshot.captions]
+    return max(branch.steps, snapshot.position, *caption_steps)
 
 
 class Timeline(QSlider):
@@ -207,11 +289,6 @@ class Timeline(QSlider):
         close_pins = [pin for pin in self._pins if measure_distance(pin) <= _SNAP_DISTANCE]
         return min(close_pins, key=measure_distance, default=None)
 
-    def _is_on_cross(self, position: QPointF, failure_step: int) -> bool:
-        """Return whether a position is on the cross that marks the step of the failure."""
-        distance = abs(self.step_to_x(failure_step) - position.x())
-        return distance <= _KNOB_RADIUS and not self._is_in_label_row(position)
-
     # -- painting
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
@@ -278,7 +355,6 @@ class Timeline(QSlider):
         painter.drawEllipse(center, radius, radius)
 
     def _paint_cross(self, painter: QPainter, failure_step: int) -> None:
-        """Paint a red disc with a cross at the step of the failure."""
         theme = self._session.theme
         center = QPointF(self.step_to_x(failure_step), self._track_y)
         painter.setPen(Qt.PenStyle.NoPen)
@@ -322,6 +398,10 @@ class Timeline(QSlider):
         else:
             self.setValue(self._x_to_step(position.x()))
 
+    def _is_on_cross(self, position: QPointF, failure_step: int) -> bool:
+        distance = abs(self.step_to_x(failure_step) - position.x())
+        return distance <= _KNOB_RADIUS and not self._is_in_label_row(position)
+
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Drag the knob, or show a hand over a pin that can be clicked."""
         if event is None:
@@ -336,81 +416,3 @@ class Timeline(QSlider):
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Let go of the knob."""
         self.setSliderDown(False)
-
-
-class TimelineRow(QWidget):
-    """The slider, and beside it the number of the step. The full view adds its round or time."""
-
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.session = session
-        self._slider_includes_end = False
-        self.slider = Timeline(session, self)
-        self.label = QLabel(self)
-        self.clock = QLabel(self)
-        self.clock.setTextFormat(Qt.TextFormat.PlainText)
-
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(0, 0, 0, 0)
-        layout.addWidget(self.slider, stretch=1)
-        for label in (self.clock, self.label):
-            label.setAlignment(Qt.AlignmentFlag.AlignRight)
-            label.setForegroundRole(QPalette.ColorRole.PlaceholderText)
-            layout.addWidget(label, alignment=Qt.AlignmentFlag.AlignBottom)
-
-        self.slider.valueChanged.connect(self._on_slider_moved)
-        session.moved.connect(self._on_moved)
-        session.progressed.connect(self._show_progress)
-
-    def show_lecture_view(self, on: bool) -> None:
-        """Switch between the lecture view and the full view."""
-        self.clock.setVisible(not on)
-        self.slider.is_lecture_view = on
-        self.slider.update()
-
-    def _on_slider_moved(self, position: int) -> None:
-        self.session.request("go_to", position)
-        self._show_step_number(position)
-
-    def _show_progress(self, position: int) -> None:
-        """Show how far a long jump has come, unless the user is holding the knob."""
-        if self.slider.isSliderDown():
-            return
-        with QSignalBlocker(self.slider):
-            self.slider.setMaximum(max(self.slider.maximum(), position))
-            self.slider.setValue(position)
-        self._show_step_number(position)
-
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        """Show the new step, but leave the knob alone while the user is holding it."""
-        if not self.slider.isSliderDown():
-            story = self.session.story
-            first_step = 0 if story is None else story.steps[0].number
-            with QSignalBlocker(self.slider):
-                self.slider.setRange(first_step, _find_last_known_step(snapshot))
-                self.slider.setValue(snapshot.position)
-            self._slider_includes_end = snapshot.end == self.slider.maximum()
-            self.slider.is_complete = self._slider_includes_end or story is not None
-            self._show_step_number(snapshot.position)
-        # The minimum width keeps the slider from changing its length with every step.
-        self.clock.setMinimumWidth(self.fontMetrics().horizontalAdvance("round 000"))
-        self.clock.setText(get_clock_text(snapshot.step))
-        self.slider.update()
-
-    def _show_step_number(self, position: int) -> None:
-        """Show "step 4", or "step 4 of 9" if the run has ended or is known to go further."""
-        step_count = self.slider.maximum()
-        if self._slider_includes_end:  # The end has a position on the slider, but is not a step.
-            step_count -= 1
-        self.label.setMinimumWidth(self.fontMetrics().horizontalAdvance("step 000 of 000"))
-        if self.slider.is_complete or position < step_count:
-            self.label.setText(f"step {min(position, step_count)} of {step_count}")
-        else:
-            self.label.setText(f"step {position}")
-
-
-def _find_last_known_step(snapshot: Snapshot) -> int:
-    """Return the last step that the current branch has reached, or at which it has a caption."""
-    branch = next(branch for branch in snapshot.branches if branch.number == snapshot.branch)
-    caption_steps = [caption.step for caption in snapshot.captions]
-    return max(branch.steps, snapshot.position, *caption_steps)

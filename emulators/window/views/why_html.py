@@ -79,7 +79,6 @@ class WhyHtml:
 
     @property
     def _em(self) -> int:
-        """The font size in pixels."""
         return QFontInfo(self.font).pixelSize()
 
     @property
@@ -146,7 +145,6 @@ class WhyHtml:
         return WhyRow(paragraph, line.is_marked)
 
     def _format_printed_text(self, text: str) -> WhyRow:
-        """Return a line of output, aligned with the code above it."""
         label = NO_BREAK_SPACE * _GUTTER_WIDTH + "prints: "
         html = format_colored(label, self.theme.muted) + escape(text)
         return WhyRow(self._format_code_paragraph(html, hanging_columns=len(label)))

@@ -18,7 +18,6 @@ from emulators.window.model.answers import WhyAnswer
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import WhyNavigator
-from emulators.window.views.code_view import create_show_code_button
 from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.why_html import STEP_LINK, WhyHtml, name_step
 from emulators.window.widgets.buttons import FlatButton
@@ -70,7 +69,12 @@ class WhyPane(QWidget):
         self._has_user_scrolled = False
         describe_widget(self, "Why", "The answer to the last question")
 
-        self.question = _create_question_label()
+        self.question = QLabel()
+        self.question.setTextFormat(Qt.TextFormat.PlainText)
+        self.question.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self.question.setWordWrap(True)
+        self.question.setIndent(_LEFT_MARGIN)
+
         self.steps = ParagraphView(
             "Answer", "The steps that matter. Up and Down select one; Shift+Return goes there"
         )
@@ -81,7 +85,9 @@ class WhyPane(QWidget):
         self._connect_signals()
 
     def _create_buttons(self, back_tooltip: str) -> None:
-        self.show_code_button = create_show_code_button(self._session)
+        self.show_code_button = FlatButton(
+            _SHOW_CODE_LABELS.long, "Show the program's code to everyone who sees the window"
+        )
         self.follow_button = FlatButton(_FOLLOW_LABELS.long, "Ask why that message was sent")
         self.follow_button.is_primary = True
         self.other_end_button = FlatButton(
@@ -104,7 +110,6 @@ class WhyPane(QWidget):
         self._corner_buttons = (self.enlarge_button, self.close_button)
 
     def _lay_out(self) -> None:
-        """Put the question, the toolbar and the corner buttons in a row above the steps."""
         self._toolbar = QWidget()
         toolbar_layout = QHBoxLayout(self._toolbar)
         toolbar_layout.setContentsMargins(0, 0, 0, 0)
@@ -131,15 +136,16 @@ class WhyPane(QWidget):
         self.enlarge_button.toggled.connect(self._on_enlarge_toggled)
         self.follow_button.clicked.connect(self._follow_message)
         self.other_end_button.clicked.connect(self._ask_about_other_end)
+        self.show_code_button.clicked.connect(lambda: self._session.show_code(True))
         self.back_button.clicked.connect(self._questions.back)
         self.close_button.clicked.connect(self._questions.close)
         self.steps.anchorClicked.connect(self._on_link_clicked)
         self.steps.scroll_bar.actionTriggered.connect(self._on_user_scrolled)
         self._questions.changed.connect(self._show_new_answer)
-        self._lecture_view_switch.toggled.connect(lambda is_on: self._show_new_answer())
-        self._session.moved.connect(lambda snapshot: self.refresh())
-        self._session.theme_changed.connect(lambda theme: self.refresh())
-        self._session.code_toggled.connect(lambda shows_code: self._show_new_answer())
+        self._lecture_view_switch.toggled.connect(self._show_new_answer)
+        self._session.moved.connect(self.refresh)
+        self._session.theme_changed.connect(self.refresh)
+        self._session.code_toggled.connect(self._show_new_answer)
 
     @property
     def needed_height(self) -> int:
@@ -184,8 +190,6 @@ class WhyPane(QWidget):
             rows = self._session.events if self._lecture_view_switch.isChecked() else ()
             self.question.setText(format_question(answer.subject, answer.why.device_names, rows))
 
-        hides_code = bool(answer.why.lines) and not self._session.shows_code
-        self.show_code_button.setVisible(hides_code)
         self._update_buttons(answer, snapshot)
         self._show_explanation(answer, snapshot)
 
@@ -195,7 +199,6 @@ class WhyPane(QWidget):
             self.laid_out.emit()
 
     def _update_fonts(self) -> None:
-        """Derive the fonts of the question, the steps and the buttons from that of the pane."""
         question_font = QFont(self.font())
         question_font.setBold(True)
         self.question.setFont(question_font)
@@ -235,8 +238,9 @@ class WhyPane(QWidget):
     # -- the buttons
 
     def _update_buttons(self, answer: WhyAnswer, snapshot: Snapshot) -> None:
-        """Show the buttons that make sense for an answer, and fit them into the pane."""
+        hides_code = bool(answer.why.lines) and not self._session.shows_code
         other_end = _find_other_end(answer)
+        self.show_code_button.setVisible(hides_code)
         self.follow_button.setVisible(bool(answer.why.message))
         self.other_end_button.setVisible(other_end is not None)
         self.back_button.setVisible(self._questions.can_go_back)
@@ -269,11 +273,9 @@ class WhyPane(QWidget):
 
     @property
     def _has_toolbar_row(self) -> bool:
-        """Whether the toolbar has a row of its own, below the question."""
         return self._layout.indexOf(self._toolbar) >= 0
 
     def _move_toolbar(self, *, to_own_row: bool) -> None:
-        """Put the toolbar into a row below the question, or else directly beside the question."""
         if to_own_row == self._has_toolbar_row:
             return
         if to_own_row:
@@ -305,7 +307,6 @@ class WhyPane(QWidget):
             self._questions.follow_up(subjects.message(answer.why.message))
 
     def _ask_about_other_end(self) -> None:
-        """Go from why a message was sent to what became of it, or the other way around."""
         answer = self._questions.answer
         if answer is None:
             return
@@ -315,15 +316,6 @@ class WhyPane(QWidget):
 
     def _on_link_clicked(self, url: QUrl) -> None:
         self._session.request("go_to", int(url.toString().removeprefix(f"{STEP_LINK}/")))
-
-
-def _create_question_label() -> QLabel:
-    label = QLabel()
-    label.setTextFormat(Qt.TextFormat.PlainText)
-    label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-    label.setWordWrap(True)
-    label.setIndent(_LEFT_MARGIN)
-    return label
 
 
 def _measure_buttons(buttons: Iterable[QWidget]) -> int:
