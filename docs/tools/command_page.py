@@ -10,7 +10,7 @@ from typing import NamedTuple
 from unittest import mock
 
 from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
-from emulators.cli.handlers.command_table import collect_commands
+from emulators.cli.command_table import collect_commands
 from emulators.cli.main import main
 from emulators.cli.options.parser import CommandParser
 from emulators.grading.pytest_hooks.options import OPTIONS

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base import input_limits
 from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
-from emulators.cli.handlers.command_table import (
+from emulators.cli.command_table import (
     COMMANDS,
     EXIT_FAILURE,
     EXIT_INTERRUPTED,

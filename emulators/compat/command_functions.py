@@ -11,11 +11,10 @@ import json
 from collections.abc import Callable
 from typing import Any, TextIO
 
-from emulators.cli.handlers.run_summary import print_report
 from emulators.cli.host import Host
 from emulators.cli.main import dispatch_command, get_exit_status
-from emulators.cli.options.parsed_options import write_json
-from emulators.cli.terminal.presenter import print_verdict
+from emulators.cli.terminal.presenter import print_verdict, write_json
+from emulators.cli.terminal.run_summary import print_report
 from emulators.commands.run_result import RunResult, compute_exit_status
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.prepared_run import Result

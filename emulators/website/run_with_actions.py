@@ -14,8 +14,8 @@ from emulators.base.device_names import Names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.outcomes import BAD, GOOD
 from emulators.checklists.verdicts import CommandSummary, summarize_command
-from emulators.cli.handlers.run_summary import print_report
 from emulators.cli.terminal.presenter import print_verdict
+from emulators.cli.terminal.run_summary import print_report
 from emulators.commands.run_result import RunResult
 from emulators.course.declaration import Score
 from emulators.events.model import Trace, is_step_event

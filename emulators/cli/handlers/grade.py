@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from emulators.base.output_checks import check_output_file
 from emulators.base.usage_error import UsageError
-from emulators.cli.handlers.command_table import EXIT_INTERRUPTED
+from emulators.cli.command_table import EXIT_INTERRUPTED
 from emulators.cli.options.flags import add_json_option, add_quiet_option
 from emulators.cli.options.parsed_options import (
     build_request,

@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.handlers.run_summary import print_heading, print_report
 from emulators.cli.options.parsed_options import build_request, get_typed_flag, warn_of_ignored
 from emulators.cli.terminal.folded_output import FoldedOutput, FoldingConsole
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
+from emulators.cli.terminal.run_summary import print_heading, print_report
 from emulators.commands import run as run_command
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener

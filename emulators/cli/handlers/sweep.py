@@ -11,9 +11,9 @@ from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
-from emulators.cli.handlers.command_table import EXIT_INTERRUPTED
+from emulators.cli.command_table import EXIT_INTERRUPTED
 from emulators.cli.handlers.listing import print_list_if_asked
-from emulators.cli.options.parsed_options import build_request, write_json
+from emulators.cli.options.parsed_options import build_request
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
     IGNORED_IN_MANY_RUNS,
@@ -22,7 +22,7 @@ from emulators.cli.options.run_options import (
     check_single_run_options,
 )
 from emulators.cli.terminal.closed_pipe import outlive_reader
-from emulators.cli.terminal.presenter import TerminalListener
+from emulators.cli.terminal.presenter import TerminalListener, write_json
 from emulators.commands.sweep import (
     NothingMeasured,
     SweepResult,

@@ -1,4 +1,4 @@
-"""Helpers that act on parsed options: they build requests, warn, and print or write results.
+"""Helpers that act on parsed options: they build requests, warn, and obey ``--quiet``.
 
 The options come from `CommandParser.read`. Their attribute `typed` maps the name of each option
 that the user has passed to its flag.
@@ -10,7 +10,7 @@ import argparse
 from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from emulators.base.usage_error import warn, write_text
+from emulators.base.usage_error import warn
 from emulators.options.declaration import options_of
 
 if TYPE_CHECKING:
@@ -64,13 +64,3 @@ def print_unless_quiet(options: argparse.Namespace, *lines: str) -> None:
     """Print some lines, unless the user has passed ``--quiet``."""
     if not options.quiet:
         print(*lines, sep="\n", flush=True)
-
-
-def write_json(options: argparse.Namespace, value: Any) -> None:
-    """Print a value as JSON for ``--json``, or write it to the file of ``--json FILE``."""
-    import json
-
-    if options.json:
-        print(json.dumps(value, indent=2))
-    elif options.json_file is not None:
-        write_text(options.json_file, json.dumps(value, indent=2) + "\n")

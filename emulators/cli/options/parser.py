@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 
 from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.bootstrap.file_locations import PROGRAM_NAME, command
-from emulators.cli.handlers.command_table import collect_commands
+from emulators.cli.command_table import collect_commands
 from emulators.cli.host import Host
 from emulators.cli.options.flags import add_declared_option, add_program_options, add_quiet_option
 from emulators.cli.options.suggestions import fill_example, suggest_correction, suggest_joined_list

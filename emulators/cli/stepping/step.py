@@ -7,10 +7,10 @@ import sys
 from dataclasses import replace
 
 from emulators.bootstrap.status_line import hide_status_line
-from emulators.cli.handlers import run_summary
 from emulators.cli.options.parsed_options import warn_of_ignored
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
+from emulators.cli.terminal import run_summary
 from emulators.cli.terminal.display_check import can_open_window
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.run import open_replay

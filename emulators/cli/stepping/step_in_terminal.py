@@ -15,13 +15,13 @@ from types import ModuleType
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import BAD
 from emulators.base.output_checks import is_same_file
-from emulators.cli.handlers import run_summary
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.keyboard import TerminalKeyboard, find_terminal_stream
 from emulators.cli.stepping.step_bookmarks import print_bookmarks
 from emulators.cli.stepping.step_commands import print_notice
 from emulators.cli.stepping.step_input import FAST_FORWARD_PAUSE, KeyDispatcher, read_commands
 from emulators.cli.stepping.step_navigation import TerminalStepper
+from emulators.cli.terminal import run_summary
 from emulators.cli.terminal.presenter import conclude
 from emulators.commands.run_result import RunResult
 from emulators.events.recording_reader import Recorded

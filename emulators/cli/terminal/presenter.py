@@ -7,11 +7,12 @@ import contextlib
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from emulators.base.outcomes import TERMINAL_COLORS
+from emulators.base.usage_error import write_text
 from emulators.bootstrap.progress import Progress
-from emulators.cli.handlers.command_table import EXIT_FAILURE
-from emulators.cli.options.parsed_options import write_json
+from emulators.cli.command_table import EXIT_FAILURE
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
 from emulators.events.text_output import colorize
@@ -80,12 +81,6 @@ def conclude(result: CommandResult, options: argparse.Namespace, writes_html: bo
         write_json(options, result.as_dict())
 
 
-def print_verdict(text: str, tone: str) -> None:
-    """Print a verdict in the color for its tone, after any pending error output."""
-    sys.stderr.flush()
-    print(colorize(text, TERMINAL_COLORS[tone], sys.stdout), flush=True)
-
-
 def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> bool:
     """Export the result's run to the file of ``--html``. Return False if it cannot be written.
 
@@ -113,3 +108,19 @@ def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> bo
     if divergence:
         print(f"The HTML replay ends early: {divergence}", file=sys.stderr)
     return True
+
+
+def print_verdict(text: str, tone: str) -> None:
+    """Print a verdict in the color for its tone, after any pending error output."""
+    sys.stderr.flush()
+    print(colorize(text, TERMINAL_COLORS[tone], sys.stdout), flush=True)
+
+
+def write_json(options: argparse.Namespace, value: Any) -> None:
+    """Print a value as JSON for ``--json``, or write it to the file of ``--json FILE``."""
+    import json
+
+    if options.json:
+        print(json.dumps(value, indent=2))
+    elif options.json_file is not None:
+        write_text(options.json_file, json.dumps(value, indent=2) + "\n")

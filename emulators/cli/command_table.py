@@ -83,7 +83,7 @@ COMMANDS = {
         "setup", "install all packages now, so that you can work offline", ("", "--quiet")
     ),
 }
-"""The framework's commands. The `home` of each is the name of a module in this package.
+"""The framework's commands. The `home` of each is the name of a module in `handlers`.
 
 In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's first task."""
 
