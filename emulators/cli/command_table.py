@@ -30,7 +30,7 @@ COMMANDS = {
         ("{lecture}", "{lecture} --submissions download.zip --fill worksheet.csv"),
     ),
     "explore": Command(
-        "explore",
+        "search:EXPLORE",
         "try every order of messages to find a counterexample",
         (
             "{run} --devices 3",
@@ -38,7 +38,7 @@ COMMANDS = {
         ),
     ),
     "stress": Command(
-        "stress",
+        "search:STRESS",
         "inject faults to find a counterexample, and shrink it",
         (
             "{run} --runs 100",
@@ -83,7 +83,7 @@ COMMANDS = {
         "setup", "install all packages now, so that you can work offline", ("", "--quiet")
     ),
 }
-"""The framework's commands. The `home` of each is the name of a module in `handlers`.
+"""The framework's commands. The `home` of each is a module in `handlers`, or an object in one.
 
 In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's first task."""
 

@@ -140,8 +140,9 @@ class _Dispatcher:
         if name == "run":
             return self._list_or_run(command_arguments)
         if name in COMMANDS:
-            module_name = COMMANDS[name].home
-            handler = self._import_module(f"emulators.cli.handlers.{module_name}")
+            module_name, _, attribute = COMMANDS[name].home.partition(":")
+            module = self._import_module(f"emulators.cli.handlers.{module_name}")
+            handler = getattr(module, attribute) if attribute else module
             return self._call_handler(handler, name, command_arguments)
         return self._run_lecture_command(name, command_arguments)
 
@@ -311,13 +312,16 @@ def _find_commands_with_flag(flag: str) -> list[str]:
     if flag in run_options.build_parser().actions_by_flag:
         return ["run"]
     try:
-        from emulators.cli.handlers import explore, grade, stress, sweep
+        from emulators.cli.handlers import grade, search, sweep
     except ImportError:  # the packages that they need are not installed yet
         return []
-    handlers = {"grade": grade, "explore": explore, "stress": stress, "sweep": sweep}
-    return [
-        name for name, handler in handlers.items() if flag in handler.build_parser().actions_by_flag
-    ]
+    parsers = {
+        "grade": grade.build_parser(),
+        "explore": search.build_explore_parser(),
+        "stress": search.build_stress_parser(),
+        "sweep": sweep.build_parser(),
+    }
+    return [name for name, parser in parsers.items() if flag in parser.actions_by_flag]
 
 
 def _report_unexpected_error(error: Exception) -> int:

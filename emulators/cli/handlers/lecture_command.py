@@ -7,7 +7,7 @@ import inspect
 from collections.abc import Sequence
 
 from emulators.cli.handlers import run
-from emulators.cli.handlers.listing import print_list_if_asked
+from emulators.cli.handlers.listing import print_choices_if_asked, print_list_if_asked
 from emulators.cli.options.parsed_options import build_request
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
@@ -73,8 +73,7 @@ class LectureCommandHandler:
                 return 0
             return run.execute_request(request, options)
 
-        # `--check list` and `--network list` work here, but `--list` is refused below.
-        if not options.list and print_list_if_asked(options):
+        if print_choices_if_asked(options):
             return 0
         name_in_messages = request.what or request.command
         check_single_run_options(options, name_in_messages, _REFUSED_OPTIONS, _IGNORED_OPTIONS)

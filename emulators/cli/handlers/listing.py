@@ -51,6 +51,11 @@ def print_list_if_asked(options: argparse.Namespace) -> bool:
     return True
 
 
+def print_choices_if_asked(options: argparse.Namespace) -> bool:
+    """Like `print_list_if_asked`, for a command with many runs, which goes on to refuse --list."""
+    return not options.list and print_list_if_asked(options)
+
+
 def _build_config(options: argparse.Namespace) -> RunConfig:
     """Return a minimal run configuration that only identifies the chosen algorithm."""
     from emulators.runs.config import RunConfig

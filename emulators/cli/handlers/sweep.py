@@ -12,7 +12,7 @@ from functools import partial
 from typing import NamedTuple
 
 from emulators.cli.command_table import EXIT_INTERRUPTED
-from emulators.cli.handlers.listing import print_list_if_asked
+from emulators.cli.handlers.listing import print_choices_if_asked
 from emulators.cli.options.parsed_options import build_request
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
@@ -143,8 +143,7 @@ def execute(options: argparse.Namespace) -> SweepResult | int:
     The result is just an exit status if only a list was asked for, or if nothing was measured.
     """
     request = build_sweep_request(options)
-    # `--check list` and `--network list` work here, but `--list` is refused below.
-    if not options.list and print_list_if_asked(options):
+    if print_choices_if_asked(options):
         return 0
     check_single_run_options(options, "a sweep", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
     if request.plot:
