@@ -82,12 +82,27 @@ def build_parser() -> CommandParser:
         help="list all cases with what they checked, and report every failed case in full",
     )
     parser.add_help_option(solution_group)
+
     add_json_option(reports_group, "the results")
     for report_format, help_text in _HELP_BY_REPORT_FORMAT.items():
         reports_group.add_argument(
             f"--{report_format}", type=output_path, metavar="FILE", help=help_text
         )
-    _add_mutant_options(parser)
+
+    author_group = parser.ensure_group("for authors of test suites")
+    author_group.add_argument(
+        "--mutants",
+        action="store_true",
+        help=(
+            "grade the lecture's mutants (deliberately wrong solutions), and show which cases "
+            "catch each one"
+        ),
+    )
+    author_group.add_argument(
+        "--mutant-seeds",
+        action="store_true",
+        help="for each mutant, find a seed that catches it and store it in the mutant's file",
+    )
     return parser
 
 
@@ -96,23 +111,6 @@ def _list_declared_options() -> list[Option]:
     option_by_name = options_of(GradeRequest) | options_of(ClassRequest)
     leading_options = [option_by_name.pop(name) for name in ("lecture", "algorithm", "exercises")]
     return [*leading_options, *option_by_name.values()]
-
-
-def _add_mutant_options(parser: CommandParser) -> None:
-    group = parser.ensure_group("for authors of test suites")
-    group.add_argument(
-        "--mutants",
-        action="store_true",
-        help=(
-            "grade the lecture's mutants (deliberately wrong solutions), and show which cases "
-            "catch each one"
-        ),
-    )
-    group.add_argument(
-        "--mutant-seeds",
-        action="store_true",
-        help="for each mutant, find a seed that catches it and store it in the mutant's file",
-    )
 
 
 def execute(options: argparse.Namespace) -> CommandResult | int:
@@ -127,17 +125,6 @@ def execute(options: argparse.Namespace) -> CommandResult | int:
         return _grade_submission(options, submission_request)
     _refuse_submission_options(options)
     return _grade_class(options, class_request)
-
-
-def _grade_mutants(options: argparse.Namespace, request: GradeRequest) -> int:
-    """Handle ``--mutants`` or ``--mutant-seeds``, and return the exit status."""
-    from emulators.cli.handlers.grade_mutants import print_mutant_table, write_seeds
-
-    if options.mutants:
-        warn_of_unused(options, {"lecture", "mutants", "seeds"}, "for mutants")
-        return print_mutant_table(request.lecture, request.seeds)
-    warn_of_unused(options, {"lecture", "mutant_seeds"}, "for mutants")
-    return write_seeds(request.lecture)
 
 
 def _refuse_class_options(options: argparse.Namespace, class_request: ClassRequest) -> None:
@@ -162,6 +149,16 @@ def _refuse_submission_options(options: argparse.Namespace) -> None:
                 "--gradebook and --results"
             )
     warn_of_ignored(options, ("exercises", "record", "show_all"), "with --submissions")
+
+
+def _grade_mutants(options: argparse.Namespace, request: GradeRequest) -> int:
+    from emulators.cli.handlers.grade_mutants import print_mutant_table, write_seeds
+
+    if options.mutants:
+        warn_of_unused(options, {"lecture", "mutants", "seeds"}, "for mutants")
+        return print_mutant_table(request.lecture, request.seeds)
+    warn_of_unused(options, {"lecture", "mutant_seeds"}, "for mutants")
+    return write_seeds(request.lecture)
 
 
 def _grade_class(options: argparse.Namespace, request: ClassRequest) -> CommandResult | int:
@@ -223,7 +220,6 @@ class _GradePrinter(TerminalListener, GradeListener):
         self._held_back_verdicts: deque[Verdict] = deque()
 
     def announce(self, line: str) -> None:
-        """Print a line, unless the user has passed ``--quiet``."""
         if not self.options.quiet:
             print(line, flush=True)
 

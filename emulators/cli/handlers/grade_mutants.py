@@ -49,8 +49,35 @@ def print_mutant_table(lecture: int, seeds: int | None) -> int:
             if not is_caught:
                 survivors.append(mutant)
             progress.update()
-    print(f"\n{_format_survival(mutants, survivors)}{_format_names(survivors)}")
-    return 1 if survivors else 0
+    print()
+    return _report_survivors(mutants, survivors)
+
+
+def _grade_mutant(
+    mutant: Mutant, seeds: int | None, progress: Progress
+) -> dict[str, Outcome | None]:
+    """Return the outcome of each case for a mutant, by name and in the order of the suite.
+
+    The outcome is None for a case that the grader has skipped.
+    """
+    outcomes: dict[str, Outcome] = {}
+    with temporary_folder() as folder:
+        submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
+        grader = Grader(load_cases(mutant.lecture), submission)
+        progress.details = lambda: f"{len(outcomes)} of {len(grader.cases)} cases"
+        for verdict in grader.grade_all():
+            outcomes[verdict.case.name] = verdict.outcome
+    return {name: outcomes.get(name) for name in grader.cases}
+
+
+def _format_row(mutant: Mutant, outcomes: dict[str, Outcome | None]) -> str:
+    """Format a mutant's row: a symbol for each case, in brackets if it should catch the mutant."""
+    cells = []
+    for case_name, outcome in outcomes.items():
+        symbol = " " if outcome is None else _SYMBOL_BY_OUTCOME[outcome]
+        cell = f"[{symbol}]" if case_name in mutant.caught_by else f" {symbol} "
+        cells.append(cell)
+    return f"  {''.join(cells)}  {mutant.name}"
 
 
 def write_seeds(lecture: int) -> int:
@@ -66,8 +93,7 @@ def write_seeds(lecture: int) -> int:
             survivors.append(mutant)
         else:
             write_seed(mutant, seed)
-    print(f"{_format_survival(mutants, survivors)} every seed{_format_names(survivors)}")
-    return 1 if survivors else 0
+    return _report_survivors(mutants, survivors, " every seed")
 
 
 def _find_catching_seed(mutant: Mutant) -> int | None:
@@ -91,52 +117,21 @@ class _RunsOnlySubmission(Submission):
     """A submission that is only tested with ordinary runs, without a search of all schedules."""
 
     def schedules(self, *_args: Any, **_kwargs: Any) -> NoReturn:
-        """Raise `CouldNotRun` instead of searching the schedules."""
         raise CouldNotRun("no run shows it")
 
 
 def _require_mutants(lecture: int) -> list[Mutant]:
-    """Return the mutants of a lecture. Raises `UsageError` if it has none."""
     mutants = list(load_mutants(lecture))
     if not mutants:
         raise UsageError(f"lecture {lecture} has no mutants")
     return mutants
 
 
-def _grade_mutant(
-    mutant: Mutant, seeds: int | None, progress: Progress
-) -> dict[str, Outcome | None]:
-    """Return the outcome of each case for a mutant, by name and in the order of the suite.
-
-    The outcome is None for a case that the grader has skipped. `seeds` is the number of seeds that
-    each case tries, or None for its default.
-    """
-    outcomes: dict[str, Outcome] = {}
-    with temporary_folder() as folder:
-        submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
-        grader = Grader(load_cases(mutant.lecture), submission)
-        progress.details = lambda: f"{len(outcomes)} of {len(grader.cases)} cases"
-        for verdict in grader.grade_all():
-            outcomes[verdict.case.name] = verdict.outcome
-    return {name: outcomes.get(name) for name in grader.cases}
-
-
-def _format_row(mutant: Mutant, outcomes: dict[str, Outcome | None]) -> str:
-    """Format a mutant's row: a symbol for each case, in brackets if it should catch the mutant."""
-    cells = []
-    for case_name, outcome in outcomes.items():
-        symbol = " " if outcome is None else _SYMBOL_BY_OUTCOME[outcome]
-        cell = f"[{symbol}]" if case_name in mutant.caught_by else f" {symbol} "
-        cells.append(cell)
-    return f"  {''.join(cells)}  {mutant.name}"
-
-
-def _format_survival(mutants: list[Mutant], survivors: list[Mutant]) -> str:
+def _report_survivors(mutants: list[Mutant], survivors: list[Mutant], what: str = "") -> int:
+    """Print which mutants survive, and return the exit status. `what` follows the verb."""
     verb = "survives" if len(survivors) == 1 else "survive"
-    return f"{plural(len(mutants), 'mutant')}, {len(survivors)} {verb}"
-
-
-def _format_names(mutants: list[Mutant]) -> str:
-    """Return a colon and the names of some mutants, to end a sentence, or "" if there are none."""
-    names = ", ".join(mutant.name for mutant in mutants)
-    return f": {names}" if names else ""
+    line = f"{plural(len(mutants), 'mutant')}, {len(survivors)} {verb}{what}"
+    if survivors:
+        line += f": {', '.join(mutant.name for mutant in survivors)}"
+    print(line)
+    return 1 if survivors else 0

@@ -39,8 +39,10 @@ def main(arguments: list[str]) -> int:
         warnings.extend(check_declared_names(number, is_instructor=True))
     try:
         changes = plan_changes(folder, files)
-        if options.with_hidden_cases:
-            _check_not_for_students(folder)
+        if options.with_hidden_cases and _is_for_students(folder):
+            raise UsageError(
+                f"{folder} is a copy for students; write the hidden cases to a different folder"
+            )
         warnings.extend(find_solved_templates(numbers))
         warnings.extend(find_missing_files(numbers, files))
         write_handout(folder, files, changes)
@@ -64,13 +66,9 @@ def main(arguments: list[str]) -> int:
     return 0
 
 
-def _check_not_for_students(folder: Path) -> None:
-    """Raise `UsageError` if a folder holds a handout that is meant for students."""
+def _is_for_students(folder: Path) -> bool:
     readme = folder / "README.md"
-    if readme.is_file() and not is_for_a_grader(readme.read_bytes()):
-        raise UsageError(
-            f"{folder} is a copy for students; write the hidden cases to a different folder"
-        )
+    return readme.is_file() and not is_for_a_grader(readme.read_bytes())
 
 
 def _build_parser() -> CommandParser:

@@ -8,7 +8,7 @@ from emulators.base.output_checks import is_same_file
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.cli.options.parsed_options import print_unless_quiet
-from emulators.cli.options.parser import CommandParser, build_simple_parser
+from emulators.cli.options.parser import build_simple_parser
 from emulators.events.header_schema import StopReason
 from emulators.events.recorder import write_recording
 from emulators.processes.history_files import join_history_parts
@@ -19,7 +19,21 @@ _STOP_REASONS: dict[str, StopReason] = {"done": "ended", "interrupted": "interru
 
 def main(arguments: list[str]) -> int:
     """Merge the recordings of several machines into one, and return the exit status."""
-    options = _build_parser().read(arguments)
+    parser = build_simple_parser(
+        "join",
+        "Merges the partial recordings of a run on several machines into one recording that can "
+        "be replayed.",
+    )
+    parser.add_argument("file", type=Path, metavar="FILE", help="the recording to write")
+    parser.add_argument(
+        "parts",
+        type=Path,
+        nargs="+",
+        metavar="PART",
+        help="the partial recordings, one for each device",
+    )
+    options = parser.read(arguments)
+
     if any(is_same_file(options.file, part) for part in options.parts):
         raise UsageError(f"join: {options.file} is a part; name the recording to write first")
     header, run_end, history = join_history_parts(options.parts)
@@ -35,20 +49,3 @@ def main(arguments: list[str]) -> int:
         f"Run it again: {command('--replay', options.file)}",
     )
     return 0
-
-
-def _build_parser() -> CommandParser:
-    parser = build_simple_parser(
-        "join",
-        "Merges the partial recordings of a run on several machines into one recording that can "
-        "be replayed.",
-    )
-    parser.add_argument("file", type=Path, metavar="FILE", help="the recording to write")
-    parser.add_argument(
-        "parts",
-        type=Path,
-        nargs="+",
-        metavar="PART",
-        help="the partial recordings, one for each device",
-    )
-    return parser

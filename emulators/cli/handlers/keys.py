@@ -8,14 +8,22 @@ from pathlib import Path
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
 from emulators.cli.options.parsed_options import print_unless_quiet
-from emulators.cli.options.parser import CommandParser, build_simple_parser
+from emulators.cli.options.parser import build_simple_parser
 from emulators.options.values import whole_number
 from emulators.processes.hosts import public_key_file, secret_key_file, write_keys
 
 
 def main(arguments: list[str]) -> int:
     """Write a key pair for each device, explain how to use them, and return the exit status."""
-    options = _build_parser().read(arguments)
+    parser = build_simple_parser(
+        "keys", "Generates a CURVE key pair for each device in a run on several machines."
+    )
+    parser.add_argument("folder", type=Path, metavar="DIR", help="the folder to write the keys to")
+    parser.add_argument(
+        "--devices", type=whole_number, required=True, metavar="N", help="the number of devices"
+    )
+    options = parser.read(arguments)
+
     folder: Path = options.folder
     device_count: int = options.devices
     if device_count < 2:
@@ -36,14 +44,3 @@ def main(arguments: list[str]) -> int:
         )
     print_unless_quiet(options, f'In hosts.toml: keys = "{folder.as_posix()}"')
     return 0
-
-
-def _build_parser() -> CommandParser:
-    parser = build_simple_parser(
-        "keys", "Generates a CURVE key pair for each device in a run on several machines."
-    )
-    parser.add_argument("folder", type=Path, metavar="DIR", help="the folder to write the keys to")
-    parser.add_argument(
-        "--devices", type=whole_number, required=True, metavar="N", help="the number of devices"
-    )
-    return parser

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import argparse
 import inspect
-from collections.abc import Sequence
 
 from emulators.cli.handlers import run
 from emulators.cli.handlers.listing import print_choices_if_asked, print_list_if_asked
@@ -79,8 +78,7 @@ class LectureCommandHandler:
         check_single_run_options(options, name_in_messages, _REFUSED_OPTIONS, _IGNORED_OPTIONS)
         result = request.do(TerminalListener(options))
         if not options.json:
-            for line in _format_report(result):
-                print(line)
+            _print_report(result)
         conclude(result, options)
         return result
 
@@ -95,12 +93,10 @@ class LectureCommandHandler:
             options.algorithm = with_default_algorithm(program_options)["algorithm"]
 
 
-def _format_report(result: CommandResult) -> Sequence[str]:
-    """Return the lines of a result's own report, or else those of its table."""
+def _print_report(result: CommandResult) -> None:
+    """Print a result's own report, or else its table."""
     if result.report:
-        return result.report
-    if result.table is None:
-        return []
-    header = list(result.table.columns)
-    rows = [list(row.cells) for row in result.table.rows]
-    return list(align_columns([header, *rows]))
+        print(*result.report, sep="\n")
+    elif result.table is not None:
+        rows = [list(row.cells) for row in result.table.rows]
+        print(*align_columns([list(result.table.columns), *rows]), sep="\n")

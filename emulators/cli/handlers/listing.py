@@ -64,6 +64,9 @@ def _build_config(options: argparse.Namespace) -> RunConfig:
     return RunConfig(options.lecture, options.algorithm, exercises=folder)
 
 
+# -- all lectures
+
+
 def print_lectures(exercises: Path | None = None, number: int | None = None) -> None:
     """Print each lecture with the algorithms in its exercise file, or only lecture `number`.
 
@@ -148,6 +151,9 @@ def _group_classes(
         else:
             algorithms.append(name)
     return algorithms, helpers_by_label
+
+
+# -- one algorithm
 
 
 def _print_algorithm_details(config: RunConfig) -> None:

@@ -61,40 +61,13 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
             f"add {number} to the lectures in {folder / COURSE_SETTINGS_FILE}: "
             "until then it is left out"
         )
-    _print_next_steps(options, number, folder)
-    return 0
-
-
-def _print_next_steps(options: argparse.Namespace, number: int, folder: Path) -> None:
-    """Print the commands that run and grade the new lecture `number` in the course `folder`."""
     solutions = display_path(str(folder / "tests" / "solutions"))
     print_unless_quiet(
         options,
         f"Run it:             {command('--lecture', number, '--algorithm', 'Largest')}",
         f"Grade its solution: {command('grade', '--lecture', number, '--exercises', solutions)}",
     )
-
-
-def _check_arguments(number: int, title: str) -> None:
-    """Raise `UsageError` for an invalid lecture number or title, or in a student's handout."""
-    if not title.strip() or not title.isprintable():
-        example = command("new", "--lecture", number, "The largest number")
-        raise UsageError(f"new: a lecture needs a one-line title, as in: {example}")
-    check_limit(len(title), MAX_TITLE_LENGTH, "characters in a title")
-    if number > MAX_LECTURE_NUMBER:
-        raise UsageError(f"new: the largest lecture number is {MAX_LECTURE_NUMBER:,}")
-    if not EXAMPLE_FOLDER.is_dir():
-        raise UsageError("new --lecture is for instructors: this is a copy for students")
-
-
-def _check_number_is_free(number: int, folder: Path, files: dict[str, _LectureFile]) -> None:
-    """Raise `UsageError` if a course folder has one of `files`, or declares lecture `number`."""
-    conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
-    for declared_number, declaration in declarations_in(str(folder)):
-        if declared_number == number:
-            conflicts.append(os.path.relpath(declaration, folder))
-    if conflicts:
-        raise UsageError(f"new: {folder / conflicts[0]} already exists; choose another number")
+    return 0
 
 
 def _choose_course_folder() -> Path:
@@ -110,6 +83,18 @@ def _choose_course_folder() -> Path:
     if is_in_subfolder or COURSE_VARIABLE in os.environ:
         return course_folder
     return working_directory
+
+
+def _check_arguments(number: int, title: str) -> None:
+    """Raise `UsageError` for an invalid lecture number or title, or in a student's handout."""
+    if not title.strip() or not title.isprintable():
+        example = command("new", "--lecture", number, "The largest number")
+        raise UsageError(f"new: a lecture needs a one-line title, as in: {example}")
+    check_limit(len(title), MAX_TITLE_LENGTH, "characters in a title")
+    if number > MAX_LECTURE_NUMBER:
+        raise UsageError(f"new: the largest lecture number is {MAX_LECTURE_NUMBER:,}")
+    if not EXAMPLE_FOLDER.is_dir():
+        raise UsageError("new --lecture is for instructors: this is a copy for students")
 
 
 def _render_files(number: int, title: str) -> dict[str, _LectureFile]:
@@ -153,6 +138,16 @@ def _render_template(name: str, number: int, **values: str) -> str:
     """Fill in a template of the example lecture with a lecture number and further values."""
     template = Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8"))
     return template.substitute(number=number, page=f"{number:02}", **values)
+
+
+def _check_number_is_free(number: int, folder: Path, files: dict[str, _LectureFile]) -> None:
+    """Raise `UsageError` if a course folder has one of `files`, or declares lecture `number`."""
+    conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
+    for declared_number, declaration in declarations_in(str(folder)):
+        if declared_number == number:
+            conflicts.append(os.path.relpath(declaration, folder))
+    if conflicts:
+        raise UsageError(f"new: {folder / conflicts[0]} already exists; choose another number")
 
 
 def _write_all_or_none(folder: Path, files: dict[str, _LectureFile]) -> None:

@@ -1,4 +1,8 @@
-"""The `run` command in a terminal: prints the messages of a run, its results and its verdict."""
+"""The `run` command in a terminal: prints the messages of a run, its results and its verdict.
+
+`execute_request` checks the options that only a terminal has, and chooses the kind of run. The run
+itself is done in `emulators.commands.run`, which reports to a `_RunPrinter`.
+"""
 
 from __future__ import annotations
 
@@ -60,8 +64,7 @@ _SIMULATION_ONLY_OPTIONS = {
 
 def execute(options: argparse.Namespace) -> CommandResult | int:
     """Run an algorithm with the options from the command line."""
-    request = build_request(options, RunRequest)
-    return execute_request(request, options)
+    return execute_request(build_request(options, RunRequest), options)
 
 
 def execute_request(request: RunRequest, options: argparse.Namespace) -> CommandResult | int:
@@ -110,6 +113,9 @@ def _run_twice_and_compare(request: RunRequest, options: argparse.Namespace) -> 
     return result
 
 
+# -- options
+
+
 def _is_stepping(options: argparse.Namespace) -> bool:
     return bool(options.gui) or options.type == "stepping"
 
@@ -153,7 +159,6 @@ def _check_real_process_options(options: argparse.Namespace) -> None:
 
 
 def _warn_of_ignored_options(options: argparse.Namespace) -> None:
-    """Warn of options that have no effect in this kind of run."""
     if options.replay:
         warn_of_ignored(options, ("hosts", "index"), "in a replay")
     if options.check_determinism:
@@ -164,11 +169,13 @@ def _warn_of_ignored_options(options: argparse.Namespace) -> None:
         warn_of_ignored(options, ("show_all",), "with --json")
 
 
+# -- output during the run
+
+
 class _RunPrinter(TerminalListener, RunListener):
     """Prints a run while it happens, and then its report. With ``--json``, it prints neither."""
 
     def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
-        """Set up the console and observers for `options`. `scratch` is where to record the run."""
         super().__init__(options, scratch)
         self.is_quiet = options.quiet or options.json
         self._original_stdout = sys.stdout
@@ -218,23 +225,19 @@ class _RunPrinter(TerminalListener, RunListener):
             print(line, flush=True)
 
     def on_begin(self, config: RunConfig, recorded: Recorded | None) -> None:
-        """Print the heading of the run. `recorded` is its recording if it is a replay."""
         if not self.options.json:
             print_heading(config, recorded)
 
     def on_start(self, run: Run) -> None:
-        """Start watching the devices of the run, to announce when one becomes the leader."""
         self._leader_announcer.devices = {device._id: device for device in run.emulator.devices}
 
     def on_end(self, result: RunResult) -> None:
-        """Pass the verdict to the host, and print the report that precedes the verdict."""
         self.options.host.on_verdict(result)
         self._stop_folding()
         if not self.options.json:
             print_report(result, self.options.show_all)
 
     def give_up(self, result: CommandResult) -> None:
-        """Print the verdict or the JSON, just before the process ends because code is stuck."""
         # With --json, stdout is still redirected to stderr, but the JSON belongs on the real one.
         stream = self._original_stdout if self.options.json else sys.stdout
         with redirect_output(stream):
@@ -248,7 +251,6 @@ class _Pacer(Observer):
         self._seconds = seconds
 
     def on_send(self, event: RawEvent) -> None:
-        """Pause after a message has been sent or received."""
         time.sleep(self._seconds)
 
     on_receive = on_send

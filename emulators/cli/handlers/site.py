@@ -64,49 +64,6 @@ def main(arguments: list[str]) -> int:
     return 0
 
 
-def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
-    """Write the site for the lectures in `numbers`, or for all. Return its size in bytes."""
-    if not numbers:
-        numbers = select_lectures(ranges=None)
-    with Progress("Collecting the files for students"):
-        student_files, warnings = collect_student_files(numbers)
-    course, content_files = collect_site_content(numbers, student_files)
-    python_files = build_python_files(student_files)
-    page_files = select_page_files(student_files)
-    files = build_edition(course, python_files | page_files | content_files)
-    write_edition(folder, files)
-    warnings.extend(find_missing_files(numbers, student_files))
-    for warning in warnings:
-        warn(warning)
-    return sum(len(content) for content in files.values())
-
-
-class _SiteRequestHandler(SimpleHTTPRequestHandler):
-    """Serves the files of a site without logging each request."""
-
-    # The system's own table can have wrong types for these, which a browser would refuse.
-    extensions_map = SimpleHTTPRequestHandler.extensions_map | {
-        ".js": "text/javascript",
-        ".css": "text/css",
-    }
-
-    def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - as in the base class
-        """Suppress the log line that the base class prints for each request."""
-
-
-def _serve_and_open(folder: Path) -> None:
-    """Serve a folder on a free local port, open it in a browser, and wait for Ctrl-C."""
-    handler = partial(_SiteRequestHandler, directory=folder)
-    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
-        address = f"http://127.0.0.1:{server.server_port}/"
-        print(f"Serving it at {address}; press Ctrl-C to stop", flush=True)
-        webbrowser.open(address)
-        try:
-            server.serve_forever()
-        except KeyboardInterrupt:
-            print(file=sys.stderr)  # ends the line on which the terminal has echoed ^C
-
-
 def _build_parser() -> CommandParser:
     parser = build_simple_parser(
         "site",
@@ -124,3 +81,46 @@ def _build_parser() -> CommandParser:
         help="serve the site on this computer and open it in a browser",
     )
     return parser
+
+
+def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
+    """Write the site for the lectures in `numbers`, or for all. Return its size in bytes."""
+    if not numbers:
+        numbers = select_lectures(ranges=None)
+    with Progress("Collecting the files for students"):
+        student_files, warnings = collect_student_files(numbers)
+    course, content_files = collect_site_content(numbers, student_files)
+    python_files = build_python_files(student_files)
+    page_files = select_page_files(student_files)
+    files = build_edition(course, python_files | page_files | content_files)
+    write_edition(folder, files)
+    warnings.extend(find_missing_files(numbers, student_files))
+    for warning in warnings:
+        warn(warning)
+    return sum(len(content) for content in files.values())
+
+
+def _serve_and_open(folder: Path) -> None:
+    """Serve a folder on a free local port, open it in a browser, and wait for Ctrl-C."""
+    handler = partial(_SiteRequestHandler, directory=folder)
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        address = f"http://127.0.0.1:{server.server_port}/"
+        print(f"Serving it at {address}; press Ctrl-C to stop", flush=True)
+        webbrowser.open(address)
+        try:
+            server.serve_forever()
+        except KeyboardInterrupt:
+            print(file=sys.stderr)  # ends the line on which the terminal has echoed ^C
+
+
+class _SiteRequestHandler(SimpleHTTPRequestHandler):
+    """Serves the files of a site without logging each request."""
+
+    # The system's own table can have wrong types for these, which a browser would refuse.
+    extensions_map = SimpleHTTPRequestHandler.extensions_map | {
+        ".js": "text/javascript",
+        ".css": "text/css",
+    }
+
+    def log_message(self, format: str, *args: Any) -> None:  # noqa: A002 - as in the base class
+        """Suppress the log line that the base class prints for each request."""

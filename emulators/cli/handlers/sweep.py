@@ -36,25 +36,17 @@ from emulators.options.declaration import Option
 _REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
 _IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
 _GROUP_TITLE = "the experiment"
-_DESCRIPTION = (
-    "Measures many runs and reports a table of means, their growth rates and, with --plot, a "
-    "figure. Run options accept lists (`--algorithm A,B`) and inclusive ranges: `--devices 3:30`, "
-    "`--devices 5:50:5` (in steps of 5), `--devices 4:64:x2` (doubling) or `--loss 0:0.5:0.1`. "
-    "Every combination is run."
-)
-
-
-class _ValueList(NamedTuple):
-    """One occurrence of a run option in a sweep, with the list or range as it was typed."""
-
-    option: Option
-    text: str
 
 
 def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `sweep`."""
     parser = CommandParser(
-        "sweep", _DESCRIPTION, statuses="0 success; 1 a run failed or violated a property"
+        "sweep",
+        "Measures many runs and reports a table of means, their growth rates and, with --plot, a "
+        "figure. Run options accept lists (`--algorithm A,B`) and inclusive ranges: `--devices "
+        "3:30`, `--devices 5:50:5` (in steps of 5), `--devices 4:64:x2` (doubling) or `--loss "
+        "0:0.5:0.1`. Every combination is run.",
+        "0 success; 1 a run failed or violated a property",
     )
     add_request_options(
         parser,
@@ -81,6 +73,44 @@ def build_parser() -> CommandParser:
     return parser
 
 
+def execute(options: argparse.Namespace) -> SweepResult | int:
+    """Run the sweep, print its table and growth rates, and write the requested files.
+
+    The result is just an exit status if only a list was asked for, or if nothing was measured.
+    """
+    request = build_sweep_request(options)
+    if print_choices_if_asked(options):
+        return 0
+    check_single_run_options(options, "a sweep", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
+    if request.plot:
+        outlive_reader()  # a closed pipe must not keep the figure from being written
+    try:
+        result = sweep(request, TerminalListener(options))
+    except NothingMeasured as interruption:
+        print(interruption, file=sys.stderr)
+        return EXIT_INTERRUPTED
+    if not options.json:
+        print(result.text(is_short=options.quiet), flush=True)
+    for warning in result.warnings:
+        print(warning, file=sys.stderr)
+    if options.json:
+        write_json(options, result.as_dict())
+    write_files(request, result)
+    if not result.results.is_complete:
+        print(describe_interruption(result.results), file=sys.stderr)
+    return result
+
+
+# -- lists of values
+
+
+class _ValueList(NamedTuple):
+    """One occurrence of a run option in a sweep, with the list or range as it was typed."""
+
+    option: Option
+    text: str
+
+
 def _accept_value_list(parser: CommandParser, option: Option) -> None:
     """Change a run option in a parser so that it takes a list, and is parsed to a `_ValueList`."""
     if option.is_switch:
@@ -99,7 +129,6 @@ def _accept_value_list(parser: CommandParser, option: Option) -> None:
 
 
 def _parse_value_list(option: Option, text: str) -> _ValueList:
-    """Validate the list or range that was typed for an option, and keep it as text."""
     parse_choices(option, text)  # validated here, so that argparse names the flag in any error
     return _ValueList(option, text)
 
@@ -135,31 +164,3 @@ def _extract_value_lists(options: argparse.Namespace) -> dict[str, str]:
             first_choice = parse_choices(option, text)[0]
             setattr(options, name, first_choice.option_value)
     return text_by_name
-
-
-def execute(options: argparse.Namespace) -> SweepResult | int:
-    """Run the sweep, print its table and growth rates, and write the requested files.
-
-    The result is just an exit status if only a list was asked for, or if nothing was measured.
-    """
-    request = build_sweep_request(options)
-    if print_choices_if_asked(options):
-        return 0
-    check_single_run_options(options, "a sweep", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
-    if request.plot:
-        outlive_reader()  # a closed pipe must not keep the figure from being written
-    try:
-        result = sweep(request, TerminalListener(options))
-    except NothingMeasured as interruption:
-        print(interruption, file=sys.stderr)
-        return EXIT_INTERRUPTED
-    if not options.json:
-        print(result.text(is_short=options.quiet), flush=True)
-    for warning in result.warnings:
-        print(warning, file=sys.stderr)
-    if options.json:
-        write_json(options, result.as_dict())
-    write_files(request, result)
-    if not result.results.is_complete:
-        print(describe_interruption(result.results), file=sys.stderr)
-    return result

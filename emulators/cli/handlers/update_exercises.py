@@ -36,7 +36,10 @@ def update(options: argparse.Namespace) -> int:
     """Update a student's folder. Return 1 if they have to merge a file by hand, else 0."""
     folder = _find_student_folder(options)
     if folder is None:
-        raise _build_no_exercises_error(options)
+        message = f"new: {os.path.abspath(options.folder or '.')} has no exercises to update"
+        if IS_INSTALLED:
+            message += f"; to put them there: {command('new', *_get_folder_arguments(options))}"
+        raise UsageError(message)
     plan, new_manifest = _plan_update(options, folder, _find_handout(options, folder))
     absolute_path = folder.path.resolve()
     manual_merges = [outcome for outcome in plan.outcomes if outcome.needs_manual_merge]
@@ -80,76 +83,12 @@ def preview(options: argparse.Namespace) -> bool:
     if not (options.source or handout.is_file() or _is_handout(handout)):
         return False
     plan, new_manifest = _plan_update(options, folder, handout)
-    has_updates = print_available_updates(options, plan, new_manifest)
-    if not has_updates:
+    if not print_available_updates(options, plan, new_manifest):
         print_unless_quiet(options, f"{folder.path.resolve()} already has {new_manifest}")
     return True
 
 
-def print_available_updates(
-    options: argparse.Namespace, plan: UpdatePlan, offered: Manifest
-) -> bool:
-    """Print which files an update would bring, and how to start it. Return whether there are any.
-
-    `offered` is the manifest of the newer files. Files from an earlier update that are still
-    waiting to be merged are listed too.
-    """
-    newer_names = set()
-    for outcome in plan.outcomes:
-        if outcome.is_new_version:
-            is_framework_file = outcome.name.startswith(_FRAMEWORK_PREFIX)  # these share one line
-            newer_names.add(_FRAMEWORK_PREFIX if is_framework_file else outcome.name)
-    if newer_names:
-        print_unless_quiet(options, "", f"There are newer files in {offered}:")
-        for name in sorted(newer_names):
-            print_unless_quiet(options, f"  {name}")
-        update_command = _format_update_command(options)
-        print_unless_quiet(options, f"To get them and keep your work: {update_command}")
-    waiting_outcomes = [outcome for outcome in plan.outcomes if outcome.action == "waiting"]
-    for line in _format_outcomes(waiting_outcomes):
-        print_unless_quiet(options, line)
-    return bool(newer_names)
-
-
-def format_update_hint() -> str:
-    """Return a hint on how to update this copy of the course, to append to an error message.
-
-    It is empty unless the running copy is a handout.
-    """
-    if not _is_handout(PROVIDED_COURSE_DIR):
-        return ""
-    return f"; to update from a newer handout: {command('new', '--update', '--from', 'NEWER')}"
-
-
-def _format_update_command(options: argparse.Namespace) -> str:
-    """Return the `new` command that the user has typed, with ``--update`` added."""
-    arguments = ["new", "--update"]
-    if options.source:
-        arguments += ["--from", options.source]
-    command_line = command(*arguments, *_get_folder_arguments(options))
-    if IS_INSTALLED or Path.cwd() == Path(PROVIDED_COURSE_DIR).resolve():
-        return command_line
-    # Name the script that is running, not the one in the student's folder.
-    running_script = format_command_line([os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)])
-    return command_line.replace(f" {RUNNER_SCRIPT} new ", f" {running_script} new ", 1)
-
-
-def _build_no_exercises_error(options: argparse.Namespace) -> UsageError:
-    """Return the error for ``--update`` in a folder that has no exercises."""
-    absolute_path = os.path.abspath(options.folder or ".")
-    message = f"new: {absolute_path} has no exercises to update"
-    if IS_INSTALLED:
-        message += f"; to put them there: {command('new', *_get_folder_arguments(options))}"
-    return UsageError(message)
-
-
-def _is_handout(folder: Path | str) -> bool:
-    return os.path.isfile(os.path.join(folder, MANIFEST_NAME))
-
-
-def _get_folder_arguments(options: argparse.Namespace) -> list[str]:
-    """Return the folder that the user has typed, if any, to repeat it in a suggested command."""
-    return [options.folder] if options.folder else []
+# -- what to update, and from where
 
 
 def _find_student_folder(options: argparse.Namespace) -> StudentFolder | None:
@@ -184,6 +123,10 @@ def _find_handout(options: argparse.Namespace, folder: StudentFolder) -> Path | 
     return None
 
 
+def _is_handout(folder: Path | str) -> bool:
+    return os.path.isfile(os.path.join(folder, MANIFEST_NAME))
+
+
 def _plan_update(
     options: argparse.Namespace, folder: StudentFolder, handout: Path | None
 ) -> tuple[UpdatePlan, Manifest]:
@@ -212,7 +155,6 @@ def _plan_update(
 def _read_update_source(
     options: argparse.Namespace, folder: StudentFolder, handout: Path | None
 ) -> UpdateSource:
-    """Read the files with which to update `folder`: the handout's, or else the package's."""
     if handout is None:
         if not IS_INSTALLED:
             raise _build_no_handout_error(options)
@@ -223,7 +165,6 @@ def _read_update_source(
 
 
 def _build_no_handout_error(options: argparse.Namespace) -> UsageError:
-    """Return the error that asks the user to name a handout with ``--from``."""
     example = command("new", "--update", "--from", "NEWER", *_get_folder_arguments(options))
     return UsageError(f"new: name the newer handout, a folder or a zip archive: {example}")
 
@@ -245,11 +186,61 @@ def _warn_of_modified_handout(handout: Path, source: UpdateSource) -> None:
 
 
 def _format_names(names: list[str]) -> str:
-    """Join the first few names with commas, and add an ellipsis if there are more."""
     text = ", ".join(names[:_MAX_NAMES_IN_WARNING])
     if len(names) > _MAX_NAMES_IN_WARNING:
         text += ", …"
     return text
+
+
+# -- messages
+
+
+def print_available_updates(
+    options: argparse.Namespace, plan: UpdatePlan, offered: Manifest
+) -> bool:
+    """Print which files an update would bring, and how to start it. Return whether there are any.
+
+    `offered` is the manifest of the newer files. Files from an earlier update that are still
+    waiting to be merged are listed too.
+    """
+    newer_names = set()
+    for outcome in plan.outcomes:
+        if outcome.is_new_version:
+            is_framework_file = outcome.name.startswith(_FRAMEWORK_PREFIX)  # these share one line
+            newer_names.add(_FRAMEWORK_PREFIX if is_framework_file else outcome.name)
+    if newer_names:
+        print_unless_quiet(options, "", f"There are newer files in {offered}:")
+        for name in sorted(newer_names):
+            print_unless_quiet(options, f"  {name}")
+        update_command = _format_update_command(options)
+        print_unless_quiet(options, f"To get them and keep your work: {update_command}")
+    waiting_outcomes = [outcome for outcome in plan.outcomes if outcome.action == "waiting"]
+    for line in _format_outcomes(waiting_outcomes):
+        print_unless_quiet(options, line)
+    return bool(newer_names)
+
+
+def _format_update_command(options: argparse.Namespace) -> str:
+    """Return the `new` command that the user has typed, with ``--update`` added."""
+    arguments = ["new", "--update"]
+    if options.source:
+        arguments += ["--from", options.source]
+    command_line = command(*arguments, *_get_folder_arguments(options))
+    if IS_INSTALLED or Path.cwd() == Path(PROVIDED_COURSE_DIR).resolve():
+        return command_line
+    # Name the script that is running, not the one in the student's folder.
+    running_script = format_command_line([os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)])
+    return command_line.replace(f" {RUNNER_SCRIPT} new ", f" {running_script} new ", 1)
+
+
+def format_update_hint() -> str:
+    """Return a hint on how to update this copy of the course, to append to an error message.
+
+    It is empty unless the running copy is a handout.
+    """
+    if not _is_handout(PROVIDED_COURSE_DIR):
+        return ""
+    return f"; to update from a newer handout: {command('new', '--update', '--from', 'NEWER')}"
 
 
 def _format_outcomes(outcomes: Sequence[FileOutcome]) -> list[str]:
@@ -278,3 +269,8 @@ def _format_outcomes(outcomes: Sequence[FileOutcome]) -> list[str]:
             line += f": {outcome.note}"
         lines.append(line)
     return lines
+
+
+def _get_folder_arguments(options: argparse.Namespace) -> list[str]:
+    """Return the folder that the user has typed, if any, to repeat it in a suggested command."""
+    return [options.folder] if options.folder else []

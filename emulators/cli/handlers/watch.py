@@ -64,6 +64,58 @@ class WatchResult(CommandResult):
         self.captioned = story
 
 
+def build_parser() -> CommandParser:
+    """Return the parser for the command-line options of `watch`."""
+    parser = build_simple_parser(
+        "watch",
+        "Plays a correct run of a lecture's algorithm, with captions. It does not need a solution "
+        "and does not reveal one. If you pass a file, it plays the run saved in that file, from "
+        "bookmark to bookmark.",
+    )
+    parser.add_argument(
+        "recording",
+        nargs="?",
+        type=input_path,
+        metavar="FILE",
+        help="a saved run to play instead of a lecture's run",
+    )
+    parser.add_argument(
+        "--lecture", type=whole_number, metavar="N", help="play the run for this lecture"
+    )
+    parser.add_argument(
+        "--gui",
+        action=argparse.BooleanOptionalAction,
+        help=(
+            "play the run in a window, or in the terminal (default: a window if there is a display)"
+        ),
+    )
+    parser.add_argument(
+        "--html",
+        type=output_path,
+        metavar="FILE",
+        help="write an HTML replay instead of playing the run",
+    )
+    parser.add_argument(
+        "--to",
+        type=output_path,
+        metavar="FILE",
+        help=(
+            "write slides (.pdf) or an animation (.gif), with one slide or frame for each caption "
+            "or bookmark"
+        ),
+    )
+    parser.add_argument(
+        "--record",
+        action="store_true",
+        help=(
+            "for instructors: record and store the run that the lecture's watch.toml describes; "
+            "the reference solution is used by default"
+        ),
+    )
+    add_program_options(parser, "use this file instead of the lecture's exercise file")
+    return parser
+
+
 def execute(options: argparse.Namespace) -> WatchResult | int:
     """Play, export or record a lecture's captioned run, or play or export a saved run.
 
@@ -107,8 +159,16 @@ def _load_lecture_story(options: argparse.Namespace) -> Story:
     return story
 
 
+def _describe_available_runs() -> str:
+    course = current_course()
+    numbers = [str(number) for number in course if course.has_captioned_run(number)]
+    if not numbers:
+        return "no lecture of this course has a watch.toml (docs/reference/formats.md)"
+    example = command("watch", "--lecture", numbers[0])
+    return f"there is a run to watch for {', '.join(numbers)}, as in: {example}"
+
+
 def _load_saved_story(options: argparse.Namespace) -> Story:
-    """Return the story of the recording that the user has named."""
     if options.lecture is not None or options.record:
         flag = "--record" if options.record else "--lecture"
         raise UsageError(
@@ -124,21 +184,10 @@ def _export_story(story: Story, target: Path, options: argparse.Namespace) -> No
     if target.suffix.lower() in SLIDE_FORMATS:
         warning = export_slides(story, target)
     else:
-        page = render_page(story_to_data(story))
-        _write_file(target, page.encode())
+        _write_file(target, render_page(story_to_data(story)).encode())
     print_unless_quiet(options, f"Written: {target}")
     if warning:
         warn(warning)
-
-
-def _describe_available_runs() -> str:
-    """Return a hint that says which lectures have a captioned run."""
-    course = current_course()
-    numbers = [str(number) for number in course if course.has_captioned_run(number)]
-    if not numbers:
-        return "no lecture of this course has a watch.toml (docs/reference/formats.md)"
-    example = command("watch", "--lecture", numbers[0])
-    return f"there is a run to watch for {', '.join(numbers)}, as in: {example}"
 
 
 def _write_file(path: Path, content: bytes) -> None:
@@ -267,55 +316,3 @@ class _Pager:
         print(prompt, end="", flush=True)
         if not sys.stdin.readline():  # the end of the input, as after Ctrl-D
             self._is_interactive = False
-
-
-def build_parser() -> CommandParser:
-    """Return the parser for the command-line options of `watch`."""
-    parser = build_simple_parser(
-        "watch",
-        "Plays a correct run of a lecture's algorithm, with captions. It does not need a solution "
-        "and does not reveal one. If you pass a file, it plays the run saved in that file, from "
-        "bookmark to bookmark.",
-    )
-    parser.add_argument(
-        "recording",
-        nargs="?",
-        type=input_path,
-        metavar="FILE",
-        help="a saved run to play instead of a lecture's run",
-    )
-    parser.add_argument(
-        "--lecture", type=whole_number, metavar="N", help="play the run for this lecture"
-    )
-    parser.add_argument(
-        "--gui",
-        action=argparse.BooleanOptionalAction,
-        help=(
-            "play the run in a window, or in the terminal (default: a window if there is a display)"
-        ),
-    )
-    parser.add_argument(
-        "--html",
-        type=output_path,
-        metavar="FILE",
-        help="write an HTML replay instead of playing the run",
-    )
-    parser.add_argument(
-        "--to",
-        type=output_path,
-        metavar="FILE",
-        help=(
-            "write slides (.pdf) or an animation (.gif), with one slide or frame for each caption "
-            "or bookmark"
-        ),
-    )
-    parser.add_argument(
-        "--record",
-        action="store_true",
-        help=(
-            "for instructors: record and store the run that the lecture's watch.toml describes; "
-            "the reference solution is used by default"
-        ),
-    )
-    add_program_options(parser, "use this file instead of the lecture's exercise file")
-    return parser

@@ -65,11 +65,5 @@ def format_lectures(numbers: list[int]) -> str:
         else:
             spans.append(range(number, number + 1))
     noun = "lectures" if len(numbers) > 1 else "lecture"
-    span_texts = [_format_span(span) for span in spans]
+    span_texts = [f"{span[0]}-{span[-1]}" if len(span) > 1 else str(span[0]) for span in spans]
     return f"{noun} {', '.join(span_texts)}"
-
-
-def _format_span(span: range) -> str:
-    if len(span) == 1:
-        return str(span.start)
-    return f"{span.start}-{span[-1]}"

@@ -122,6 +122,8 @@ class CommandParser(argparse.ArgumentParser):
             setattr(namespace, destination, parsed_value)
         return namespace
 
+    # -- errors
+
     def error(self, message: str) -> NoReturn:
         """Raise a `UsageError` instead of printing the usage."""
         raise UsageError(message + self._help_hint)
@@ -137,7 +139,10 @@ class CommandParser(argparse.ArgumentParser):
         problem = f"unknown argument {single_line_word or repr(word)}"
         flag, _, _ = word.partition("=")
 
-        if joined_list := suggest_joined_list(word, arguments, self._find_list_flags()):
+        list_flags = [
+            name for name, action in self.actions_by_flag.items() if "," in str(action.metavar)
+        ]
+        if joined_list := suggest_joined_list(word, arguments, list_flags):
             self.error(f"{problem}: write a list with commas and no spaces, as in {joined_list}")
         if flag == "--seed" and self._command == "grade":
             run_command = command(*_extract_run_arguments(arguments))
@@ -154,14 +159,11 @@ class CommandParser(argparse.ArgumentParser):
         advice = f". Did you mean {suggestion}?" if suggestion else self._help_hint
         raise UnknownArgument(flag, problem, advice, suggestion)
 
-    def _find_list_flags(self) -> list[str]:
-        """Return the flags that take a comma-separated list, as their metavars show."""
-        return [flag for flag, action in self.actions_by_flag.items() if "," in str(action.metavar)]
-
     @property
     def _help_hint(self) -> str:
-        """The end of an error message, which points to ``--help``."""
         return f"; {command(self._command)} --help shows all options"
+
+    # -- help
 
     def format_help(self) -> str:
         """Return the help text, which starts with examples and has a short usage line."""
@@ -186,8 +188,10 @@ class CommandParser(argparse.ArgumentParser):
             examples.append(command(*arguments))
         return examples
 
+    # -- overrides of argparse's private methods
+
     def _get_option_tuples(self, option_string: str) -> list[Any]:
-        """Override argparse's search for an abbreviated flag, so that `preferred_flags` win."""
+        """Search for an abbreviated flag, and let `preferred_flags` win."""
         matches = super()._get_option_tuples(option_string)
         preferred_matches = []
         for match in matches:
@@ -197,14 +201,14 @@ class CommandParser(argparse.ArgumentParser):
         return preferred_matches or matches
 
     def _get_value(self, action: argparse.Action, text: str) -> Any:
-        """Override argparse's conversion of a value, so that a `BadValue` names its option."""
+        """Convert a value, and let a `BadValue` name its option."""
         try:
             return super()._get_value(action, text)
         except BadValue as error:
             raise argparse.ArgumentError(action, str(error)) from None
 
     def _print_message(self, message: str, file: Any = None) -> None:
-        """Override argparse's printing of the help, which would silently ignore an `OSError`."""
+        """Print the help. argparse would silently ignore an `OSError`."""
         print(message, end="", file=file, flush=True)
 
 
@@ -289,7 +293,6 @@ def _get_label(action: argparse.Action) -> str:
 
 
 def _format_positional(action: argparse.Action) -> str:
-    """Format a positional argument for the usage line."""
     if action.nargs == argparse.OPTIONAL:
         return f"[{action.metavar}]"
     if action.nargs == argparse.ONE_OR_MORE:

@@ -11,7 +11,7 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING
 
 from emulators.base.usage_error import UsageError
-from emulators.bootstrap import file_locations
+from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.version import __version__
 from emulators.cli.options.flags import add_json_option
 from emulators.cli.options.parsed_options import warn_of_ignored
@@ -77,87 +77,7 @@ def add_run_options(
         options_of(RunRequest).values(), key=lambda option: option.name in config_names
     )
     parser.add_declared_options(options_with_config_last, default_group=network_group)
-    _add_information_options(program_group)
-    parser.add_help_option(program_group)
-    parser.preferred_flags = {f"--{name}" for name in _PREFERRED_FLAG_NAMES.split()}
-    _customize_help(parser, hidden, help_texts)
-    return command_group
-
-
-def _customize_help(
-    parser: CommandParser, hidden: Collection[str], help_texts: dict[str, str]
-) -> None:
-    """Hide the options named in `hidden`, and replace the help of those in `help_texts`."""
-    for action in parser._actions:
-        is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden
-        if is_alias or action.dest in hidden:
-            action.help = argparse.SUPPRESS
-        elif action.dest in help_texts:
-            action.help = help_texts[action.dest]
-
-
-def add_request_options(
-    parser: CommandParser,
-    request_class: type[Request],
-    title: str,
-    hidden: Collection[str] = (),
-    **help_texts: str,
-) -> None:
-    """Add the options of a run to a parser, and those of `request_class` under the heading `title`.
-
-    `hidden` names options of a run to leave out of the help, and `help_texts` replaces their help
-    texts by option name. An empty help text also hides its option.
-    """
-    if issubclass(request_class, ProgramRequest):
-        help_texts = {**request_class.helps, **help_texts}
-    hidden_names = set(hidden)
-    hidden_names.update(name for name, text in help_texts.items() if not text)
-    for name, option in options_of(RunOptions).items():
-        is_unsupported = request_class.command in option.not_for
-        if is_unsupported:
-            hidden_names.add(name)
-    command_group = add_run_options(parser, title, hidden_names, **help_texts)
-    _add_command_options(parser, request_class, command_group)
-
-
-def _add_command_options(
-    parser: CommandParser, request_class: type[Request], group: OptionGroup
-) -> None:
-    """Add the options that a request class has beyond those of a run, or that it redefines."""
-    run_options = options_of(RunRequest)
-    new_options = []
-    reworded_options = []
-    changed_defaults = {}
-    for name, option in options_of(request_class).items():
-        run_option = run_options.get(name)
-        if run_option is None:
-            new_options.append(option)
-            continue
-        if option.help != run_option.help:
-            reworded_options.append(option)
-        if option.default != run_option.default:
-            changed_defaults[name] = option.default
-    parser.add_declared_options(new_options + reworded_options, default_group=group)
-    parser.set_defaults(**changed_defaults)
-
-
-def check_single_run_options(
-    options: argparse.Namespace, what: str, refused: Collection[str], ignored: Collection[str]
-) -> None:
-    """Check that a command with many runs was given no option that only suits a single run.
-
-    An option named in `refused` raises `UsageError`, unless it is switched off as by ``--no-gui``.
-    That case and the options in `ignored` get a warning. `what` names the command in the messages.
-    """
-    for name in refused:
-        if name in options.typed and getattr(options, name):
-            raise UsageError(f"{options.typed[name]} is for a single run, not for {what}")
-    warn_of_ignored(options, [*refused, *ignored], f"in {what}")
-
-
-def _add_information_options(group: OptionGroup) -> None:
-    """Add ``--list`` and ``--version``."""
-    group.add_argument(
+    program_group.add_argument(
         "--list",
         action="store_true",
         help=(
@@ -165,8 +85,14 @@ def _add_information_options(group: OptionGroup) -> None:
             "--algorithm as well, show the properties that the algorithm promises"
         ),
     )
-    version = f"{file_locations.PROGRAM_NAME} {__version__}"
-    group.add_argument("--version", action="version", version=version, help="show the version")
+    version = f"{PROGRAM_NAME} {__version__}"
+    program_group.add_argument(
+        "--version", action="version", version=version, help="show the version"
+    )
+    parser.add_help_option(program_group)
+    parser.preferred_flags = {f"--{name}" for name in _PREFERRED_FLAG_NAMES.split()}
+    _customize_help(parser, hidden, help_texts)
+    return command_group
 
 
 def _add_output_options(group: OptionGroup) -> None:
@@ -222,3 +148,75 @@ def _add_output_options(group: OptionGroup) -> None:
         action="store_true",
         help="run twice with the same seed and compare every event",
     )
+
+
+def _customize_help(
+    parser: CommandParser, hidden: Collection[str], help_texts: dict[str, str]
+) -> None:
+    for action in parser._actions:
+        is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden
+        if is_alias or action.dest in hidden:
+            action.help = argparse.SUPPRESS
+        elif action.dest in help_texts:
+            action.help = help_texts[action.dest]
+
+
+# -- the other commands that run an algorithm
+
+
+def add_request_options(
+    parser: CommandParser,
+    request_class: type[Request],
+    title: str,
+    hidden: Collection[str] = (),
+    **help_texts: str,
+) -> None:
+    """Add the options of a run to a parser, and those of `request_class` under the heading `title`.
+
+    `hidden` names options of a run to leave out of the help, and `help_texts` replaces their help
+    texts by option name. An empty help text also hides its option.
+    """
+    if issubclass(request_class, ProgramRequest):
+        help_texts = {**request_class.helps, **help_texts}
+    hidden_names = set(hidden)
+    hidden_names.update(name for name, text in help_texts.items() if not text)
+    for name, option in options_of(RunOptions).items():
+        if request_class.command in option.not_for:
+            hidden_names.add(name)
+    command_group = add_run_options(parser, title, hidden_names, **help_texts)
+    _add_command_options(parser, request_class, command_group)
+
+
+def _add_command_options(
+    parser: CommandParser, request_class: type[Request], group: OptionGroup
+) -> None:
+    """Add the options that a request class has beyond those of a run, or that it redefines."""
+    run_options = options_of(RunRequest)
+    new_options = []
+    reworded_options = []
+    changed_defaults = {}
+    for name, option in options_of(request_class).items():
+        run_option = run_options.get(name)
+        if run_option is None:
+            new_options.append(option)
+            continue
+        if option.help != run_option.help:
+            reworded_options.append(option)
+        if option.default != run_option.default:
+            changed_defaults[name] = option.default
+    parser.add_declared_options(new_options + reworded_options, default_group=group)
+    parser.set_defaults(**changed_defaults)
+
+
+def check_single_run_options(
+    options: argparse.Namespace, what: str, refused: Collection[str], ignored: Collection[str]
+) -> None:
+    """Check that a command with many runs was given no option that only suits a single run.
+
+    An option named in `refused` raises `UsageError`, unless it is switched off as by ``--no-gui``.
+    That case and the options in `ignored` get a warning. `what` names the command in the messages.
+    """
+    for name in refused:
+        if name in options.typed and getattr(options, name):
+            raise UsageError(f"{options.typed[name]} is for a single run, not for {what}")
+    warn_of_ignored(options, [*refused, *ignored], f"in {what}")

@@ -23,33 +23,12 @@ from emulators.scenarios.actions import LIVE_FROM_START
 
 def run_stepped(request: RunRequest, options: argparse.Namespace) -> int:
     """Let the user step through a run, in a window or the terminal. Return the exit status."""
-    if _should_open_window(options):
+    wants_terminal = options.gui is False or options.json or options.json_file
+    if not wants_terminal and can_open_window(bool(options.gui), "stepping"):
         status = _run_in_window(request, options)
         if status is not None:
             return status
     return run_in_terminal(options, lambda: with_default_checks(_build_config(request, options)))
-
-
-def _build_config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
-    """Return the configuration of the run, with a seed, from the options or from a recording."""
-    with open_replay(request) as recording:
-        if recording and request.type == "stepping":  # That only says how the run is shown.
-            request = request.without("type")
-        config = build_run_config(request, recording)
-    prepare_data(config)
-    validate_config(config)
-    if options.live:
-        config = replace(config.for_stepping(), actions=(LIVE_FROM_START,), operation_steps=True)
-    seed = draw_seed() if config.seed is None else config.seed
-    return replace(config, seed=seed)
-
-
-def _should_open_window(options: argparse.Namespace) -> bool:
-    """Return whether a window is wanted and possible. If it is impossible, print the reason."""
-    if options.gui is False or options.json or options.json_file:
-        return False
-    is_demanded = bool(options.gui)
-    return can_open_window(is_demanded, "stepping")
 
 
 def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | None:
@@ -72,3 +51,17 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     warn_of_ignored(options, ("pace", "show_all"), "in the window")
     with hide_status_line():
         return run_stepping(config, options.replay, options.host.step, options.host.is_outdated)
+
+
+def _build_config(request: RunRequest, options: argparse.Namespace) -> RunConfig:
+    """Return the configuration of the run, with a seed, from the options or from a recording."""
+    with open_replay(request) as recording:
+        if recording and request.type == "stepping":  # That only says how the run is shown.
+            request = request.without("type")
+        config = build_run_config(request, recording)
+    prepare_data(config)
+    validate_config(config)
+    if options.live:
+        config = replace(config.for_stepping(), actions=(LIVE_FROM_START,), operation_steps=True)
+    seed = draw_seed() if config.seed is None else config.seed
+    return replace(config, seed=seed)

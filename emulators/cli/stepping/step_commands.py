@@ -10,7 +10,6 @@ from collections.abc import Callable
 from functools import partial
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.step_navigation import TerminalStepper
 from emulators.runs.stepping.command_syntax import (
     ACTION_KEYWORDS,
@@ -66,17 +65,16 @@ def execute_line(walk: TerminalStepper, line: str) -> None:
     keyword, argument = split_command(line)
     if keyword == STEP_COMMAND.keyword:
         walk.step()
-    else:
-        keyword = _KEYWORD_BY_ALIAS.get(keyword, keyword)
-        names = ShownNames(walk.config, walk.stepper)
-        _, argument = split_command(names.translate_command(f"{keyword} {argument}"))
-        dispatch_command(keyword, argument, _bind_handlers(walk))
-        if names.warning is not None:
-            print(names.warning)
+        return
+    keyword = _KEYWORD_BY_ALIAS.get(keyword, keyword)
+    names = ShownNames(walk.config, walk.stepper)
+    _, argument = split_command(names.translate_command(f"{keyword} {argument}"))
+    dispatch_command(keyword, argument, _bind_handlers(walk))
+    if names.warning is not None:
+        print(names.warning)
 
 
 def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
-    """Return the function that carries out each command in this terminal."""
     handlers: dict[str, Callable[..., object]] = {
         "back": terminal.back,
         "goto": terminal.go_to,
@@ -96,10 +94,10 @@ def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
         "why": terminal.ask_why,
         "explore": terminal.explore,
         "code": terminal.toggle_code,
-        "bookmark": partial(step_bookmarks.set_caption, terminal),
-        "answer": partial(step_bookmarks.set_answer, terminal),
-        "unbookmark": partial(step_bookmarks.remove_bookmark, terminal),
-        "bookmarks": partial(step_bookmarks.print_bookmarks, terminal.stepper),
+        "bookmark": terminal.set_caption,
+        "answer": terminal.set_answer,
+        "unbookmark": terminal.remove_bookmark,
+        "bookmarks": terminal.print_bookmarks,
         "save": terminal.save,
         "help": _print_commands,
     }
@@ -110,6 +108,9 @@ def _bind_handlers(terminal: TerminalStepper) -> CommandHandlers:
 
 def _act(terminal: TerminalStepper, keyword: str, argument: str = "") -> None:
     terminal.act_as_typed(f"{keyword} {argument}")
+
+
+# -- completion
 
 
 def complete_command(terminal: TerminalStepper, line: str) -> str:
@@ -148,8 +149,10 @@ def _list_names_of_device(terminal: TerminalStepper, question: str) -> list[str]
     return list(list_askable_names(devices[index])) if index < len(devices) else []
 
 
+# -- help
+
+
 def _print_commands() -> None:
-    """Print each command with its argument and its description."""
     print("An empty line takes one step. Commands:")
     for syntax in COMMAND_SYNTAX.values():
         synopsis = f"  {syntax.keyword} {syntax.usage} "

@@ -5,7 +5,7 @@ from __future__ import annotations
 import argparse
 import contextlib
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -17,7 +17,6 @@ from emulators.base.outcomes import BAD
 from emulators.base.output_checks import is_same_file
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.keyboard import TerminalKeyboard, find_terminal_stream
-from emulators.cli.stepping.step_bookmarks import print_bookmarks
 from emulators.cli.stepping.step_commands import print_notice
 from emulators.cli.stepping.step_input import FAST_FORWARD_PAUSE, KeyDispatcher, read_commands
 from emulators.cli.stepping.step_navigation import TerminalStepper
@@ -38,26 +37,6 @@ from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.lookahead import build_current_result
 from emulators.window.presenter_remote import PresenterRemote
-
-
-class _SteppedRun:
-    """Gives a stepper the interface of a `Run`, for the code that handles Ctrl-C and stuck runs."""
-
-    def __init__(self, config: RunConfig, stepper: Stepper) -> None:
-        self._config = config
-        self._stepper = stepper
-
-    @property
-    def emulator(self) -> Simulation:
-        """The current emulator of the run. Each step back creates a new one."""
-        return self._stepper.emulator
-
-    def result(self, interrupted: bool = False, departure: str = "") -> Result:
-        """Return the result of the current branch so far. The parameters are as for `Run`."""
-        branch = self._stepper.branch
-        config = replace(self._config, seed=branch.seed, actions=tuple(branch.actions))
-        run = Run(config, self.emulator, ModuleType(config.algorithm))
-        return run.result(interrupted, departure)
 
 
 def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConfig]) -> int:
@@ -95,7 +74,7 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             was_interrupted = _step_and_finish(options, terminal, keyboard)
         if options.record:
             _write_recording(options.record, config, stepper)
-        _warn_of_unsaved_bookmarks(stepper)
+        _warn_of_unsaved_bookmarks(terminal)
         branch_config = config_of_branch(config, stepper)
         terminal.close()
         final_result = report(run.result(was_interrupted), branch_config)
@@ -124,36 +103,35 @@ def _open_run(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig
     return recorded_config, stepper
 
 
-def _write_recording(path: Path, config: RunConfig, stepper: Stepper) -> None:
-    """Write the complete recording. An error is reported together with the results of the run."""
-    try:
-        save_run(config, stepper, path)
-    except UsageError as error:
-        report_recording_error(stepper.emulator, str(error))
+class _SteppedRun:
+    """Gives a stepper the interface of a `Run`, for the code that handles Ctrl-C and stuck runs."""
+
+    def __init__(self, config: RunConfig, stepper: Stepper) -> None:
+        self._config = config
+        self._stepper = stepper
+
+    @property
+    def emulator(self) -> Simulation:
+        """The current emulator of the run. Each step back creates a new one."""
+        return self._stepper.emulator
+
+    def result(self, interrupted: bool = False, departure: str = "") -> Result:
+        """Return the result of the current branch so far. The parameters are as for `Run`."""
+        branch = self._stepper.branch
+        config = replace(self._config, seed=branch.seed, actions=tuple(branch.actions))
+        run = Run(config, self.emulator, ModuleType(config.algorithm))
+        return run.result(interrupted, departure)
 
 
-def _warn_of_unsaved_bookmarks(stepper: Stepper) -> None:
-    if not stepper.bookmarks.are_saved:
-        with contextlib.redirect_stdout(sys.stderr):
-            print("These bookmarks were not saved (save FILE saves them):")
-            print_bookmarks(stepper)
-
-
-@contextlib.contextmanager
-def _open_keyboard() -> Iterator[TerminalKeyboard | None]:
+def _open_keyboard() -> contextlib.AbstractContextManager[TerminalKeyboard | None]:
     """Context manager: provide the terminal's keyboard, or None if only lines can be read."""
-    keyboard = None
     stream = find_terminal_stream()
     if stream is not None:
         try:
-            keyboard = TerminalKeyboard(stream)
+            return TerminalKeyboard(stream)
         except UsageError as error:
             print_notice(error)
-    if keyboard is None:
-        yield None
-    else:
-        with keyboard:
-            yield keyboard
+    return contextlib.nullcontext()
 
 
 def _step_and_finish(
@@ -181,18 +159,15 @@ def _show_replay_position(terminal: TerminalStepper) -> None:
     """Go back to the failure of a replay, if it has one, and say where the run now is."""
     stepper = terminal.stepper
     verdict = verdict_of(build_current_result(terminal.config, stepper.emulator))
-    is_at_failure = False
-    if verdict.tone == BAD:
-        is_at_failure = terminal.go_to_failure()
-
-    location = f"step {stepper.position}"
-    if is_at_failure:
-        location = f"the failure, {location}"
+    if verdict.tone == BAD and terminal.go_to_failure():
+        location = f"the failure, step {stepper.position}"
     elif stepper.ended:
-        location = f"the end, {location}"
+        location = f"the end, step {stepper.position}"
+    else:
+        location = f"step {stepper.position}"
     print(f"Stopped at {location}; b or back goes back")
     if stepper.bookmarks:
-        print_bookmarks(stepper)
+        terminal.print_bookmarks()
 
 
 def _read_keys(
@@ -224,3 +199,18 @@ def _read_keys(
         dispatcher.run()
     finally:
         remote.stop()
+
+
+def _write_recording(path: Path, config: RunConfig, stepper: Stepper) -> None:
+    """Write the complete recording. An error is reported together with the results of the run."""
+    try:
+        save_run(config, stepper, path)
+    except UsageError as error:
+        report_recording_error(stepper.emulator, str(error))
+
+
+def _warn_of_unsaved_bookmarks(terminal: TerminalStepper) -> None:
+    if not terminal.stepper.bookmarks.are_saved:
+        with contextlib.redirect_stdout(sys.stderr):
+            print("These bookmarks were not saved (save FILE saves them):")
+            terminal.print_bookmarks()

@@ -31,7 +31,6 @@ _MAX_KEY_REPEAT_INTERVAL = 0.25
 """The longest time, in seconds, between two repetitions of a key that is held down."""
 
 _MAX_ANSWER_LENGTH = 1000
-_KEY_SUMMARY = "Keys: space step, b back, enter finish, q quit, : command, ? all keys"
 _DIRECTION_BY_KEY = {
     "space": "step",
     "right": "step",
@@ -131,7 +130,7 @@ class KeyDispatcher:
 
     def run(self) -> None:
         """Read keys and carry them out, until the user leaves or the input ends."""
-        print(_KEY_SUMMARY, flush=True)
+        print("Keys: space step, b back, enter finish, q quit, : command, ? all keys", flush=True)
         try:
             while not self._terminal.has_user_left:
                 self._handle_key(self._read_key())
@@ -198,7 +197,6 @@ class KeyDispatcher:
     # -- keys that ask for the argument of a command
 
     def _prompt_for_message(self) -> None:
-        """List the messages in transit, and ask which one to deliver next."""
         self._terminal.print_queue()
         default = self._terminal.find_first_message()
         answer = self._prompt(f"Pick which message? (enter: {default}) ")
@@ -242,15 +240,16 @@ class KeyDispatcher:
         """
         print(prompt, end="", flush=True)
         answer = ""
-        is_canceled = False
         while len(answer) < max_length:
             key = self._keys.read()
-            if key in ("enter", "escape", "end"):
-                is_canceled = key != "enter"
+            if key in ("escape", "end"):
+                print(flush=True)
+                return None
+            if key == "enter":
                 break
             answer = self._edit_answer(answer, key, command_prefix)
         print(flush=True)
-        return None if is_canceled else answer
+        return answer
 
     def _edit_answer(self, answer: str, key: str, command_prefix: str | None) -> str:
         """Return an answer as it is after one more key, and echo the change."""

@@ -16,8 +16,7 @@ from pathlib import Path
 from emulators.base.device_names import Names, device_name, with_names
 from emulators.base.errors import UsageError
 from emulators.bootstrap.progress import Progress
-from emulators.cli.stepping.step_printer import StepPrinter
-from emulators.cli.stepping.step_queue import print_messages_in_transit
+from emulators.cli.stepping.step_printer import StepPrinter, print_messages_in_transit
 from emulators.cli.stepping.step_why import WhyCommand
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.event_text import EventDescriber
@@ -26,12 +25,11 @@ from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
-from emulators.runs.stepping.breakpoints import (
-    BreakCondition,
-)
+from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
+from emulators.runs.stepping.breakpoints import BreakCondition
 from emulators.runs.stepping.command_syntax import QueuePosition, parse_message_selection
 from emulators.runs.stepping.message_choice import find_first_message, resolve_message_choice
-from emulators.runs.stepping.refusals import check_device_index
+from emulators.runs.stepping.refusals import NO_BOOKMARKS, check_device_index
 from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
@@ -41,9 +39,6 @@ from emulators.visualization.device_menu import list_offers
 from emulators.visualization.typed_actions import perform_action
 
 RUN_IS_OVER = "The run is over"
-_RUN_IS_WAITING = (
-    "The run is waiting for you: menu lists what a device can do, exit (c) lets the run end"
-)
 
 
 class TerminalStepper:
@@ -78,7 +73,10 @@ class TerminalStepper:
             print(f"{RUN_IS_OVER}; back (b) goes back, exit (c) shows the results")
             return False
         if self.stepper.is_waiting:
-            print(_RUN_IS_WAITING)
+            print(
+                "The run is waiting for you: menu lists what a device can do, exit (c) lets the "
+                "run end"
+            )
             return False
         self._take_step(to_change)
         return not self.stepper.ended
@@ -175,7 +173,6 @@ class TerminalStepper:
         print(f"Stopped at {self._describe_position()} ({mark_name})")
 
     def _run_to_condition(self, condition: BreakCondition) -> None:
-        """Run until a typed condition holds, and say where the run has stopped and why."""
         stepper = self.stepper
         emulator = stepper.emulator
         with self._printing_steps():
@@ -423,7 +420,37 @@ class TerminalStepper:
     def _check_device(self, index: int) -> None:
         check_device_index(index, len(self.stepper.emulator.ids))
 
-    # -- files
+    # -- bookmarks and files
+
+    def set_caption(self, text: str) -> None:
+        """Bookmark the current step with this caption, or change the caption of its bookmark."""
+        bookmark = self._view_bookmarks().make_captioned_bookmark(text)
+        self.edits.put_bookmark(bookmark)
+        print(_format_bookmark(bookmark))
+
+    def set_answer(self, answer: str) -> None:
+        """Turn the caption of the current step into a question with this answer."""
+        bookmark = self._view_bookmarks().make_answered_bookmark(answer)
+        self.edits.put_bookmark(bookmark)
+        print(_format_bookmark(bookmark))
+
+    def remove_bookmark(self) -> None:
+        """Remove the bookmark of the current step."""
+        bookmark = self._view_bookmarks().require_bookmark()
+        self.edits.remove_bookmark(bookmark)
+        print(f"Removed the bookmark at step {bookmark.step}")
+
+    def print_bookmarks(self) -> None:
+        """Print the bookmarks of all branches."""
+        if not self.stepper.bookmarks:
+            print(NO_BOOKMARKS)
+        for bookmark in self.stepper.bookmarks:
+            is_on_other_branch = not bookmark.is_on(self.stepper.branch)
+            print(_format_bookmark(bookmark, is_on_other_branch))
+
+    def _view_bookmarks(self) -> BookmarksView:
+        stepper = self.stepper
+        return BookmarksView.from_step(stepper.bookmarks, stepper.branch, stepper.position)
 
     def save(self, file: str) -> None:
         """Write the run so far as a recording, with its bookmarks, and say how to open it."""
@@ -434,6 +461,18 @@ class TerminalStepper:
             print(f"watch {path} plays it from bookmark to bookmark")
         if unplayed_note := describe_unplayed_bookmarks(self.stepper):
             print(unplayed_note)
+
+
+def _format_bookmark(bookmark: Bookmark, is_on_other_branch: bool = False) -> str:
+    """Return a line such as "Bookmark at step 5: Who wins? (answer: Nobody)"."""
+    line = f"Bookmark at step {bookmark.step}"
+    if is_on_other_branch:
+        line += " of another branch"
+    if bookmark.text or bookmark.answer:
+        line += f": {bookmark.text}"
+    if bookmark.answer:
+        line += f" (answer: {bookmark.answer})"
+    return line
 
 
 def _complete_search(search: Iterator[int | None]) -> int:

@@ -1,11 +1,15 @@
-"""Prints steps and device states in the terminal, from the descriptions that the window shows."""
+"""Prints steps, device states and the messages in transit for the stepping terminal.
+
+Steps and states come from the same descriptions that the window shows.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
-from emulators.base.device_names import capitalize_first, name_with_index
+from emulators.base.device_names import Names, capitalize_first, device_name, name_with_index
 from emulators.base.source_locations import display_path
+from emulators.base.time_units import seconds
 from emulators.cli.stepping.step_text import (
     format_annotations,
     format_device_lines,
@@ -13,11 +17,15 @@ from emulators.cli.stepping.step_text import (
     format_sentence,
     format_state_lines,
 )
+from emulators.events.text_output import byzantine_sender_note
+from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import RunConfig
+from emulators.runs.stepping.message_choice import list_messages_to
 from emulators.runs.stepping.stepper import Stepper
+from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.visualization.description import NOBODY, DeviceView, Failure, KeyMoment, Part, Step
 from emulators.visualization.failure.wording import label_printed_lines
 from emulators.visualization.lookahead import Lookahead
@@ -28,6 +36,7 @@ from emulators.visualization.why_questions.inquiry import Inquiry
 CODE_IS_HIDDEN = "(the code is hidden; the command code shows it)"
 _CONTEXT_LINES = 2
 """How many lines of code are shown before and after the current one."""
+_MAX_LISTED_MESSAGES = 50
 
 
 class StepPrinter:
@@ -140,10 +149,55 @@ def format_failure(failure: Failure) -> str:
 
 
 def _print_code_around(file: str, current_line: int) -> None:
-    """Print a line of a file with its neighbors, all with their numbers."""
     lines = cached_source_lines(file)
     first_line = max(1, current_line - _CONTEXT_LINES)
     last_line = min(len(lines), current_line + _CONTEXT_LINES)
     for number in range(first_line, last_line + 1):
         pointer = ">" if number == current_line else " "
         print(f"  {pointer} {number:4}  {lines[number - 1].rstrip()}")
+
+
+# -- messages in transit
+
+
+def print_messages_in_transit(stepper: Stepper, device: int | None, device_names: Names) -> None:
+    """Print the messages in transit to one device, or to all of them if `device` is None."""
+    if device is None:
+        messages = stepper.waiting()
+        scope = ""
+    else:
+        messages = list_messages_to(stepper, device)
+        scope = f" to {device_name(device, device_names)}"
+    if not messages:
+        print(f"No message is in transit{scope}")
+        return
+
+    print(f"Messages in transit{scope}: {len(messages)}")
+    for message in messages[:_MAX_LISTED_MESSAGES]:
+        print(_format_pending_message(message, stepper.emulator, device_names))
+    if len(messages) > _MAX_LISTED_MESSAGES:
+        print(f"        and {len(messages) - _MAX_LISTED_MESSAGES} more")
+
+
+def _format_pending_message(
+    message: PendingMessage, emulator: SteppingEmulator, device_names: Names
+) -> str:
+    envelope = message.envelope
+    sender = device_name(envelope.sender, device_names)
+    destination = device_name(envelope.destination, device_names)
+    text = f"{format_message(envelope)} from {sender} to {destination}"
+    text += byzantine_sender_note(envelope, emulator.liars)
+    return f"{message.serial:6}  {text}  ({_describe_arrival(message, emulator)})"
+
+
+def _describe_arrival(message: PendingMessage, emulator: SteppingEmulator) -> str:
+    """Say when a message arrives, or why it does not."""
+    if emulator.ports[message.envelope.destination].ended:
+        return "its device has ended"
+    if message.is_held:
+        return "is held back"
+    if message.ready:
+        return "has arrived"
+    if emulator.synchronous:
+        return "arrives with the next round"
+    return f"arrives at {seconds(message.envelope.arrives):.6g} virtual seconds"

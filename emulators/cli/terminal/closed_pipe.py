@@ -50,6 +50,14 @@ def _find_piped_streams() -> Iterator[tuple[str, Any]]:
             yield name, stream
 
 
+def _is_pipe(stream: Any) -> bool:
+    try:
+        mode = os.fstat(stream.fileno()).st_mode
+    except (OSError, ValueError):
+        return False
+    return stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
+
+
 def _reopen_stream(stream: Any, pipe_class: type[_TolerantPipe]) -> io.TextIOWrapper:
     """Return a text stream like `stream`, which writes to its descriptor through `pipe_class`."""
     stream.flush()
@@ -60,15 +68,6 @@ def _reopen_stream(stream: Any, pipe_class: type[_TolerantPipe]) -> io.TextIOWra
         errors=stream.errors,
         line_buffering=stream.line_buffering or stream.write_through,
     )
-
-
-def _is_pipe(stream: Any) -> bool:
-    """Return whether a stream writes to a pipe or a socket."""
-    try:
-        mode = os.fstat(stream.fileno()).st_mode
-    except (OSError, ValueError):
-        return False
-    return stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 
 
 class _TolerantPipe(io.FileIO):

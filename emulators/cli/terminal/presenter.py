@@ -70,9 +70,7 @@ def conclude(result: CommandResult, options: argparse.Namespace, writes_html: bo
     """
     try:
         if writes_html:
-            has_succeeded = _write_html_replay(result, options)
-            if not has_succeeded and not result.status:
-                result.status = EXIT_FAILURE
+            _write_html_replay(result, options)
     finally:
         options.host.on_result(result)
         if not options.json:
@@ -81,11 +79,8 @@ def conclude(result: CommandResult, options: argparse.Namespace, writes_html: bo
         write_json(options, result.as_dict())
 
 
-def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> bool:
-    """Export the result's run to the file of ``--html``. Return False if it cannot be written.
-
-    It is not an error if the result has no run.
-    """
+def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> None:
+    """Export the result's run to the file of ``--html``. It is not an error if it has no run."""
     from emulators.export.formats import write_export
     from emulators.export.repeated_run import load_recorded_data
 
@@ -93,7 +88,7 @@ def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> bo
     run = result.recorded
     if run is None or not run.recording.is_file():
         print(f"No run to show, so {html_file} was not written", file=sys.stderr)
-        return True
+        return
     with Progress("Repeating the run to export it"):
         run_data, divergence = load_recorded_data(
             run.recording, run.exercises, tuple(run.checks), for_text=False
@@ -102,12 +97,13 @@ def _write_html_replay(result: CommandResult, options: argparse.Namespace) -> bo
         write_export(run_data, html_file)
     except OSError as error:
         print(f"{html_file} could not be written: {error.strerror}", file=sys.stderr)
-        return False
+        if not result.status:
+            result.status = EXIT_FAILURE
+        return
     stream = sys.stderr if options.json else sys.stdout  # with --json, stdout has only the JSON
     print(f"HTML replay: {html_file}", file=stream)
     if divergence:
         print(f"The HTML replay ends early: {divergence}", file=sys.stderr)
-    return True
 
 
 def print_verdict(text: str, tone: str) -> None:

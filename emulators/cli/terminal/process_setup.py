@@ -16,29 +16,19 @@ _CONSOLE_MODE_WITH_COLORS = 7
 
 def prepare_streams() -> None:
     """Make printing safe with any console, any encoding, a closed pipe, or no console at all."""
-    _replace_missing_streams()
-    end_with_reader()
-    _escape_unencodable_output()
-    _enable_windows_colors()
-
-
-def _replace_missing_streams() -> None:
-    """Replace missing output streams, as under `pythonw`, with ones that discard everything."""
+    # Under `pythonw`, there are no output streams.
     for name in ("stdout", "stderr"):
         if getattr(sys, name) is None:
             null_stream = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115 - open until exit
             setattr(sys, name, null_stream)
+    end_with_reader()
 
-
-def _escape_unencodable_output() -> None:
-    """Print characters that the terminal cannot show as escape codes, instead of failing."""
+    # Characters that the terminal cannot show are printed as escape codes, instead of failing.
     reconfigure = getattr(sys.stdout, "reconfigure", None)
     if reconfigure is not None:
         reconfigure(errors="backslashreplace")
 
-
-def _enable_windows_colors() -> None:
-    """Switch on ANSI colors, which are off by default in an old Windows console."""
+    # ANSI colors are off by default in an old Windows console.
     if sys.platform == "win32":
         import ctypes
 

@@ -83,46 +83,6 @@ def _print_sections(result: RunResult, show_all: bool) -> None:
         print(colorize("Properties", "bold", sys.stdout), *property_lines, sep="\n")
 
 
-def _print_lines(lines: Iterable[str], stream: TextIO) -> None:
-    """Print and flush each line, so that stdout and stderr stay in order in a terminal."""
-    for line in lines:
-        print(line, file=stream, flush=True)
-
-
-def _list_headlines(failures: Iterable[Failure]) -> list[str]:
-    """Return the headlines of some failures in order, without duplicates."""
-    return list(dict.fromkeys(failure.headline for failure in failures))
-
-
-def _print_failures_without_code(result: RunResult) -> None:
-    """Print the violations and failures, and the steps that led to them, but no program code."""
-    failure_explanation: list[str] = []
-    for cause in result.causes:
-        explanation = cause.why.without_code()
-        if cause.failure is None:  # a violated property, rather than a failed device
-            report_lines = replace(cause, why=explanation).format_report(result.run)
-            print("", *report_lines, sep="\n", flush=True)
-        else:
-            failure_explanation = [f"  {line}".rstrip() for line in explanation.text()]
-
-    # Only the headlines are used, because the rest of a failure's report quotes the program.
-    headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]
-    # The explanation is about the first failure, so it goes right below that headline.
-    lines = headlines[:1] + failure_explanation + headlines[1:]
-    lines.extend(_format_framework_hints(result.failures))
-    lines.extend(result.format_repeat_hint())
-    _print_lines(lines, sys.stderr)
-
-
-def _format_framework_hints(failures: Iterable[Failure]) -> list[str]:
-    """Return a line for each hint about a bug in the framework that one of the failures has.
-
-    Hints about the program are left out, because they may quote its expressions.
-    """
-    hints = {failure.hint for failure in failures}
-    return [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]
-
-
 def _print_failures(result: RunResult, show_all: bool) -> None:
     """Print the explained causes, then the remaining failures, and how to repeat the run.
 
@@ -144,3 +104,36 @@ def _print_failures(result: RunResult, show_all: bool) -> None:
     _print_lines(reports, sys.stderr)
     for line in result.format_repeat_hint():
         print(line, file=stream)
+
+
+def _print_failures_without_code(result: RunResult) -> None:
+    """Print the violations and failures, and the steps that led to them, but no program code."""
+    failure_explanation: list[str] = []
+    for cause in result.causes:
+        explanation = cause.why.without_code()
+        if cause.failure is None:  # a violated property, rather than a failed device
+            report_lines = replace(cause, why=explanation).format_report(result.run)
+            print("", *report_lines, sep="\n", flush=True)
+        else:
+            failure_explanation = [f"  {line}".rstrip() for line in explanation.text()]
+
+    # Only the headlines are used, because the rest of a failure's report quotes the program.
+    headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]
+    # The explanation is about the first failure, so it goes right below that headline.
+    lines = headlines[:1] + failure_explanation + headlines[1:]
+    # Hints about the program may quote its expressions, unlike those about a bug in the framework.
+    hints = {failure.hint for failure in result.failures}
+    lines += [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]
+    lines.extend(result.format_repeat_hint())
+    _print_lines(lines, sys.stderr)
+
+
+def _print_lines(lines: Iterable[str], stream: TextIO) -> None:
+    """Print and flush each line, so that stdout and stderr stay in order in a terminal."""
+    for line in lines:
+        print(line, file=stream, flush=True)
+
+
+def _list_headlines(failures: Iterable[Failure]) -> list[str]:
+    """Return the headlines of some failures in order, without duplicates."""
+    return list(dict.fromkeys(failure.headline for failure in failures))
