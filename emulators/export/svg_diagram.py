@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 
 from emulators.base.outcomes import BAD, GOOD, SIGNS
 from emulators.export.event_table import NOT_RECEIVED_LABEL, OMITTED_KINDS
+from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Part, Step
-from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.grid import (
     Grid,
     Viewport,

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 
 from emulators.base.time_units import seconds
 from emulators.events import causality
+from emulators.visualization.columns import ColumnLayout
 from emulators.visualization.description import MESSAGE_STEP_KINDS, NO_ROW, EventRow
-from emulators.visualization.diagram.columns import ColumnLayout
 from emulators.visualization.partitions import Groups, Partition, combine_splits, parse_split
 
 NETWORK_EVENTS = frozenset(

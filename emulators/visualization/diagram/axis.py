@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
+from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import NO_ROW
-from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import MIN_CROWD_SIZE, EventIndex, Span
 

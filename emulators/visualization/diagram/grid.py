@@ -10,6 +10,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.base.phrases import plural
+from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import NOBODY, DeviceView, Focus, Step
 from emulators.visualization.diagram.axis import (
     MIN_LABELED_COLUMN_WIDTH,
@@ -17,7 +18,6 @@ from emulators.visualization.diagram.axis import (
     FittedAxis,
     ScrollingAxis,
 )
-from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import EventIndex, Span

@@ -10,9 +10,9 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from emulators.visualization.causes import SELECTED
+from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import NO_ROW, NOBODY, Focus, Step
 from emulators.visualization.diagram.axis import MIN_LABELED_COLUMN_WIDTH
-from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.grid import Grid
 from emulators.visualization.history import EventIndex, Span

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from typing import NamedTuple
 
+from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import DeviceView, EventRow, Step
 from emulators.visualization.diagram.background import draw_strip
-from emulators.visualization.diagram.columns import position_to_column
 from emulators.visualization.diagram.grid import Viewport, build_grid
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.diagram.line_breaking import wrap_lines
