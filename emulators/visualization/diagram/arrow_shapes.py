@@ -34,16 +34,7 @@ _MAX_ARROWS_WITH_HEADS = 110
 """Among more arrows than this, the heads of the received ones would only merge into blots."""
 _UNDELIVERED_FATES = (LOST, UNDELIVERABLE)
 
-_HEAD_LENGTH_PER_MARKER_RADIUS = 1.4
-_HEAD_LENGTH_PER_LINE_WIDTH = 1.8
 _HEAD_HALF_WIDTH_PER_LENGTH = 0.4
-_DECISIVE_EXTRA_GAP = 0.3
-"""The event that completes a failure has a larger marker, so its arrow stops earlier."""
-
-_SELECTION_RING_RADIUS = 0.75
-_SELECTION_RING_BOX_SIZE = 1.6
-_SELECTION_RING_SHARE = 0.6
-"""How far from the tip of an arrowhead toward its base the ring around it is centered."""
 
 _COST_OF_COVERING_BOLD_ARROW = 3.0
 _ROOT_LENGTH = 3.5
@@ -52,8 +43,6 @@ _COST_OF_COVERING_ROOT = 1.0
 
 
 class _Pen(NamedTuple):
-    """How the lines of an arrow are stroked."""
-
     color: str
     width: float
     dash: str
@@ -83,8 +72,7 @@ def draw_arrows(
             foreground += _draw_arrow(visible, line, labels, is_hairline)
 
     with_heads = len(distinct_lines) <= _MAX_ARROWS_WITH_HEADS
-    mesh = _draw_mesh(visible, mesh_lines, labels, with_heads)
-    return mesh, foreground
+    return _draw_mesh(visible, mesh_lines, labels, with_heads), foreground
 
 
 def _draw_mesh(
@@ -145,21 +133,13 @@ def _choose_pen(line: ArrowLine, is_hairline: bool) -> _Pen:
     return _Pen(color, _LINE_WIDTH_BY_WEIGHT[weight], dash, line.opacity)
 
 
-def _find_control_point(line: ArrowLine) -> Point:
-    """Return the control point of the quadratic curve for an arrow that is an arc."""
-    top = line.middle
-    return Point(top.x, top.y - line.rise)
-
-
 def _locate_head(line: ArrowLine, marker_radius: float, line_width: float) -> tuple[Point, Point]:
     """Return the apex of an arrowhead and the middle of its base. It stops at the marker."""
     approach = _find_control_point(line) if line.rise else line.tail
     gap = 0.0 if line.fate == IN_TRANSIT else marker_radius
     if line.weight == DECISIVE:
-        gap += _DECISIVE_EXTRA_GAP
-    length = (
-        _HEAD_LENGTH_PER_MARKER_RADIUS * marker_radius + _HEAD_LENGTH_PER_LINE_WIDTH * line_width
-    )
+        gap += 0.3  # The event that completes a failure has a larger marker.
+    length = 1.4 * marker_radius + 1.8 * line_width
     apex = line.tip.move_towards(approach, gap)
     base = apex.move_towards(approach, length)
     return apex, base
@@ -191,10 +171,10 @@ def _compute_bounding_box(coordinates: Sequence[float]) -> Box:
 
 def _draw_selection_ring(tip: Point, head_base: Point, labels: LabelPlacer) -> Shape:
     """Return a ring around the head of the selected message, and keep labels away from it."""
-    center = tip.interpolate(head_base, _SELECTION_RING_SHARE)
-    box = Box.around(center, _SELECTION_RING_BOX_SIZE, _SELECTION_RING_BOX_SIZE)
-    labels.occupied_boxes.append(box)
-    return Shape("disc", (*center, _SELECTION_RING_RADIUS), ink="text", width=0.13)
+    center = tip.interpolate(head_base, 0.6)
+    radius = 0.75
+    labels.occupied_boxes.append(Box.around(center, width=1.6, height=1.6))
+    return Shape("disc", (*center, radius), ink="text", width=0.13)
 
 
 def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:
@@ -206,6 +186,12 @@ def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:
         return []
     ends = (*line.tail, *end)
     return [Shape("line", ends, pen.color, width=pen.width, dash=pen.dash, opacity=pen.opacity)]
+
+
+def _find_control_point(line: ArrowLine) -> Point:
+    """Return the control point of the quadratic curve for an arrow that is an arc."""
+    top = line.middle
+    return Point(top.x, top.y - line.rise)
 
 
 def _add_obstacles(line: ArrowLine, pen: _Pen, labels: LabelPlacer, is_hairline: bool) -> None:

@@ -41,8 +41,6 @@ _MAX_OFFSET_PER_LANE_SPACING = 0.3
 """Limits how far an arc rises from its lane, and how far short of a lane an arrow stops."""
 _MAX_LANE_GAP = 1.1
 _INCOMING_STUB_LENGTH = 1.5
-_INCOMING_STUB_HEIGHT_IN_GAPS = 1.5
-_LEVEL_STUB_HEIGHT_IN_GAPS = 0.6
 _MAX_STUB_LENGTH = 2.0
 _MIN_LOST_ARROW_LENGTH = 0.1
 
@@ -177,97 +175,6 @@ def _is_in_broadcast(visible: VisibleEvents, arrow: Arrow) -> bool:
     return next_arrow is not None and next_arrow is not arrow and next_arrow.group == arrow.group
 
 
-def _compute_arc_rise(lane_spacing: float, weight: int) -> float:
-    """Return the height of the arc for a message that is received on the lane that sent it."""
-    rise = _ARC_RISE if weight == ORDINARY else 2 * _ARC_RISE
-    return min(rise, _MAX_OFFSET_PER_LANE_SPACING * lane_spacing)
-
-
-def _find_ends(
-    visible: VisibleEvents, arrow: Arrow, fate: str, last_row: int
-) -> tuple[Point, Point] | None:
-    """Return the tail and the tip of an arrow before clipping, or None if it cannot be drawn.
-
-    `last_row` is the receipt or the loss of the message, or its send if it is still in transit.
-    """
-    tail = visible.locate_event(arrow.start, arrow.source, peer=arrow.destination)
-    target = visible.locate_event(last_row, arrow.destination, peer=arrow.source)
-    if fate == RECEIVED and target is not None:
-        if tail is None:
-            # The sender has no lane, so a short stub comes in from above.
-            height = _INCOMING_STUB_HEIGHT_IN_GAPS * _compute_lane_gap(visible.grid.spacing)
-            tail = Point(target.x - _INCOMING_STUB_LENGTH, target.y - height)
-        return tail, target
-    if tail is None:
-        return None
-    return tail, _find_loose_tip(visible, arrow, fate, tail, target)
-
-
-def _compute_lane_gap(lane_spacing: float) -> float:
-    """Return how far from a lane the loose end of an arrow stays."""
-    return min(_MAX_LANE_GAP, _MAX_OFFSET_PER_LANE_SPACING * lane_spacing)
-
-
-def _find_loose_tip(
-    visible: VisibleEvents, arrow: Arrow, fate: str, tail: Point, target: Point | None
-) -> Point:
-    """Return the tip of an arrow that does not end on a lane.
-
-    `target` is a point on the receiver's lane, or None if it has none. A message in transit heads
-    for the next column and stops short of that lane, whether it will arrive there, later or never.
-    One that was sent before the left edge still reaches into view.
-    """
-    grid = visible.grid
-    gap = _compute_lane_gap(grid.spacing)
-    stub_x = max(tail.x, grid.left) + min(_MAX_STUB_LENGTH, grid.axis.column_width / 2)
-    if target is None:
-        return Point(stub_x, tail.y + gap)
-    if grid.device_to_y(arrow.source) == grid.device_to_y(arrow.destination):
-        x = target.x if fate == LOST else stub_x
-        return Point(x, tail.y - _LEVEL_STUB_HEIGHT_IN_GAPS * gap)
-
-    height = target.y - tail.y
-    y = target.y - math.copysign(min(gap, abs(height) / 2), height)
-    if fate == LOST:
-        stop = _find_stop_at_partition(visible, arrow, tail, target)
-        return Point(target.x, y) if stop is None else stop
-
-    next_column_x = grid.axis.position_to_x(visible.row_to_column(arrow.start) + 1)
-    # The tip lies on the straight line to where that column meets the receiver's lane.
-    x = tail.x + (next_column_x - tail.x) * (y - tail.y) / height
-    if tail.x < grid.left:
-        x = max(x, stub_x)
-    return Point(x, y)
-
-
-def _find_stop_at_partition(
-    visible: VisibleEvents, arrow: Arrow, tail: Point, target: Point
-) -> Point | None:
-    """Return where a lost message meets the border of a partition that stopped it, or None."""
-    grid = visible.grid
-    assert arrow.end is not None
-    top, bottom = sorted((tail.y, target.y))
-    for span in visible.partitions:
-        heal_row = grid.axis.find_end_row(span)
-        is_in_force = span.start <= arrow.end < heal_row
-        if not is_in_force:
-            continue
-        group_indices = span.partition.group_indices
-        if not are_in_different_groups(arrow.source, arrow.destination, group_indices):
-            continue
-        borders = [y for y in grid.find_borders(span.partition) if top < y < bottom]
-        if not borders:
-            continue
-        x = target.x
-        if heal_row < grid.axis.row_count:
-            # The cross has to lie on the border, which ends where the partition heals.
-            last_border_x = grid.row_to_x(heal_row) - LOSS_CROSS_HALF_SIZE
-            x = min(x, max(tail.x + _MIN_LOST_ARROW_LENGTH, last_border_x))
-        nearest_border = min(borders, key=lambda y: abs(y - tail.y))
-        return Point(x, nearest_border)
-    return None
-
-
 def _find_relation(visible: VisibleEvents, arrow: Arrow, fate: str) -> str:
     """Return a message's causal relation to the selected event.
 
@@ -299,3 +206,97 @@ def _choose_opacity(
         return _IN_TRANSIT_OPACITY
     age = max(0, visible.newest_column - visible.row_to_column(last_row))
     return _OPACITY_BY_AGE[age] if age < len(_OPACITY_BY_AGE) else OLDEST_OPACITY
+
+
+def _compute_arc_rise(lane_spacing: float, weight: int) -> float:
+    """Return the height of the arc for a message that is received on the lane that sent it."""
+    rise = _ARC_RISE if weight == ORDINARY else 2 * _ARC_RISE
+    return min(rise, _MAX_OFFSET_PER_LANE_SPACING * lane_spacing)
+
+
+# -- where an arrow begins and ends
+
+
+def _find_ends(
+    visible: VisibleEvents, arrow: Arrow, fate: str, last_row: int
+) -> tuple[Point, Point] | None:
+    """Return the tail and the tip of an arrow before clipping, or None if it cannot be drawn.
+
+    `last_row` is the receipt or the loss of the message, or its send if it is still in transit.
+    """
+    tail = visible.locate_event(arrow.start, arrow.source, peer=arrow.destination)
+    target = visible.locate_event(last_row, arrow.destination, peer=arrow.source)
+    if fate == RECEIVED and target is not None:
+        if tail is None:
+            # The sender has no lane, so a short stub comes in from above.
+            height = 1.5 * _compute_lane_gap(visible.grid.spacing)
+            tail = Point(target.x - _INCOMING_STUB_LENGTH, target.y - height)
+        return tail, target
+    if tail is None:
+        return None
+    return tail, _find_loose_tip(visible, arrow, fate, tail, target)
+
+
+def _find_loose_tip(
+    visible: VisibleEvents, arrow: Arrow, fate: str, tail: Point, target: Point | None
+) -> Point:
+    """Return the tip of an arrow that does not end on a lane.
+
+    `target` is a point on the receiver's lane, or None if it has none. A message in transit heads
+    for the next column and stops short of that lane, whether it will arrive there, later or never.
+    One that was sent before the left edge still reaches into view.
+    """
+    grid = visible.grid
+    gap = _compute_lane_gap(grid.spacing)
+    stub_x = max(tail.x, grid.left) + min(_MAX_STUB_LENGTH, grid.axis.column_width / 2)
+    if target is None:
+        return Point(stub_x, tail.y + gap)
+    if grid.device_to_y(arrow.source) == grid.device_to_y(arrow.destination):
+        x = target.x if fate == LOST else stub_x
+        return Point(x, tail.y - 0.6 * gap)
+
+    height = target.y - tail.y
+    y = target.y - math.copysign(min(gap, abs(height) / 2), height)
+    if fate == LOST:
+        stop = _find_stop_at_partition(visible, arrow, tail, target)
+        return Point(target.x, y) if stop is None else stop
+
+    next_column_x = grid.axis.position_to_x(visible.row_to_column(arrow.start) + 1)
+    # The tip lies on the straight line to where that column meets the receiver's lane.
+    x = tail.x + (next_column_x - tail.x) * (y - tail.y) / height
+    if tail.x < grid.left:
+        x = max(x, stub_x)
+    return Point(x, y)
+
+
+def _compute_lane_gap(lane_spacing: float) -> float:
+    """Return how far from a lane the loose end of an arrow stays."""
+    return min(_MAX_LANE_GAP, _MAX_OFFSET_PER_LANE_SPACING * lane_spacing)
+
+
+def _find_stop_at_partition(
+    visible: VisibleEvents, arrow: Arrow, tail: Point, target: Point
+) -> Point | None:
+    """Return where a lost message meets the border of a partition that stopped it, or None."""
+    grid = visible.grid
+    assert arrow.end is not None
+    top, bottom = sorted((tail.y, target.y))
+    for span in visible.partitions:
+        heal_row = grid.axis.find_end_row(span)
+        is_in_force = span.start <= arrow.end < heal_row
+        if not is_in_force:
+            continue
+        group_indices = span.partition.group_indices
+        if not are_in_different_groups(arrow.source, arrow.destination, group_indices):
+            continue
+        borders = [y for y in grid.find_borders(span.partition) if top < y < bottom]
+        if not borders:
+            continue
+        x = target.x
+        if heal_row < grid.axis.row_count:
+            # The cross has to lie on the border, which ends where the partition heals.
+            last_border_x = grid.row_to_x(heal_row) - LOSS_CROSS_HALF_SIZE
+            x = min(x, max(tail.x + _MIN_LOST_ARROW_LENGTH, last_border_x))
+        nearest_border = min(borders, key=lambda y: abs(y - tail.y))
+        return Point(x, nearest_border)
+    return None

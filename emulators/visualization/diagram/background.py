@@ -22,9 +22,6 @@ from emulators.visualization.history import Span
 from emulators.visualization.partitions import draw_group_band
 from emulators.visualization.shapes import Box, Point, flatten_points
 
-_MIN_HIGHLIGHT_MARGIN = 0.2
-_MAX_HIGHLIGHT_MARGIN = 1.8
-_HIGHLIGHT_MARGIN_PER_COLUMN_WIDTH = 0.2
 _HIGHLIGHT_CORNER_RADIUS = 0.45
 
 _HEADING_Y = HEADING_HEIGHT / 2
@@ -47,17 +44,53 @@ _MIN_BUCKET_WIDTH = 0.25
 _COLUMN_END_WITHOUT_POINTS = 0.4
 """The fraction at the end of a column that has no points of devices."""
 _MAX_DENSITY_HALF_HEIGHT = 1.2
-_DENSITY_HALF_HEIGHT_PER_LANE_SPACING = 0.36
 
 _NAME_TO_LANE_GAP = 0.7
-_NAME_FRAME_LEFT = 0.2
-_NAME_FRAME_MARGINS = 0.6
-"""How much narrower the frame around a selected name is than the room for names."""
-_NAME_FRAME_HEIGHT = 1.5
 _NAME_FRAME_CORNER_RADIUS = 0.3
 
 _STRIP_LEFT_PADDING = 0.6
 _STRIP_TOP_PADDING = 0.2
+
+
+def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
+    """Yield the band behind the points of the current column, if that is in view.
+
+    In a fitted diagram, the band is only behind the current event.
+    """
+    grid = visible.grid
+    if not grid.axis.is_in_view(visible.current_row):
+        return
+    rows = [visible.current_row]
+    if not grid.is_fitted:
+        rows += _list_lane_rows(visible, visible.row_to_column(visible.current_row))
+    xs = [grid.row_to_x(row) for row in rows]
+
+    margin = clamp(0.2 * grid.axis.column_width, low=0.2, high=1.8)
+    left = max(grid.left, min(xs) - margin)
+    right = min(grid.width, max(xs) + margin)
+    band = Box(left, HEADING_HEIGHT, right - left, grid.bottom - HEADING_HEIGHT)
+    yield Shape("box", (*band, _HIGHLIGHT_CORNER_RADIUS), fill="lit")
+
+
+def _list_lane_rows(visible: VisibleEvents, column: int) -> list[int]:
+    """Return the visible rows of a column whose events are drawn on a lane."""
+    history = visible.history
+    rows = set(visible.rows).intersection(history.columns.rows_by_column[column])
+    events = history.rows
+    return [row for row in rows if events[row].device is not None and events[row].kind != "lose"]
+
+
+def draw_strip(lines: Sequence[str], box: Box) -> Iterator[Shape]:
+    """Yield a gray box with some lines of text in it, or nothing if there are no lines."""
+    if lines:
+        yield Shape("box", (*box, _CORNER_RADIUS), fill="line", opacity=0.55)
+    x = box.x + _STRIP_LEFT_PADDING
+    for index, line in enumerate(lines):
+        center_y = box.y + _STRIP_TOP_PADDING + LABEL_LINE_HEIGHT * (index + 0.5)
+        yield Shape("text", (x, center_y), ink="text", text=line)
+
+
+# -- the headings of the columns
 
 
 class _Heading(NamedTuple):
@@ -74,49 +107,9 @@ class _Heading(NamedTuple):
         return int(self.text.removeprefix("round "))
 
     def is_clear_of(self, other: _Heading) -> bool:
-        """Return whether there is enough of a gap between two headings."""
         is_before = self.right + _MIN_HEADING_GAP < other.left
         is_after = other.right + _MIN_HEADING_GAP < self.left
         return is_before or is_after
-
-
-class _DensitySample(NamedTuple):
-    """The number of events on each lane around some x."""
-
-    x: float
-    counts: Counter[int | None]
-
-
-def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
-    """Yield the band behind the points of the current column, if that is in view.
-
-    In a fitted diagram, the band is only behind the current event.
-    """
-    grid = visible.grid
-    if not grid.axis.is_in_view(visible.current_row):
-        return
-    rows = [visible.current_row]
-    if not grid.is_fitted:
-        rows += _list_lane_rows(visible, visible.row_to_column(visible.current_row))
-    xs = [grid.row_to_x(row) for row in rows]
-
-    margin = clamp(
-        _HIGHLIGHT_MARGIN_PER_COLUMN_WIDTH * grid.axis.column_width,
-        _MIN_HIGHLIGHT_MARGIN,
-        _MAX_HIGHLIGHT_MARGIN,
-    )
-    left = max(grid.left, min(xs) - margin)
-    right = min(grid.width, max(xs) + margin)
-    band = Box(left, HEADING_HEIGHT, right - left, grid.bottom - HEADING_HEIGHT)
-    yield Shape("box", (*band, _HIGHLIGHT_CORNER_RADIUS), fill="lit")
-
-
-def _list_lane_rows(visible: VisibleEvents, column: int) -> list[int]:
-    """Return the visible rows of a column whose events are drawn on a lane."""
-    history = visible.history
-    rows = set(visible.rows).intersection(history.columns.rows_by_column[column])
-    events = history.rows
-    return [row for row in rows if events[row].device is not None and events[row].kind != "lose"]
 
 
 def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
@@ -127,8 +120,9 @@ def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
     grid = visible.grid
     if grid.strip and grid.strip_box.y < HEADING_HEIGHT:
         return  # The strip has taken the place of the headings.
+    stride = 1 if grid.is_fitted else math.ceil(_MIN_HEADING_DISTANCE / grid.axis.column_width)
+    columns = list(grid.axis.columns[::stride])
     current_column = None
-    columns = _select_heading_columns(grid)
     if grid.axis.is_in_view(visible.current_row):
         current_column = visible.row_to_column(visible.current_row)
         columns.insert(0, current_column)
@@ -152,14 +146,6 @@ def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
             color = "text" if is_current else "muted"
             yield Shape("text", (x, _HEADING_Y), color, text=text, bold=is_current, anchor="middle")
     yield from _draw_skipped_rounds(headings.values())
-
-
-def _select_heading_columns(grid: Grid) -> list[int]:
-    """Return the columns that may get a heading. Of narrow columns, this is only every nth."""
-    if grid.is_fitted:
-        return list(grid.axis.columns)
-    stride = math.ceil(_MIN_HEADING_DISTANCE / grid.axis.column_width)
-    return list(grid.axis.columns[::stride])
 
 
 def _find_heading_x(visible: VisibleEvents, column: int) -> float:
@@ -196,13 +182,10 @@ def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:
             yield Shape("text", (x, _HEADING_Y), "muted", text="…", anchor="middle")
 
 
-def draw_lanes(visible: VisibleEvents) -> Iterator[Shape]:
-    """Yield the lanes from top to bottom, with their critical sections."""
-    for device in visible.grid.lanes:
-        yield from _draw_lane(visible, device)
+# -- the lanes, their names, and the partitions between them
 
 
-def _draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
+def draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
     """Yield a lane and its critical sections. It is dotted where the device is not running."""
     grid = visible.grid
     y = grid.lane_ys[device]
@@ -235,6 +218,27 @@ def _draw_critical_section(grid: Grid, span: Span, lane_y: float) -> Shape:
     return Shape("box", (*box, _CORNER_RADIUS), fill="inside", opacity=0.45)
 
 
+def draw_lane_names(grid: Grid, selected_device: int) -> Iterator[Shape]:
+    """Yield the names of the lanes, skipping some if they would overlap. Frame the selected one."""
+    stride = math.ceil(LABEL_LINE_HEIGHT / grid.spacing)
+    for index in range(0, len(grid.names), stride):
+        device = grid.lanes[index]
+        y = grid.lane_ys[device]
+        if device == selected_device and device != FOLDED_LANE:
+            height = 1.5
+            frame = Box(x=0.2, y=y - height / 2, width=grid.left - 0.6, height=height)
+            yield Shape("box", (*frame, _NAME_FRAME_CORNER_RADIUS), ink="text")
+        yield Shape(
+            "text",
+            (grid.left - _NAME_TO_LANE_GAP, y),
+            get_device_color(device),
+            text=grid.names[index],
+            bold=device != FOLDED_LANE,
+            anchor="end",
+            size=grid.name_size,
+        )
+
+
 def draw_group_bands(grid: Grid, span: Span) -> Iterator[Shape]:
     """Yield a band behind each lane that is in a group of a partition."""
     left, right = grid.measure_span(span)
@@ -257,17 +261,23 @@ def draw_partition(grid: Grid, span: Span) -> Iterator[Shape]:
             yield Shape("line", ends, "bad", width=_PARTITION_LINE_WIDTH, dash="dashed")
 
 
+# -- the bands that replace the events of a dense diagram
+
+
+class _DensitySample(NamedTuple):
+    """The number of events on each lane around some x."""
+
+    x: float
+    counts: Counter[int | None]
+
+
 def draw_densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shape]:
     """Yield a band along each lane whose thickness shows how many events there are."""
     grid = visible.grid
     samples = list(_sample_densities(visible, axis))
-    max_count = 1
-    for sample in samples:
-        for device in grid.lanes:
-            max_count = max(max_count, sample.counts[device])
-    max_half_height = min(
-        _MAX_DENSITY_HALF_HEIGHT, _DENSITY_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing
-    )
+    all_counts = [sample.counts[device] for sample in samples for device in grid.lanes]
+    max_count = max([1, *all_counts])
+    max_half_height = min(_MAX_DENSITY_HALF_HEIGHT, 0.36 * grid.spacing)
 
     for device, y in grid.lane_ys.items():
         upper_edge = []
@@ -320,34 +330,3 @@ def _count_events_by_lane(
     unfolded_event_count = sum(counts[device] for device in visible.grid.lanes)
     counts[FOLDED_LANE] = device_event_count - unfolded_event_count
     return counts
-
-
-def draw_lane_names(grid: Grid, selected_device: int) -> Iterator[Shape]:
-    """Yield the names of the lanes, skipping some if they would overlap. Frame the selected one."""
-    stride = math.ceil(LABEL_LINE_HEIGHT / grid.spacing)
-    for index in range(0, len(grid.names), stride):
-        device = grid.lanes[index]
-        y = grid.lane_ys[device]
-        if device == selected_device and device != FOLDED_LANE:
-            top = y - _NAME_FRAME_HEIGHT / 2
-            frame = Box(_NAME_FRAME_LEFT, top, grid.left - _NAME_FRAME_MARGINS, _NAME_FRAME_HEIGHT)
-            yield Shape("box", (*frame, _NAME_FRAME_CORNER_RADIUS), ink="text")
-        yield Shape(
-            "text",
-            (grid.left - _NAME_TO_LANE_GAP, y),
-            get_device_color(device),
-            text=grid.names[index],
-            bold=device != FOLDED_LANE,
-            anchor="end",
-            size=grid.name_size,
-        )
-
-
-def draw_strip(lines: Sequence[str], box: Box) -> Iterator[Shape]:
-    """Yield a gray box with some lines of text in it, or nothing if there are no lines."""
-    if lines:
-        yield Shape("box", (*box, _CORNER_RADIUS), fill="line", opacity=0.55)
-    x = box.x + _STRIP_LEFT_PADDING
-    for index, line in enumerate(lines):
-        center_y = box.y + _STRIP_TOP_PADDING + LABEL_LINE_HEIGHT * (index + 0.5)
-        yield Shape("text", (x, center_y), ink="text", text=line)

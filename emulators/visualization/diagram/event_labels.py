@@ -43,8 +43,6 @@ from emulators.visualization.shapes import Box, Point
 
 _PARTITION_STYLE = LabelStyle("bad", bold=True, is_one_line=True)
 _USER_ACTION_STYLE = LabelStyle("text", fill="lit", bold=True)
-_LEGEND_STYLE = LabelStyle("text", fill="line", is_one_line=True)
-_LEGEND = "◄ past · ► future · ○ concurrent"
 _LEGEND_INSET = 0.65
 _NOT_FINISHED = "not finished"
 
@@ -52,15 +50,6 @@ _NOT_FINISHED = "not finished"
 _LEFT_TO_RIGHT = (0.0, 0.25, 0.5, 0.75, 1.0)
 _PREFER_LEFT = (0.0, 0.1, 0.5)
 _PREFER_CENTER = (0.5, 1.0, 0.0)
-_RIGHT_ALIGNED = (1.0,)
-
-# How far each kind of text stays from the point that it is about.
-_NOTE_CLEARANCE = 0.7
-_PARTITION_CLEARANCE = 0.3
-_USER_ACTION_CLEARANCE = 0.5
-_SNAPSHOT_CLEARANCE = 0.9
-_CRASH_CLEARANCE = 0.1
-_CLOCK_CLEARANCE = 0.35
 
 _BAR_PADDING = 0.1
 _POINTED_END_PADDING = 0.6
@@ -71,9 +60,6 @@ _NOTE_GAP_TO_BAR = 0.2
 _MIN_LABELED_SPAN_WIDTH = 2
 _MAX_CRASH_LABEL_OFFSET = 2.5
 _MAX_NAMED_PARTITIONS = 6
-_PARTITION_LEFT_PADDING = 0.5
-_PARTITION_RIGHT_PADDING = 0.3
-_COST_OF_LEAVING_BORDER = 0.5
 _MAX_ANCHORED_USER_ACTIONS = 3
 _MAX_USER_ACTION_COVERING_COST = 3.0
 """The label of a user's action moves farther away rather than cover more than a few lines."""
@@ -128,12 +114,12 @@ class EventLabeler:
             place_between(area.x, right, bottom - _LEGEND_INSET, _LEFT_TO_RIGHT),
             place_between(area.x, right, area.y + _LEGEND_INSET, _LEFT_TO_RIGHT),
         )
-        self._labels.add(LabelRequest(_LEGEND, _LEGEND_STYLE, places))
+        style = LabelStyle("text", fill="line", is_one_line=True)
+        self._labels.add(LabelRequest("◄ past · ► future · ○ concurrent", style, places))
 
     # -- operations
 
     def _format_bar(self, bar: OperationBar) -> str:
-        """Return the text of an operation, with a cross before it if it is wrong."""
         text = format_operation(self._visible.history, bar.span, self._grid.axis.row_count)
         return f"✗ {text}" if bar.is_wrong else text
 
@@ -167,7 +153,7 @@ class EventLabeler:
 
     def _label_as_unfinished(self, box: Box, right: float, style: LabelStyle) -> None:
         """Write "not finished" into a bar so that it ends at `right`, or else next to the bar."""
-        inside = place_between(box.x, right, box.center.y, _RIGHT_ALIGNED)
+        inside = place_between(box.x, right, box.center.y, shares=(1.0,))
         if self._labels.add(LabelRequest(_NOT_FINISHED, style, inside, container=box)) is None:
             outside = place_around(box, _NEAR_GAP_TO_BAR)
             self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), outside))
@@ -210,7 +196,6 @@ class EventLabeler:
         return notes
 
     def _write_note_at_bar(self, row: int, text: str) -> None:
-        """Write a note of the failure next to the operation that begins or ends in a row."""
         is_decisive = row == self._visible.focus.decisive
         style = LabelStyle("bad", bold=True) if is_decisive else LabelStyle("text")
         box = self._bar_by_row[row].box
@@ -218,7 +203,6 @@ class EventLabeler:
         self._labels.add(LabelRequest(text, style, places, anchor=Point(box.center.x, box.y)))
 
     def _write_note_at_point(self, row: int, text: str) -> None:
-        """Write a note of the failure next to the point of an event."""
         focus = self._visible.focus
         if row == focus.decisive:
             text = f"✗ {text}"
@@ -228,7 +212,7 @@ class EventLabeler:
         else:
             style = LabelStyle("text", outline="muted")
         point = self._points[row]
-        places = place_near(point, _NOTE_CLEARANCE)
+        places = place_near(point, clearance=0.7)
         self._labels.add(LabelRequest(text, style, places, anchor=point))
 
     # -- other events
@@ -252,10 +236,8 @@ class EventLabeler:
 
         y = grid.find_partition_name_y(span.partition)
         start = Point(left, y)
-        on_border = place_between(
-            left + _PARTITION_LEFT_PADDING, right - _PARTITION_RIGHT_PADDING, y, _LEFT_TO_RIGHT
-        )
-        near_start = place_near(start, _PARTITION_CLEARANCE, _COST_OF_LEAVING_BORDER)
+        on_border = place_between(left + 0.5, right - 0.3, y, _LEFT_TO_RIGHT)
+        near_start = place_near(start, clearance=0.3, cost=0.5)
         places = combine_places(on_border, near_start)
         step = self._visible.step
         partition = span.partition.omit_devices(step.spare_clients)
@@ -277,7 +259,7 @@ class EventLabeler:
             text = format_user_action(event)
             if not text or (event.step, text) in seen_actions:
                 continue
-            places = place_near(point, _USER_ACTION_CLEARANCE)
+            places = place_near(point, clearance=0.5)
             label = LabelRequest(text, _USER_ACTION_STYLE, places, anchor=point, max_dy=max_dy)
             if len(seen_actions) >= _MAX_ANCHORED_USER_ACTIONS and not self._grid.is_fitted:
                 label = label._replace(max_cost=MAX_COST_IF_DESIRABLE, anchor=None)
@@ -287,11 +269,10 @@ class EventLabeler:
             self._labels.add(label)
 
     def _label_snapshots(self, cuts: Cuts) -> None:
-        """Name each snapshot near one of the points of its cut that are in view."""
         grid = self._grid
         for name, points in cuts.items():
             points_in_view = [point for point in points if grid.left <= point.x <= grid.width]
-            finders = [place_near(point, _SNAPSHOT_CLEARANCE) for point in points_in_view]
+            finders = [place_near(point, clearance=0.9) for point in points_in_view]
             style = LabelStyle("inside", bold=True)
             self._labels.add(LabelRequest(name, style, combine_places(*finders)))
 
@@ -305,15 +286,15 @@ class EventLabeler:
             width = right - left
             if width > _MIN_LABELED_SPAN_WIDTH:
                 x = left + min(_MAX_CRASH_LABEL_OFFSET, width / 2)
-                places = place_near(Point(x, grid.get_lane_y(span.device)), _CRASH_CLEARANCE)
+                places = place_near(Point(x, grid.get_lane_y(span.device)), clearance=0.1)
                 label = LabelRequest("crashed", LabelStyle("bad"), places, MAX_COST_IF_DESIRABLE)
                 self._labels.add(label)
 
-    def _has_crash_label(self, crash_row: int) -> bool:
+    def _has_crash_label(self, row: int) -> bool:
         """Return whether a crash is already labeled, as part of a failure or as a user's action."""
-        has_failure_note = crash_row in self._points and crash_row in self._visible.focus.guilty
-        has_action_label = self._events[crash_row].by_person and crash_row in self._points
-        return has_failure_note or has_action_label
+        if row not in self._points:
+            return False
+        return row in self._visible.focus.guilty or self._events[row].by_person
 
     def _write_clocks(self) -> None:
         """Write at each point the logical clock of its selected event, or else of its last one."""
@@ -324,13 +305,13 @@ class EventLabeler:
             candidate_rows = [choices.row] if choices.row in rows else reversed(rows)
             text = _format_first_clock(candidate_rows, choices.clock)
             if text and measure_text(text) <= MAX_LABEL_WIDTH:
-                places = place_near(point, _CLOCK_CLEARANCE)
+                places = place_near(point, clearance=0.35)
                 self._labels.add(LabelRequest(text, LabelStyle("text"), places))
 
 
-def _format_first_clock(rows: Iterable[int], format_clock: Callable[[int], str]) -> str:
-    """Return the clock of the first row that has one, as a single word, or "" if none has."""
+def _format_first_clock(rows: Iterable[int], format_clock: Callable[[int], str]) -> str | None:
+    """Return the clock of the first row that has one, as a single word."""
     for row in rows:
         if text := format_clock(row):
             return text.replace(" ", "·")
-    return ""
+    return None

@@ -44,19 +44,6 @@ _CONCURRENT_SCALE = 0.8
 _CURRENT_SCALE = 1.15
 _MINOR_SCALE = 0.6
 
-# What some markers add to the usual radius.
-_RING_EXTRA_RADIUS = 0.28
-_USER_ACTION_EXTRA_RADIUS = 0.1
-_USER_ACTION_EXTRA_CLEARANCE = 0.18
-
-_RING_OUTLINE_CLEARANCE = 0.07
-_FAILURE_RADIUS = 0.6
-_FAILURE_CROSS_HALF_SIZE = 0.25
-_FAILURE_CLEARANCE = 0.68
-_PAUSE_BAR_OFFSET = 0.14
-_PAUSE_BAR_HALF_HEIGHT = 0.3
-_PAUSE_CLEARANCE = 0.35
-
 _MIN_BAR_WIDTH = 0.2
 _BAR_CORNER_RADIUS = 0.3
 _BAR_OUTLINE_WIDTH = 0.13
@@ -64,41 +51,10 @@ _WRONG_BAR_OUTLINE_WIDTH = 0.25
 
 _CUT_STROKE_WIDTH = 0.25
 _MAX_CUT_STROKE_HALF_HEIGHT = 0.9
-_CUT_STROKE_HALF_HEIGHT_PER_LANE_SPACING = 0.3
 _COST_OF_COVERING_CUT = 1.0
 
 
-class OperationBar(NamedTuple):
-    """The bar that shows an operation of a client."""
-
-    span: Span
-    box: Box
-    answer: str | None
-    """The result, which may be empty, or None while the operation is unfinished."""
-    is_wrong: bool
-    is_filled: bool
-
-    @property
-    def rows(self) -> tuple[int, ...]:
-        """The row of the call, and the row of the answer if there is one."""
-        if self.answer is None or self.span.end is None:
-            return (self.span.start,)
-        return self.span.start, self.span.end
-
-    @property
-    def color(self) -> str:
-        """The color of the outline."""
-        return "bad" if self.is_wrong else get_device_color(self.span.device)
-
-
-class _Marker(NamedTuple):
-    """The shapes at a point, and how far from that point labels have to stay."""
-
-    shapes: Sequence[Shape]
-    clearance: float
-
-
-_NO_MARKER = _Marker(shapes=(), clearance=0.0)
+# -- where the events are
 
 
 def locate_events(visible: VisibleEvents, lines: Sequence[ArrowLine]) -> dict[int, Point]:
@@ -158,6 +114,19 @@ def group_rows_by_point(points: dict[int, Point]) -> dict[Point, list[int]]:
     return rows_by_point
 
 
+# -- markers
+
+
+class _Marker(NamedTuple):
+    """The shapes at a point, and how far from that point labels have to stay."""
+
+    shapes: Sequence[Shape]
+    clearance: float
+
+
+_NO_MARKER = _Marker(shapes=(), clearance=0.0)
+
+
 def draw_point(
     visible: VisibleEvents, point: Point, rows: Sequence[int], labels: LabelPlacer
 ) -> list[Shape]:
@@ -179,10 +148,10 @@ def draw_point(
     is_selected = SELECTED in visible.find_relations(rows)
     is_offending = focus.decisive not in rows and not blamable_rows.isdisjoint(focus.guilty)
     if is_selected or is_offending:
-        ring_radius = visible.marker_radius + _RING_EXTRA_RADIUS
+        ring_radius = visible.marker_radius + 0.28
         ring_color = "text" if is_selected else "bad"
         shapes.append(Shape("disc", (*point, ring_radius), ring_color, width=0.13))
-        clearance = max(clearance, ring_radius + _RING_OUTLINE_CLEARANCE)
+        clearance = max(clearance, ring_radius + 0.07)  # The ring's line has a width too.
 
     if shapes:
         labels.occupied_boxes.append(Box.around(point, 2 * clearance, 2 * clearance))
@@ -190,10 +159,10 @@ def draw_point(
 
 
 def _draw_failure_marker(point: Point) -> _Marker:
-    """Return a cross in a circle, for the event that completes a failure."""
-    circle = Shape("disc", (*point, _FAILURE_RADIUS), ink="bad", fill="surface", width=0.17)
-    cross = draw_cross(point, _FAILURE_CROSS_HALF_SIZE, "bad")
-    return _Marker([circle, *cross], _FAILURE_CLEARANCE)
+    radius = 0.6
+    circle = Shape("disc", (*point, radius), ink="bad", fill="surface", width=0.17)
+    cross = draw_cross(point, half_size=0.25, color="bad")
+    return _Marker([circle, *cross], clearance=0.68)
 
 
 def _draw_marker(visible: VisibleEvents, point: Point, rows: Sequence[int]) -> _Marker:
@@ -213,9 +182,8 @@ def _draw_marker(visible: VisibleEvents, point: Point, rows: Sequence[int]) -> _
     # The ring of a user's action would read as "concurrent" while causality is shown.
     may_have_ring = visible.choices.relation is None and kinds & DEVICE_ACTION_KINDS
     if may_have_ring and any(_is_user_action(event) for event in events):
-        circle = (*point, radius + _USER_ACTION_EXTRA_RADIUS)
-        disc = Shape("disc", circle, ink="text", fill="lit", width=0.15)
-        return _Marker([disc], radius + _USER_ACTION_EXTRA_CLEARANCE)
+        disc = Shape("disc", (*point, radius + 0.1), ink="text", fill="lit", width=0.15)
+        return _Marker([disc], clearance=radius + 0.18)
     return _draw_colored_marker(visible, point, events)
 
 
@@ -225,11 +193,11 @@ def _is_user_action(event: EventRow) -> bool:
 
 def _draw_pause_sign(point: Point) -> _Marker:
     """Return two vertical bars, for a live run that is waiting."""
-    top = point.y - _PAUSE_BAR_HALF_HEIGHT
-    bottom = point.y + _PAUSE_BAR_HALF_HEIGHT
-    xs = (point.x - _PAUSE_BAR_OFFSET, point.x + _PAUSE_BAR_OFFSET)
+    top = point.y - 0.3
+    bottom = point.y + 0.3
+    xs = (point.x - 0.14, point.x + 0.14)
     bars = [Shape("line", (x, top, x, bottom), "muted", width=0.14) for x in xs]
-    return _Marker(bars, _PAUSE_CLEARANCE)
+    return _Marker(bars, clearance=0.35)
 
 
 def _draw_colored_marker(
@@ -278,6 +246,32 @@ def _draw_causal_marker(point: Point, radius: float, color: str, relations: set[
     return _Marker([Shape("polygon", triangle, fill=color)], half_size)
 
 
+# -- the bars of operations
+
+
+class OperationBar(NamedTuple):
+    """The bar that shows an operation of a client."""
+
+    span: Span
+    box: Box
+    answer: str | None
+    """The result, which may be empty, or None while the operation is unfinished."""
+    is_wrong: bool
+    is_filled: bool
+
+    @property
+    def rows(self) -> tuple[int, ...]:
+        """The row of the call, and the row of the answer if there is one."""
+        if self.answer is None or self.span.end is None:
+            return (self.span.start,)
+        return self.span.start, self.span.end
+
+    @property
+    def color(self) -> str:
+        """The color of the outline."""
+        return "bad" if self.is_wrong else get_device_color(self.span.device)
+
+
 def lay_out_bars(visible: VisibleEvents) -> list[OperationBar]:
     """Return the bars of the visible operations. A dense diagram has none."""
     if visible.grid.axis.is_dense:
@@ -304,11 +298,7 @@ def _lay_out_bar(visible: VisibleEvents, operation: Span) -> OperationBar:
 
 def index_bars_by_row(bars: Iterable[OperationBar]) -> dict[int, OperationBar]:
     """Map the row of each call and of each answer to the bar of its operation."""
-    bar_by_row = {}
-    for bar in bars:
-        for row in bar.rows:
-            bar_by_row[row] = bar
-    return bar_by_row
+    return {row: bar for bar in bars for row in bar.rows}
 
 
 def draw_bar(bar: OperationBar) -> Shape:
@@ -327,6 +317,9 @@ def draw_bar(bar: OperationBar) -> Shape:
     taper_x = max(left, tip_x - box.height / 2)
     corners = (left, top, taper_x, top, tip_x, tip_y, taper_x, bottom, left, bottom)
     return Shape("polygon", corners, bar.color, fill, width=line_width)
+
+
+# -- the cuts of snapshots
 
 
 def locate_cuts(visible: VisibleEvents) -> Cuts:
@@ -349,9 +342,7 @@ def locate_cuts(visible: VisibleEvents) -> Cuts:
 
 def draw_cut(grid: Grid, points: Sequence[Point], labels: LabelPlacer) -> list[Shape]:
     """Return a stroke through each point of a snapshot, and dashed lines that join the strokes."""
-    half_height = min(
-        _MAX_CUT_STROKE_HALF_HEIGHT, _CUT_STROKE_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing
-    )
+    half_height = min(_MAX_CUT_STROKE_HALF_HEIGHT, 0.3 * grid.spacing)
     shapes = []
     for upper, lower in pairwise(points):
         ends = [Point(upper.x, upper.y + half_height), Point(lower.x, lower.y - half_height)]

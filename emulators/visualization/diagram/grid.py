@@ -5,7 +5,7 @@ player/src/diagram_grid.ts does the same for the HTML page.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -33,7 +33,6 @@ _MAX_LANE_MARGIN = 2.0
 """The space for labels above the first lane and below the last one."""
 _MIN_LANE_SPACING = 0.1
 _MAX_LANE_SPACING = 7.0
-_MIN_LANE_AREA_HEIGHT = 0.1
 _BOTTOM_MARGIN = 0.2
 
 _NAME_MARGIN = 1.3
@@ -41,18 +40,14 @@ _MAX_NAME_SHARE = 0.3
 """The share of the diagram's width that the name of a lane may take."""
 _MAX_SHORT_NAME_WIDTH = 2
 _MIN_SPACING_FOR_LARGE_NAMES = 2
-_LARGE_NAME_SIZE = 1.3
 
-_MAX_STRIP_LINES = 3
 _STRIP_SIDE_MARGIN = 0.4
 _STRIP_TEXT_MARGIN = 1
 _STRIP_PADDING = 0.4
 """How much higher the strip's box is than its text."""
 _STRIP_EXTRA_HEIGHT = 1
 """How much more height the strip takes from the lanes than its text has."""
-_GAP_ABOVE_STRIP = 0.25
 _MIN_GAP_BELOW_LAST_LANE = 0.4
-_RAISED_STRIP_TOP = 0.05
 
 _PARTITION_NAME_ABOVE_BOTTOM = 0.7
 _OPEN_SPAN_OVERHANG = 2
@@ -114,7 +109,8 @@ class Grid:
             self.names = _choose_lane_names(history, step.devices, lanes, self.width)
             self.lane_ys = self._spread_lanes()
 
-        self.spacing = _measure_lane_spacing(self.lane_ys.values())
+        gaps = [lower - upper for upper, lower in pairwise(self.lane_ys.values())]
+        self.spacing = max(_MIN_LANE_SPACING, min(gaps, default=_MAX_LANE_SPACING))
         self.name_size, self.left = _fit_lane_names(self.names, self.spacing)
 
         extent = Extent(self.left, self.width)
@@ -129,19 +125,19 @@ class Grid:
 
     def _put_strip_at_bottom(self, text: str) -> None:
         """Wrap the text of the strip, and reserve room for it below the lanes."""
-        self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, _MAX_STRIP_LINES)
+        self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=3)
         if self.strip:
             reserved_height = LABEL_LINE_HEIGHT * len(self.strip) + _STRIP_EXTRA_HEIGHT
         else:
             reserved_height = _BOTTOM_MARGIN
         self.bottom = self.height - reserved_height
-        self.strip_box = self._compute_strip_box(top=self.bottom + _GAP_ABOVE_STRIP)
+        self.strip_box = self._compute_strip_box(top=self.bottom + 0.25)
 
     def _put_strip_over_headings(self, text: str) -> None:
         """Shorten the strip to one line, and let it take the place of the column headings."""
         self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=1)
         self.bottom = self.height - _BOTTOM_MARGIN
-        self.strip_box = self._compute_strip_box(top=_RAISED_STRIP_TOP)
+        self.strip_box = self._compute_strip_box(top=0.05)
 
     def _compute_strip_box(self, top: float) -> Box:
         width = self.width - 2 * _STRIP_SIDE_MARGIN
@@ -150,7 +146,7 @@ class Grid:
 
     def _spread_lanes(self) -> dict[int, float]:
         """Return the y of each lane, evenly spaced and centered in the available height."""
-        height = max(_MIN_LANE_AREA_HEIGHT, self.bottom - HEADING_HEIGHT)
+        height = max(0.1, self.bottom - HEADING_HEIGHT)
         gap_count = len(self.lanes) - 1
         # Neither of the two margins is larger than a gap between lanes.
         margin = min(_MAX_LANE_MARGIN, height / (gap_count + 2))
@@ -214,81 +210,9 @@ class Grid:
             end_x = self.width
         else:
             end_x = axis.position_to_x(axis.find_latest_position()) + _OPEN_SPAN_OVERHANG
-        start_x = self.row_to_x(span.start)
-        left = min(self.width, max(self.left, start_x))
+        left = min(self.width, max(self.left, self.row_to_x(span.start)))
         right = max(left, min(self.width, end_x))
         return Extent(left, right)
-
-
-def find_failure_focus(step: Step) -> Focus | None:
-    """Return the focus of a step's failure, if the diagram concentrates on it at this step."""
-    if not step.is_focused or step.failure is None:
-        return None
-    focus = step.failure.focus
-    if focus is not None and any(row < step.rows for row in focus.rows):
-        return focus
-    return None
-
-
-def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: int = NOBODY) -> Grid:
-    """Return the grid for a step. The `selected` device gets a lane of its own even in a crowd.
-
-    A failure keeps the usual grid if its causes are in view. Otherwise the view goes back to the
-    first cause, with narrower columns if necessary. Only as a last resort are other events folded.
-    """
-    focus = find_failure_focus(step)
-    last_row = _estimate_last_row_in_view(history, step, viewport)
-    if history.is_crowd:
-        devices = focus.lanes if focus else _select_unfolded_devices(history, step, last_row)
-        if 0 <= selected < len(step.devices):
-            devices = (*devices, selected)
-        lanes = [*sorted(set(devices)), FOLDED_LANE]
-    else:
-        lanes = step.list_lanes()
-    if focus is None:
-        return Grid(history, step, viewport, lanes)
-
-    rows = sorted(row for row in focus.rows if row < step.rows)
-    columns = [position_to_column(history.columns.positions[row]) for row in rows]
-    first_cause = rows[columns.index(min(columns))]
-    grid = Grid(history, step, viewport, lanes)
-    extent = Extent(grid.left, grid.width)
-    usual_axis = ScrollingAxis(history, step.rows, extent, zoom=1, first_column=None)
-    zoom = min(1, usual_axis.compute_zoom_to_fit(max(columns) - min(columns)))
-    axis = ScrollingAxis(history, step.rows, extent, zoom, None, first_cause)
-    if not axis.is_dense and axis.column_width >= MIN_LABELED_COLUMN_WIDTH:
-        zoom *= viewport.zoom
-        grid.axis = ScrollingAxis(history, step.rows, extent, zoom, viewport.first, first_cause)
-        return grid
-
-    if viewport.is_unfolded:
-        return Grid(history, step, viewport, lanes, strip="◂ Back to the failure")
-    message_count = sum(arrow.start <= rows[-1] for arrow in history.arrows)
-    folded_count = message_count - len(history.find_arrows(rows))
-    hint = f"Folded: {plural(folded_count, 'message')}" if folded_count else "Unfold"
-    return Grid(history, step, viewport, lanes, strip=f"▸ {hint}", fitted_rows=rows)
-
-
-def _estimate_last_row_in_view(history: EventIndex, step: Step, viewport: Viewport) -> int:
-    """Return the last row that would be in view if the names of the lanes took no room.
-
-    The exact row cannot be known yet: it decides which lanes there are, and so how wide their
-    names are.
-    """
-    if viewport.first is not None:
-        full_width = Extent(0, viewport.width)
-        axis = ScrollingAxis(history, step.rows, full_width, viewport.zoom, viewport.first)
-        if axis.columns:
-            last_column_rows = axis.list_column_rows(axis.columns[-1])
-            return last_column_rows[-1]
-    return step.rows - 1
-
-
-def _select_unfolded_devices(history: EventIndex, step: Step, last_row: int) -> tuple[int, ...]:
-    """Return the devices of a crowd that were involved last, and so get lanes of their own."""
-    row = min(last_row, step.event) if step.event >= 0 else last_row
-    # The history has an entry for each number of events, starting with none.
-    return history.unfolded_devices[row + 1]
 
 
 def _choose_lane_names(
@@ -309,18 +233,82 @@ def _choose_lane_names(
     return names
 
 
-def _measure_lane_spacing(lane_ys: Iterable[float]) -> float:
-    """Return the smallest distance between neighboring lanes, given from top to bottom."""
-    gaps = [lower - upper for upper, lower in pairwise(lane_ys)]
-    smallest_gap = min(gaps, default=_MAX_LANE_SPACING)
-    return max(_MIN_LANE_SPACING, smallest_gap)
-
-
 def _fit_lane_names(names: Sequence[str], spacing: float) -> tuple[float, float]:
     """Return the font size for the names of the lanes, and the width that they need in it."""
     name_width = max((measure_text(name, bold=True) for name in names), default=0)
     can_be_large = spacing > _MIN_SPACING_FOR_LARGE_NAMES and name_width < _MAX_SHORT_NAME_WIDTH
-    font_size = _LARGE_NAME_SIZE if can_be_large else 1.0
+    font_size = 1.3 if can_be_large else 1.0
     if not names:
         return font_size, 0.0
     return font_size, _NAME_MARGIN + font_size * name_width
+
+
+# -- choosing the grid for a step
+
+
+def find_failure_focus(step: Step) -> Focus | None:
+    """Return the focus of a step's failure, if the diagram concentrates on it at this step."""
+    if not step.is_focused or step.failure is None:
+        return None
+    focus = step.failure.focus
+    if focus is not None and any(row < step.rows for row in focus.rows):
+        return focus
+    return None
+
+
+def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: int = NOBODY) -> Grid:
+    """Return the grid for a step. The `selected` device gets a lane of its own even in a crowd.
+
+    A failure keeps the usual grid if its causes are in view. Otherwise the view goes back to the
+    first cause, with narrower columns if necessary. Only as a last resort are other events folded.
+    """
+    focus = find_failure_focus(step)
+    if history.is_crowd:
+        devices = focus.lanes if focus else _select_unfolded_devices(history, step, viewport)
+        if 0 <= selected < len(step.devices):
+            devices = (*devices, selected)
+        lanes = [*sorted(set(devices)), FOLDED_LANE]
+    else:
+        lanes = step.list_lanes()
+    grid = Grid(history, step, viewport, lanes)
+    if focus is None:
+        return grid
+
+    # Try to show all causes of the failure in columns that are still wide enough for labels.
+    rows = sorted(row for row in focus.rows if row < step.rows)
+    columns = [position_to_column(history.columns.positions[row]) for row in rows]
+    first_cause = rows[columns.index(min(columns))]
+    extent = Extent(grid.left, grid.width)
+    usual_axis = ScrollingAxis(history, step.rows, extent, zoom=1, first_column=None)
+    zoom = min(1, usual_axis.compute_zoom_to_fit(max(columns) - min(columns)))
+    axis = ScrollingAxis(history, step.rows, extent, zoom, None, first_cause)
+    if not axis.is_dense and axis.column_width >= MIN_LABELED_COLUMN_WIDTH:
+        zoom *= viewport.zoom
+        grid.axis = ScrollingAxis(history, step.rows, extent, zoom, viewport.first, first_cause)
+        return grid
+
+    # They do not fit, so the strip switches between the causes alone and all events.
+    if viewport.is_unfolded:
+        return Grid(history, step, viewport, lanes, strip="◂ Back to the failure")
+    message_count = sum(arrow.start <= rows[-1] for arrow in history.arrows)
+    folded_count = message_count - len(history.find_arrows(rows))
+    hint = f"Folded: {plural(folded_count, 'message')}" if folded_count else "Unfold"
+    return Grid(history, step, viewport, lanes, strip=f"▸ {hint}", fitted_rows=rows)
+
+
+def _select_unfolded_devices(
+    history: EventIndex, step: Step, viewport: Viewport
+) -> tuple[int, ...]:
+    """Return the devices of a crowd that were involved last, and so get lanes of their own."""
+    last_row = step.rows - 1
+    if viewport.first is not None:
+        # The last row in view decides which lanes there are, and so how wide their names are.
+        # It can therefore only be estimated, as if the names took no room.
+        full_width = Extent(0, viewport.width)
+        axis = ScrollingAxis(history, step.rows, full_width, viewport.zoom, viewport.first)
+        if axis.columns:
+            last_row = axis.list_column_rows(axis.columns[-1])[-1]
+    if step.event >= 0:
+        last_row = min(last_row, step.event)
+    # The history has an entry for each number of events, starting with none.
+    return history.unfolded_devices[last_row + 1]

@@ -36,7 +36,6 @@ _PADDING = 0.2
 """The space to the left and to the right of a label's text."""
 _VERTICAL_PADDING = 0.05
 _CORNER_RADIUS = 0.3
-_PLAIN_BACKGROUND_OPACITY = 0.9
 _CLEARANCE = 0.06
 """The smallest gap between a label and an occupied box."""
 _MIN_LEADER_LENGTH = 1.3
@@ -137,7 +136,7 @@ class LabelPlacer:
         box = placement.box
         is_plain = style.fill == "surface" and not style.outline
         if style.fill and (placement.covers_obstacles or not is_plain):
-            opacity = _PLAIN_BACKGROUND_OPACITY if is_plain else 1.0
+            opacity = 0.9 if is_plain else 1.0
             self.shapes.append(
                 Shape("box", (*box, _CORNER_RADIUS), style.outline, style.fill, opacity=opacity)
             )
@@ -155,6 +154,8 @@ class LabelPlacer:
             end = anchor.move_towards(start, _LEADER_GAP)
             color = style.outline or style.ink
             self.leaders.append(Shape("line", (*start, *end), color, width=0.08, dash="dotted"))
+
+    # -- the search for a place
 
     def _find_cheapest(self, label: LabelRequest) -> _Placement | None:
         """Return the cheapest acceptable combination of line breaks and place, or None."""
@@ -269,7 +270,6 @@ def _find_nearby_boxes(
 
 
 def _overlaps_any(rectangle: _Edges, others: list[_Edges]) -> bool:
-    """Return whether a rectangle overlaps any of the others."""
     left, top, right, bottom = rectangle
     # This is the hot path, and a loop is faster than `any` with a generator.
     for other_left, other_top, other_right, other_bottom in others:

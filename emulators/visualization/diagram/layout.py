@@ -27,8 +27,6 @@ _CLICK_RADIUS = 0.5
 """How far from a point or an arrow a click still hits it."""
 _TIP_TO_HEAD_CENTER = 0.3
 _LABEL_AREA_MARGIN = 0.1
-_COST_OF_COVERING_LANE = 1.5
-_COST_OF_COVERING_PARTITION = 0.4
 
 
 class Diagram:
@@ -62,9 +60,7 @@ class Diagram:
         self.labels = LabelPlacer(_compute_label_area(grid))
         self.shapes: list[Shape] = []
         self._draw_background(visible)
-        self._draw_cuts_and_bars(visible, cuts, bars)
-        self.mesh = self._draw_arrows(visible)
-        self._draw_points(visible)
+        self._draw_events(visible, cuts, bars)
 
         self._message_labeler = MessageLabeler(visible, self.labels, self.lines)
         EventLabeler(visible, self.labels, self.points, bars, self._message_labeler).write_all(cuts)
@@ -80,7 +76,8 @@ class Diagram:
         grid = self.grid
         self.shapes += background.draw_highlight(visible)
         self.shapes += background.draw_headings(visible)
-        self.shapes += background.draw_lanes(visible)
+        for device in grid.lanes:
+            self.shapes += background.draw_lane(visible, device)
         for span in visible.partitions:
             self.shapes += background.draw_group_bands(grid, span)
             for line in background.draw_partition(grid, span):
@@ -88,37 +85,33 @@ class Diagram:
                 start_x, start_y, end_x, end_y = line.at
                 start = Point(start_x, start_y)
                 end = Point(end_x, end_y)
-                self.labels.obstacles.append(Obstacle(start, end, _COST_OF_COVERING_PARTITION))
+                self.labels.obstacles.append(Obstacle(start, end, cost=0.4))
         for column, arrows in self._fanned_arrows.items():
             self.shapes += fans.draw_fans(visible, column, arrows)
         if isinstance(grid.axis, ScrollingAxis) and grid.axis.is_dense and not self._fanned_arrows:
             self.shapes += background.draw_densities(visible, grid.axis)
         for y in grid.lane_ys.values():
-            lane = Obstacle(Point(0, y), Point(grid.width, y), _COST_OF_COVERING_LANE)
+            lane = Obstacle(Point(0, y), Point(grid.width, y), cost=1.5)
             self.labels.obstacles.append(lane)
 
-    def _draw_cuts_and_bars(
+    def _draw_events(
         self, visible: VisibleEvents, cuts: events.Cuts, bars: list[events.OperationBar]
     ) -> None:
-        """Add the cuts of snapshots and the bars of operations."""
+        """Add snapshots, operations, arrows and markers, from back to front, and set `mesh`."""
         for cut_points in cuts.values():
-            self.shapes += events.draw_cut(visible.grid, cut_points, self.labels)
+            self.shapes += events.draw_cut(self.grid, cut_points, self.labels)
         for bar in bars:
             self.shapes.append(events.draw_bar(bar))
             self.labels.occupied_boxes.append(bar.box)
 
-    def _draw_arrows(self, visible: VisibleEvents) -> slice:
-        """Add the arrows, and return the slice of `shapes` that holds the cacheable mesh."""
         mesh, foreground = draw_arrows(visible, self.lines, self.labels)
-        mesh_start = len(self.shapes)
-        self.shapes += mesh
-        self.shapes += foreground
-        return slice(mesh_start, mesh_start + len(mesh))
+        self.mesh = slice(len(self.shapes), len(self.shapes) + len(mesh))
+        self.shapes += mesh + foreground
 
-    def _draw_points(self, visible: VisibleEvents) -> None:
-        """Add one marker for each point, however many events share it."""
         for point, rows in events.group_rows_by_point(self.points).items():
             self.shapes += events.draw_point(visible, point, rows, self.labels)
+
+    # -- clicks
 
     def find_rows_at(self, point: Point) -> list[int]:
         """Return the rows of the events that a click can refer to, the most likely first.
@@ -184,7 +177,6 @@ class Diagram:
         return messages
 
     def _find_event_point_near(self, click: Point) -> Point | None:
-        """Return the nearest point of an event that a click hits, or None."""
         nearest = min(self.points.values(), key=lambda point: math.dist(point, click), default=None)
         if nearest is None or math.dist(nearest, click) > _CLICK_RADIUS:
             return None

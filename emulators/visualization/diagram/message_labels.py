@@ -1,7 +1,8 @@
 """Chooses which messages of the space-time diagram get a label, and what it says.
 
 The messages that stand out are labeled first. Broadcasts and single messages follow as far as there
-is room. player/src/diagram_message_labels.ts does the same for the HTML page.
+is room. The arrows that leave the same point are called a *fan*, and often share one label.
+player/src/diagram_message_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
@@ -61,7 +62,6 @@ _COST_OF_LEAVING_SEND_POINT = 0.8
 _OPENING_BRACKET = re.compile(r" ?[(\[{]")
 
 _Fan = list[ArrowLine]
-"""Arrows that leave the same point."""
 
 
 class PlacedMessageLabel(NamedTuple):
@@ -102,7 +102,6 @@ class MessageLabeler:
         self._events = visible.history.rows
         self._labels = labels
         self._fans = _group_into_fans(lines, visible.history.columns.positions)
-        self._unlabeled_fans: list[_Fan] = []
         self._labeled_columns: defaultdict[tuple[str, int], list[int]] = defaultdict(list)
 
     # -- texts and places
@@ -115,15 +114,6 @@ class MessageLabeler:
             if received_text != sent_text:
                 return f"{received_text} instead of {sent_text}"
         return sent_text
-
-    def _format_message_with_sender(self, line: ArrowLine) -> str:
-        """Return the text of a message and its sender, for an arrow whose tail is out of view."""
-        text = self._format_message(line)
-        devices = self._visible.step.devices
-        if not 0 <= line.arrow.source < len(devices):
-            return text
-        sender = devices[line.arrow.source]
-        return f"{text}, from {sender.name or sender.label}"
 
     def _place_label(self, line: ArrowLine, label: LabelRequest) -> bool:
         """Try to write the label of an arrow, and return whether it has found a place."""
@@ -157,7 +147,7 @@ class MessageLabeler:
 
         limit = _MAX_PROMINENT_LABELS_AT_FAILURE if self._visible.causes else _MAX_PROMINENT_LABELS
         seen_keys: set[tuple[str, int]] = set()
-        for line, is_fan_uniform in sorted(self._separate_prominent_arrows(), key=rank):
+        for line, is_fan_uniform in sorted(self._list_prominent_arrows(), key=rank):
             if len(seen_keys) >= limit and not self._grid.is_fitted:
                 break
             # Equal current messages share one label, and so do those of any other broadcast.
@@ -167,27 +157,14 @@ class MessageLabeler:
                 seen_keys.add(key)
                 self._label_prominent_arrow(line, is_fan_uniform)
 
-    def _separate_prominent_arrows(self) -> list[_ProminentArrow]:
-        """Return the arrows that stand out, and add the other fans to `_unlabeled_fans`.
-
-        A fan is the set of arrows that leave one point. `label_other_messages` later labels the
-        fans that are set aside here.
-        """
-        prominent_arrows = []
+    def _list_prominent_arrows(self) -> list[_ProminentArrow]:
+        arrows = []
         for fan in self._fans:
             prominent_lines = [line for line in fan if line.weight != ORDINARY]
-            if not prominent_lines:
-                self._unlabeled_fans.append(fan)
-                continue
-            is_uniform = len({self._format_message(line) for line in fan}) == 1
-            prominent_arrows += [_ProminentArrow(line, is_uniform) for line in prominent_lines]
-            if self._grid.is_fitted:
-                # The picture of a failure also says what else was sent from the same point.
-                prominent_texts = {self._format_message(line) for line in prominent_lines}
-                for line in fan:
-                    if self._format_message(line) not in prominent_texts:
-                        self._unlabeled_fans.append([line])
-        return prominent_arrows
+            if prominent_lines:
+                is_uniform = len({self._format_message(line) for line in fan}) == 1
+                arrows += [_ProminentArrow(line, is_uniform) for line in prominent_lines]
+        return arrows
 
     def _label_prominent_arrow(self, line: ArrowLine, is_fan_uniform: bool) -> None:
         """Write the label of an arrow that stands out, far from the arrow if necessary."""
@@ -231,9 +208,24 @@ class MessageLabeler:
                 self._label_single(text, lines[-1], prefer_send_point=describes_whole_fan)
 
     def _iter_proposals(self) -> Iterator[_Proposal]:
-        """Yield the texts for the fans that have no label yet, the most useful first."""
-        for fan in sorted(self._unlabeled_fans, key=self._rank_fan):
+        for fan in sorted(self._list_other_fans(), key=self._rank_fan):
             yield from self._propose_texts(fan)
+
+    def _list_other_fans(self) -> list[_Fan]:
+        """Return the fans in which no arrow stands out."""
+        fans = []
+        for fan in self._fans:
+            prominent_texts = {
+                self._format_message(line) for line in fan if line.weight != ORDINARY
+            }
+            if not prominent_texts:
+                fans.append(fan)
+            elif self._grid.is_fitted:
+                # The picture of a failure also says what else was sent from the same point.
+                fans += [
+                    [line] for line in fan if self._format_message(line) not in prominent_texts
+                ]
+        return fans
 
     def _rank_fan(self, fan: _Fan) -> tuple[bool, bool, int]:
         """Return a key that sorts broadcasts first, then the selected device's, then the latest."""
@@ -245,7 +237,7 @@ class MessageLabeler:
         return not _is_visible_broadcast(fan), not involves_selected_device, -first_arrow.start
 
     def _propose_texts(self, fan: _Fan) -> list[_Proposal]:
-        """Return the labels to try for a fan, which is the arrows that leave one point.
+        """Return the labels to try for a fan.
 
         If the messages have the same text, or begin with the same words, one label describes them
         all. Otherwise each distinct text gets a label. The picture of a failure never merges
@@ -268,6 +260,14 @@ class MessageLabeler:
         if prefix and not grid.is_fitted:
             return [_Proposal(f"{prefix} …", fan, describes_whole_fan=True)]
         return [_Proposal(text, [line_by_text[text]], describes_whole_fan=False) for text in texts]
+
+    def _format_message_with_sender(self, line: ArrowLine) -> str:
+        text = self._format_message(line)
+        devices = self._visible.step.devices
+        if not 0 <= line.arrow.source < len(devices):
+            return text
+        sender = devices[line.arrow.source]
+        return f"{text}, from {sender.name or sender.label}"
 
     def _label_broadcast(self, text: str, fan: _Fan, is_repeat: bool) -> None:
         """Label a broadcast at its point, or else beside the outermost arrows of its fan."""
@@ -292,7 +292,6 @@ class MessageLabeler:
                 self._place_label(first_line, label._replace(text=short_text))
 
     def _label_single(self, text: str, line: ArrowLine, prefer_send_point: bool) -> None:
-        """Label one message, if that covers almost nothing."""
         style = LabelStyle(get_device_color(line.arrow.source))
         places = _propose_places(line, prefer_send_point)
         self._place_label(line, self._build_optional_label(text, style, places))

@@ -24,12 +24,9 @@ _NO_FOCUS = Focus(rows=(), lanes=())
 
 _MIN_MARKER_RADIUS = 0.11
 _MAX_MARKER_RADIUS = 0.3
-_MARKER_RADIUS_PER_COLUMN_WIDTH = 0.1
-_MARKER_RADIUS_PER_LANE_SPACING = 0.2
 
 _MAX_BAR_HALF_HEIGHT = 1.1
 _MAX_INSTANT_BAR_HALF_HEIGHT = 0.45
-_BAR_HALF_HEIGHT_PER_LANE_SPACING = 0.3
 
 
 class DiagramChoices(NamedTuple):
@@ -74,7 +71,9 @@ class VisibleEvents:
         axis = grid.axis
         self.newest_column = axis.columns[-1] if axis.columns else 0
         self.has_room_for_labels = grid.is_fitted or axis.column_width >= MIN_LABELED_COLUMN_WIDTH
-        self.marker_radius = _compute_marker_radius(grid)
+        # Markers shrink with the columns and the lanes.
+        radius = min(0.1 * axis.column_width, 0.2 * grid.spacing)
+        self.marker_radius = clamp(radius, _MIN_MARKER_RADIUS, _MAX_MARKER_RADIUS)
         self.rows = self._select_detailed_rows() if axis.is_dense else axis.rows
 
         self.spans: list[Span] = []
@@ -151,7 +150,7 @@ class VisibleEvents:
     def compute_bar_half_height(self, operation: Span) -> float:
         """Return half the height of an operation's bar. One that is answered at once is lower."""
         grid = self.grid
-        half_height = min(_MAX_BAR_HALF_HEIGHT, _BAR_HALF_HEIGHT_PER_LANE_SPACING * grid.spacing)
+        half_height = min(_MAX_BAR_HALF_HEIGHT, 0.3 * grid.spacing)
         end_row = grid.axis.find_end_row(operation)
         is_instant = end_row == operation.start + 1 and end_row < grid.axis.row_count
         if is_instant and not self.is_prominent(operation):
@@ -185,12 +184,3 @@ class VisibleEvents:
                 edge_y = y + half_height if is_peer_below else y - half_height
                 return Point(point.x, edge_y)
         return point
-
-
-def _compute_marker_radius(grid: Grid) -> float:
-    """Return the radius of an event's marker, which shrinks with the columns and the lanes."""
-    radius = min(
-        _MARKER_RADIUS_PER_COLUMN_WIDTH * grid.axis.column_width,
-        _MARKER_RADIUS_PER_LANE_SPACING * grid.spacing,
-    )
-    return clamp(radius, _MIN_MARKER_RADIUS, _MAX_MARKER_RADIUS)
