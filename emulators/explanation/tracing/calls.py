@@ -26,6 +26,7 @@ from emulators.explanation.tracing.executions import (
     WriteIndex,
     snapshot_target,
 )
+from emulators.explanation.tracing.gaps import Gaps
 from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
 from emulators.explanation.tracing.threads import (
     ALL_LINES,
@@ -52,14 +53,12 @@ class TracerInterface(Protocol):
     collections: dict[int, Write]
     method_values: dict[tuple[Statement, int], Any]
     receipts_by_object: dict[int, Cause]
+    gaps: Gaps
     last_gap_end: int
     is_awake: bool
     limit: int
     on_limit: Callable[[], None]
     on_message_change: Callable[[Cause | None, Execution | None], None] | None
-
-    def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
-        """Return whether a write from before a gap is certainly what `reader` reads now."""
 
     def resume_thread(self, thread: TracedThread) -> Cause:
         """Give a thread that continues after a wait a new cause, and return that cause."""
@@ -419,7 +418,7 @@ class TracedCall(CallRecord):
         if (
             write is not None
             and write.execution.number < tracer.last_gap_end
-            and not tracer.is_last_write(write, execution, key)
+            and not tracer.gaps.is_last_write(write, execution, key)
         ):
             write = None
         execution.reads.append((name, write))

@@ -35,8 +35,6 @@ def intercept_deliveries(run: Simulation, listener: DeliveryListener) -> None:
 
 
 def _make_reporting_subclass(base: type[Port], listener: DeliveryListener) -> type[Port]:
-    """Return a subclass of a port class that calls `listener` for each delivered message."""
-
     def deliver(port: Port, envelope: RawEnvelope) -> Any:
         message = base.deliver(port, envelope)
         listener(envelope, message)

@@ -46,14 +46,14 @@ TRACER_VARIABLE = "__tracer__"
 """The built-in name under which instrumented code finds the tracer."""
 _ITEM_METHOD_HOOKS = {"get": "read_item", "setdefault": "write_item", "pop": "write_item"}
 """The hook for each method whose first argument is the key of an item."""
-_READ_HOOKS = ("read_attribute", "read_item")
 
 
 class ExpressionRewriter:
     """Adds hooks to the expressions of one file, and builds its tables of functions and statements.
 
     Expressions add to those tables too: a lambda is a function, and each condition of a
-    comprehension is a statement. The original syntax tree is never changed.
+    comprehension is a statement. Each `_rewrite_…` method returns a copy of a node with hooks, and
+    never changes the original.
 
     `counts_ticks` is set for a run that is too long to trace as a whole. Even untraced code then
     reports each statement (a *tick*) and the key of each item that it accesses. A first replay, the
@@ -118,13 +118,14 @@ class ExpressionRewriter:
         nodes: Sequence[ast.AST],
         lines: range,
         controls: tuple[Statement, ...] = (),
-    ) -> int:
-        """Add a statement to the table, make it the current one, and return its number."""
+    ) -> Statement:
+        """Add a statement to the table, and make it the current one."""
+        table = self._function.statements
         self._statement = Statement(
-            kind, self._function, nodes, lines, controls, loop=self._loop_lines
+            kind, self._function, nodes, lines, controls, loop=self._loop_lines, number=len(table)
         )
-        self._function.statements.append(self._statement)
-        return len(self._function.statements) - 1
+        table.append(self._statement)
+        return self._statement
 
     def _add_part(self, node: ast.expr) -> int:
         """Register an expression as a part of the current statement, and return its number."""
@@ -155,14 +156,14 @@ class ExpressionRewriter:
         """Return code that gets back the key that has just been passed to an item hook."""
         return make_attribute(self._call_variable, "last_key", anchor)
 
-    def _make_tracing_test(self, anchor: ast.AST, statement_number: int | None) -> ast.expr:
+    def _make_tracing_test(self, anchor: ast.AST, statement: Statement | None) -> ast.expr:
         """Return code that tests whether to run with hooks: ``tracer.is_awake and call``.
 
-        `statement_number` is that of the statement that begins with this test, if one does.
+        `statement` is the one that begins with this test, if one does.
         """
         file = self._function.file
-        if self._counts_ticks and statement_number is not None:
-            is_awake = make_tracer_hook("count_statement", anchor, (file, statement_number))
+        if self._counts_ticks and statement is not None:
+            is_awake = make_tracer_hook("count_statement", anchor, (file, statement.number))
         else:
             is_awake = make_attribute(TRACER_VARIABLE, "is_awake", anchor)
 
@@ -176,44 +177,6 @@ class ExpressionRewriter:
             assignment = make_node(ast.NamedExpr, anchor, target=target, value=new_call)
             call = make_node(ast.BoolOp, anchor, op=ast.Or(), values=[call, assignment])
         return make_node(ast.BoolOp, anchor, op=ast.And(), values=[is_awake, call])
-
-    # -- code that runs while tracing is off
-
-    def _rewrite_untraced(self, node: Any) -> Any:
-        """Return the version of a node, or of a list of nodes, that runs while tracing is off.
-
-        Normally this is the original code. In a long run (`_counts_ticks`), each item access also
-        reports its key, so that the tracer can find out when the item was last read or written.
-        """
-        if not self._counts_ticks:
-            return node
-        if isinstance(node, list):
-            return [self._rewrite_untraced(element) for element in node]
-        if not isinstance(node, ast.AST) or not _contains_item_access(node):
-            return node
-
-        result: Any = copy_node(node)
-        for name, value in ast.iter_fields(node):
-            if name != "annotation":
-                setattr(result, name, self._rewrite_untraced(value))
-        if not _is_item_access(node):
-            return result
-        if isinstance(node, ast.Subscript):
-            is_write = not isinstance(node.ctx, ast.Load)
-            result.slice = self._make_key_hook(node.value, result.slice, is_write)
-        else:  # collection.get(key)
-            result.args[0] = self._make_key_hook(result.func.value, result.args[0], is_write=False)
-        return result
-
-    def _make_key_hook(self, collection: ast.expr, key: ast.expr, is_write: bool) -> ast.expr:
-        """Return code that evaluates to `key`, and reports it with the name of its collection."""
-        match collection:
-            case ast.Attribute(attr=name) | ast.Name(id=name):
-                collection_name = name
-            case _:
-                collection_name = ""
-        site = next(self._part_numbers)
-        return make_tracer_hook("record_key", key, site, collection_name, is_write, key)
 
     # -- expressions
 
@@ -235,34 +198,37 @@ class ExpressionRewriter:
 
     def _rewrite_inside(self, node: ast.expr) -> ast.expr:
         """Return an expression with hooks in its parts. Its own value is not recorded."""
-        if isinstance(node, (ast.Name, ast.Constant)):
-            return node
-        if isinstance(node, ast.Attribute):
-            is_read = isinstance(node.ctx, ast.Load)
-            return self._rewrite_attribute(node, "read_attribute" if is_read else "write_attribute")
-        if isinstance(node, ast.Subscript):
-            is_read = isinstance(node.ctx, ast.Load)
-            return self._rewrite_subscript(node, "read_item" if is_read else "write_item")
-        if isinstance(node, ast.Call):
-            return self._rewrite_call(node)
-        if isinstance(node, ast.Compare) or _is_logical_operation(node):
-            return self._rewrite_operands(node)
-        if isinstance(node, ast.Lambda):
-            return self._rewrite_lambda(node)
-        if isinstance(node, _Comprehension):
-            return self._rewrite_comprehension(node)
-        if isinstance(node, ast.NamedExpr):
-            assignment = copy_node(node, value=self._rewrite_expression(node.value))
-            return self._make_hook("record_named_value", node, node.target.id, assignment)
+        match node:
+            case ast.Name() | ast.Constant():
+                return node
+            case ast.Attribute(ctx=ast.Load()):
+                return self._rewrite_attribute(node, "read_attribute")
+            case ast.Attribute():
+                return self._rewrite_attribute(node, "write_attribute")
+            case ast.Subscript(ctx=ast.Load()):
+                return self._rewrite_subscript(node, "read_item")
+            case ast.Subscript():
+                return self._rewrite_subscript(node, "write_item")
+            case ast.Call():
+                return self._rewrite_call(node)
+            case ast.Compare():
+                return self._rewrite_comparison(node)
+            case ast.BoolOp() | ast.UnaryOp(op=ast.Not()):
+                return self._rewrite_logic(node)
+            case ast.Lambda():
+                return self._rewrite_lambda(node)
+            case ast.ListComp() | ast.SetComp() | ast.DictComp() | ast.GeneratorExp():
+                return self._rewrite_comprehension(node)
+            case ast.NamedExpr():
+                assignment = copy_node(node, value=self._rewrite_expression(node.value))
+                return self._make_hook("record_named_value", node, node.target.id, assignment)
         return self._rewrite_fields(node)
 
     def _rewrite_fields(self, node: _Node) -> _Node:
-        """Return a copy of a node with hooks in all the expressions that it directly contains."""
         fields = {name: self._rewrite_field(value) for name, value in ast.iter_fields(node)}
         return copy_node(node, **fields)
 
     def _rewrite_field(self, value: Any) -> Any:
-        """Return the value of one field of a syntax node, with hooks in its expressions."""
         if isinstance(value, list):
             return [self._rewrite_field(element) for element in value]
         if isinstance(value, ast.expr):
@@ -279,29 +245,27 @@ class ExpressionRewriter:
         truth = make_node(
             ast.IfExp,
             test,
-            test=self._rewrite_logical_operand(test),
+            test=self._rewrite_logic(test),
             body=make_constant(value=True, anchor=test),
             orelse=make_constant(value=False, anchor=test),
         )
         return make_sequence(start_hook, self._make_hook(end_hook, test, truth), test)
 
-    def _rewrite_logical_operand(self, node: ast.expr) -> ast.expr:
+    def _rewrite_logic(self, node: ast.expr) -> ast.expr:
         """Return a condition that records the operands of its ``and``, ``or`` and ``not``."""
-        if _is_logical_operation(node):
-            return self._rewrite_operands(node)
+        match node:
+            case ast.BoolOp(values=operands):
+                return copy_node(
+                    node, values=[self._rewrite_logic(operand) for operand in operands]
+                )
+            case ast.UnaryOp(op=ast.Not(), operand=operand):
+                return copy_node(node, operand=self._rewrite_logic(operand))
         return self._rewrite_and_record(node)
 
-    def _rewrite_operands(self, node: ast.expr) -> ast.expr:
-        """Return a comparison or a logical operation that records the values of its operands."""
-        if isinstance(node, ast.Compare):
-            left = self._rewrite_and_record(node.left)
-            comparators = [self._rewrite_and_record(operand) for operand in node.comparators]
-            return copy_node(node, left=left, comparators=comparators)
-        if isinstance(node, ast.BoolOp):
-            operands = [self._rewrite_logical_operand(operand) for operand in node.values]
-            return copy_node(node, values=operands)
-        assert isinstance(node, ast.UnaryOp)
-        return copy_node(node, operand=self._rewrite_logical_operand(node.operand))
+    def _rewrite_comparison(self, node: ast.Compare) -> ast.expr:
+        left = self._rewrite_and_record(node.left)
+        comparators = [self._rewrite_and_record(operand) for operand in node.comparators]
+        return copy_node(node, left=left, comparators=comparators)
 
     # -- attributes, items and calls
 
@@ -314,7 +278,7 @@ class ExpressionRewriter:
         """
         rewritten_owner = self._rewrite_inside(owner)
         rewritten_key = self._rewrite_expression(key) if isinstance(key, ast.expr) else key
-        if hook in _READ_HOOKS:
+        if hook in ("read_attribute", "read_item"):
             return self._make_hook(hook, anchor, rewritten_owner, rewritten_key)
         # A write also says which expression it has changed, so that a report can name it.
         return self._make_hook(hook, anchor, rewritten_owner, rewritten_key, self._add_part(owner))
@@ -333,7 +297,6 @@ class ExpressionRewriter:
         return copy_node(node, value=owner, slice=self._make_last_key(node))
 
     def _rewrite_call(self, node: ast.Call) -> ast.expr:
-        """Return a call with hooks, which also report the collections that it reads or changes."""
         name = called_name(node)
         has_first_argument = bool(node.args) and not isinstance(node.args[0], ast.Starred)
         function = node.func
@@ -363,7 +326,6 @@ class ExpressionRewriter:
     # -- lambdas and comprehensions
 
     def _rewrite_lambda(self, node: ast.Lambda) -> ast.expr:
-        """Return a lambda whose calls are traced like those of a function."""
         if any(isinstance(part, (ast.Yield, ast.YieldFrom)) for part in ast.walk(node)):
             return node  # the body of a generator runs only after its call has ended
 
@@ -382,8 +344,8 @@ class ExpressionRewriter:
 
     def _make_traced_lambda(self, node: ast.Lambda) -> ast.expr:
         """Return a copy of a lambda with hooks, which takes its `TracedCall` as a last argument."""
-        number = self._add_statement(StatementKind.RETURN, [node.body], get_line_range(node.body))
-        start_hook = self._make_hook("begin_statement", node, number)
+        result = self._add_statement(StatementKind.RETURN, [node.body], get_line_range(node.body))
+        start_hook = self._make_hook("begin_statement", node, result.number)
         body = make_sequence(start_hook, self._rewrite_and_record(node.body), node)
 
         # The copy needs the same parameters in the same order. Otherwise `locals`, `eval`, `super`
@@ -398,7 +360,6 @@ class ExpressionRewriter:
         return make_node(ast.Lambda, node, args=signature, body=body)
 
     def _rewrite_comprehension(self, node: _Comprehension) -> ast.expr:
-        """Return a comprehension with hooks, in which each condition is a statement of its own."""
         self._statement.has_comprehension = True
         generators = []
         variables: list[str] = []
@@ -417,10 +378,10 @@ class ExpressionRewriter:
     def _rewrite_filter(self, test: ast.expr, variables: Sequence[str]) -> ast.expr:
         """Return a comprehension's condition with hooks. `variables` are bound by its loops."""
         enclosing_statement = self._statement
-        number = self._add_statement(StatementKind.FILTER, [test], get_line_range(test))
-        self._statement.has_comprehension = True
+        statement = self._add_statement(StatementKind.FILTER, [test], get_line_range(test))
+        statement.has_comprehension = True
         values = self._bind_names(variables, test)
-        start_hook = self._make_hook("begin_filter", test, number, values)
+        start_hook = self._make_hook("begin_filter", test, statement.number, values)
         condition = self._rewrite_condition(test, start_hook, "end_filter")
         self._statement = enclosing_statement
         return choose_if_awake(condition, test)
@@ -432,6 +393,44 @@ class ExpressionRewriter:
         if isinstance(node, ast.Starred):
             return copy_node(node, value=self._rewrite_element(node.value))
         return choose_if_awake(self._rewrite_expression(node), node)
+
+    # -- code that runs while tracing is off
+
+    def _rewrite_untraced(self, node: Any) -> Any:
+        """Return the version of a node, or of a list of nodes, that runs while tracing is off.
+
+        Normally this is the original code. In a long run (`_counts_ticks`), each item access also
+        reports its key, so that the tracer can find out when the item was last read or written.
+        """
+        if not self._counts_ticks:
+            return node
+        if isinstance(node, list):
+            return [self._rewrite_untraced(element) for element in node]
+        if not isinstance(node, ast.AST) or not any(map(_is_item_access, ast.walk(node))):
+            return node
+
+        result: Any = copy_node(node)
+        for name, value in ast.iter_fields(node):
+            if name != "annotation":
+                setattr(result, name, self._rewrite_untraced(value))
+        if not _is_item_access(node):
+            return result
+        if isinstance(node, ast.Subscript):
+            is_write = not isinstance(node.ctx, ast.Load)
+            result.slice = self._make_key_hook(node.value, result.slice, is_write)
+        else:  # collection.get(key)
+            result.args[0] = self._make_key_hook(result.func.value, result.args[0], is_write=False)
+        return result
+
+    def _make_key_hook(self, collection: ast.expr, key: ast.expr, is_write: bool) -> ast.expr:
+        """Return code that evaluates to `key`, and reports it with the name of its collection."""
+        match collection:
+            case ast.Attribute(attr=name) | ast.Name(id=name):
+                collection_name = name
+            case _:
+                collection_name = ""
+        site = next(self._part_numbers)
+        return make_tracer_hook("record_key", key, site, collection_name, is_write, key)
 
 
 def make_tracer_hook(method: str, anchor: ast.AST, *arguments: object) -> ast.expr:
@@ -446,7 +445,6 @@ def choose_if_awake(traced: ast.expr, original: ast.expr) -> ast.expr:
 
 
 def _list_parameters(node: ast.AST) -> tuple[str, ...]:
-    """Return the names of the parameters of a function or lambda, in order. A class has none."""
     if not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.Lambda)):
         return ()
     signature = node.args
@@ -460,23 +458,12 @@ def _list_parameters(node: ast.AST) -> tuple[str, ...]:
     return tuple(parameter.arg for parameter in parameters if parameter is not None)
 
 
-def _is_logical_operation(node: ast.expr) -> bool:
-    """Return whether a node is an ``and``, an ``or`` or a ``not``."""
-    if isinstance(node, ast.UnaryOp):
-        return isinstance(node.op, ast.Not)
-    return isinstance(node, ast.BoolOp)
-
-
 def _is_item_access(node: ast.AST) -> bool:
     """Return whether a node is ``collection[key]`` or ``collection.get(key)`` with a single key."""
     match node:
         case ast.Subscript(slice=key) | ast.Call(func=ast.Attribute(attr="get"), args=[key, *_]):
             return not _contains_slice(key)
     return False
-
-
-def _contains_item_access(node: ast.AST) -> bool:
-    return any(_is_item_access(part) for part in ast.walk(node))
 
 
 def _contains_slice(key: ast.expr) -> bool:

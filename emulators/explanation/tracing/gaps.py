@@ -1,7 +1,8 @@
 """The gaps in the history of a long run, and what can still be concluded across them.
 
 The values in a gap are unknown, but the statements that each device executed there are known. That
-is enough to tell whether an execution or a write from before the gap may have been superseded.
+is enough to tell whether an execution or a write from before the gap may be out of date. An
+execution is *superseded* if a gap has run its statement again, or assigned one of its variables.
 """
 
 from __future__ import annotations
@@ -30,20 +31,13 @@ class Gaps:
         self._statements.append(statements)
 
     def is_superseded(self, earlier: Execution, later: Execution) -> bool:
-        """Return whether a gap between two executions has made the earlier one out of date.
-
-        An execution is out of date if its statement ran again, or if one of its variables was
-        assigned again.
-        """
-        gap_statements = self._collect_untraced(later.cause.device, earlier.number, later.number)
-        return any(_supersedes(statement, earlier.statement) for statement in gap_statements)
+        """Return whether a gap between two executions has superseded the earlier one."""
+        return not self.drop_superseded([earlier], later)
 
     def drop_superseded(self, earlier: Sequence[Execution], later: Execution) -> list[Execution]:
         """Return the `earlier` executions that are still up to date when `later` runs.
 
-        An execution is out of date if, in a gap, its statement ran again or one of its variables
-        was assigned again. `earlier` must have the latest execution first, so that each gap is read
-        only once.
+        `earlier` must have the latest execution first, so that each gap is read only once.
         """
         if not self:
             return list(earlier)
@@ -83,7 +77,6 @@ class Gaps:
 
 
 def _supersedes(statement: Statement, earlier: Statement) -> bool:
-    """Return whether a statement is the `earlier` one, or assigns to one of the same variables."""
     if statement is earlier:
         return True
     if statement.function is not earlier.function:

@@ -168,13 +168,6 @@ class TraceHistory:
             self.by_statement.setdefault((execution.statement, cause.device), []).append(execution)
             self.by_cause.setdefault(cause, []).append(execution)
 
-    def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
-        """Return whether a write from before a gap is certainly what `reader` reads now.
-
-        `key` is the attribute or item that is read, or None for a whole collection.
-        """
-        return self.gaps.is_last_write(write, reader, key)
-
     def iter_events(self, kind: str = "") -> Iterator[RawEvent]:
         """Yield all events in order, or only those of one kind."""
         for traced_event in self.traced_events + self._events_after_run:
@@ -211,7 +204,7 @@ class TraceHistory:
         """Return the serials of the messages that a device has sent while it handled a cause."""
         return self._sent_serials.get(cause, [])
 
-    # -- starts and restarts of devices
+    # -- starts and restarts of devices, which the subclass `Tracer` reports
 
     def _record_initial_values(self, index: int | None, restart: Cause | None) -> None:
         """Record the watched values with which a device begins, at first or after a `restart`."""

@@ -5,9 +5,16 @@ So every expression is evaluated once and in the same order, and lines keep thei
 
 Each statement is compiled twice: with hooks, and as it was written. The second form runs while the
 tracer sleeps, so the parts of a run that nobody looks at are nearly as fast as in a plain run.
+``total = price`` becomes roughly this:
 
-This module rewrites functions, classes and statements. `expression_hooks` rewrites the expressions
-inside them.
+    if tracer.is_awake:
+        call.begin_statement(7)
+        total = call.record_value(0, price)
+        call.record_bound_values((total,))
+    else:
+        total = price
+
+This module rewrites functions, classes and statements, and `expression_hooks` what is inside them.
 """
 
 from __future__ import annotations
@@ -130,46 +137,7 @@ class _FlowContext(NamedTuple):
 
 
 class _FileRewriter(ExpressionRewriter):
-    """Adds hooks to the statements of one file. The original syntax tree is never changed."""
-
-    # -- hooks
-
-    def _make_hook_statement(self, method: str, anchor: ast.AST, *arguments: object) -> ast.stmt:
-        """Return a statement that calls a method of the current `TracedCall`."""
-        return make_node(ast.Expr, anchor, value=self._make_hook(method, anchor, *arguments))
-
-    def _choose_statements(
-        self,
-        anchor: ast.AST,
-        number: int | None,
-        traced: list[ast.stmt],
-        original: Sequence[ast.stmt] = (),
-    ) -> ast.stmt:
-        """Return an ``if`` that runs `traced` while the tracer is awake, and otherwise `original`.
-
-        `number` is that of the program's statement that begins here, if one does.
-        """
-        test = self._make_tracing_test(anchor, number)
-        untraced = self._rewrite_untraced(list(original))
-        return make_node(ast.If, anchor, test=test, body=traced, orelse=untraced)
-
-    def _choose_expression(self, number: int, traced: ast.expr, original: ast.expr) -> ast.expr:
-        """Return an expression that is `traced` while the tracer is awake, and else `original`.
-
-        It is the head of the compound statement with this number, such as the test of an ``if``.
-        """
-        test = self._make_tracing_test(original, number)
-        untraced = self._rewrite_untraced(original)
-        return make_node(ast.IfExp, original, test=test, body=traced, orelse=untraced)
-
-    def _rewrite_head(self, hook: str, number: int, head: ast.expr) -> ast.expr:
-        """Return the expression at the head of a ``for``, ``with`` or ``match``, with hooks.
-
-        It first calls `hook`, which begins the execution of the statement with this number.
-        """
-        start_hook = self._make_hook(hook, head, number)
-        traced = make_sequence(start_hook, self._rewrite_expression(head), head)
-        return self._choose_expression(number, traced, head)
+    """Each `_rewrite_…` method returns a copy of a node with hooks. The original never changes."""
 
     # -- files, functions and classes
 
@@ -228,7 +196,6 @@ class _FileRewriter(ExpressionRewriter):
         return copy_node(node, body=[*docstring, enter, wrapper])
 
     def _rewrite_class(self, node: ast.ClassDef) -> ast.stmt:
-        """Return a class definition with hooks in its body."""
         with self._enter_scope(f"class {node.name}", node):
             return copy_node(node, body=self._rewrite_block(node.body, _FlowContext()))
 
@@ -261,7 +228,6 @@ class _FileRewriter(ExpressionRewriter):
         return [statement for statement in statements if statement.function is self._function]
 
     def _rewrite_statement(self, node: ast.stmt, context: _FlowContext) -> ast.stmt:
-        """Return any kind of statement with hooks."""
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
             return self._rewrite_function(node)
         if isinstance(node, ast.ClassDef):
@@ -283,24 +249,22 @@ class _FileRewriter(ExpressionRewriter):
     # -- simple statements
 
     def _rewrite_simple_statement(self, node: ast.stmt, context: _FlowContext) -> ast.stmt:
-        """Return code that runs a simple statement with hooks, or as written during sleep."""
         kind = StatementKind.RETURN if _returns_or_yields(node) else StatementKind.PLAIN
         nodes: list[ast.AST] = [node]
         if isinstance(node, ast.AnnAssign) and node.value is not None:
             nodes = [node.target, node.value]  # the annotation neither reads nor writes anything
-        number = self._add_statement(kind, nodes, get_line_range(node), context.controls)
+        statement = self._add_statement(kind, nodes, get_line_range(node), context.controls)
 
-        traced = [self._make_hook_statement("begin_statement", node, number)]
+        traced = [self._make_hook_statement("begin_statement", node, statement.number)]
         if isinstance(node, ast.Continue):
             traced.append(self._make_end_of_iteration(node))
         traced.append(self._rewrite_statement_parts(node))
         if names := _list_assigned_names(node):
             values = self._bind_names(names, node)
             traced.append(self._make_hook_statement("record_bound_values", node, values))
-        return self._choose_statements(node, number, traced, original=[node])
+        return self._choose_statements(node, statement, traced, original=[node])
 
     def _rewrite_statement_parts(self, node: ast.stmt) -> ast.stmt:
-        """Return a copy of a simple statement with hooks in its expressions."""
         if isinstance(node, ast.Return) and node.value is not None:
             return copy_node(node, value=self._rewrite_and_record(node.value))
         if isinstance(node, ast.AugAssign):
@@ -312,7 +276,6 @@ class _FileRewriter(ExpressionRewriter):
         return self._rewrite_fields(node)
 
     def _rewrite_augmented_target(self, target: ast.expr) -> ast.expr:
-        """Return the target of an assignment such as ``+=``, with a hook for its read and write."""
         if isinstance(target, ast.Attribute):
             return self._rewrite_attribute(target, "update_attribute")
         if isinstance(target, ast.Subscript):
@@ -322,17 +285,12 @@ class _FileRewriter(ExpressionRewriter):
     # -- compound statements
 
     def _rewrite_if_or_while(self, node: ast.If | ast.While, context: _FlowContext) -> ast.stmt:
-        """Return an ``if`` or a ``while`` with hooks, which record the outcome of its condition."""
         lines = get_line_range(node, node.test)
-        number = self._add_statement(StatementKind.TEST, [node.test], lines, context.controls)
-        head = self._statement
+        head = self._add_statement(StatementKind.TEST, [node.test], lines, context.controls)
         head.is_while = isinstance(node, ast.While)
         head.block = get_line_range(node)
         head.branches = _find_skipped_code(node, context.later_code)
-
-        start_hook = self._make_hook("begin_statement", node, number)
-        traced_test = self._rewrite_condition(node.test, start_hook, "record_outcome")
-        test = self._choose_expression(number, traced_test, node.test)
+        test = self._rewrite_test(node, head, node.test)
 
         inner_context = context.nest_under(head)
         if isinstance(node, ast.While):
@@ -343,97 +301,59 @@ class _FileRewriter(ExpressionRewriter):
         return copy_node(node, test=test, body=body, orelse=orelse)
 
     def _rewrite_for(self, node: ast.For | ast.AsyncFor, context: _FlowContext) -> ast.stmt:
-        """Return a ``for`` with hooks. Its head and each iteration are separate statements."""
+        # The head is one statement, and the start of an iteration is another.
         lines = get_line_range(node, node.iter)
-        head_number = self._add_statement(StatementKind.LOOP, [node.iter], lines, context.controls)
-        head = self._statement
+        head = self._add_statement(StatementKind.LOOP, [node.iter], lines, context.controls)
         # Even a loop that has run may have skipped its body for the item that matters.
         head.branches = {False: node.body, True: node.body}
-        iterable = self._rewrite_head("begin_loop", head_number, node.iter)
+        iterable = self._rewrite_head("begin_loop", head, node.iter)
 
-        item_number = self._add_statement(StatementKind.ITEM, [], lines, controls=(head,))
-        item = self._statement
-        start = self._make_start_of_iteration(node, item_number, list_bound_names(node.target))
+        item = self._add_statement(StatementKind.ITEM, [], lines, controls=(head,))
+        start = self._make_start_of_iteration(node, item, list_bound_names(node.target))
         body = self._rewrite_loop_body(node, context.nest_under(item))
         orelse = self._rewrite_block(node.orelse, context.nest_under(head))
         return copy_node(node, iter=iterable, body=[start, *body], orelse=orelse)
 
-    def _rewrite_loop_body(
-        self, node: ast.For | ast.AsyncFor | ast.While, context: _FlowContext
-    ) -> list[ast.stmt]:
-        """Return the body of a loop with hooks, followed by the hook that ends an iteration."""
-        body = self._rewrite_block(node.body, context)
-        end_hook = self._make_end_of_iteration(node)
-        body.append(self._choose_statements(node, number=None, traced=[end_hook]))
-        return body
-
-    def _make_start_of_iteration(
-        self, anchor: ast.AST, number: int, variables: Sequence[str]
-    ) -> ast.stmt:
-        """Return the hook that begins an iteration or a ``case``, and records its variables."""
-        values = self._bind_names(variables, anchor)
-        hook = self._make_hook_statement("begin_iteration", anchor, number, values)
-        return self._choose_statements(anchor, number, traced=[hook])
-
-    def _make_end_of_iteration(self, anchor: ast.AST) -> ast.stmt:
-        """Return the hook that ends an iteration of the innermost loop."""
-        first_line = self._loop_lines[0] if self._loop_lines else 0
-        return self._make_hook_statement("end_iteration", anchor, first_line)
-
     def _rewrite_with(self, node: ast.With | ast.AsyncWith, context: _FlowContext) -> ast.stmt:
-        """Return a ``with`` statement with hooks in its first item and in its body."""
         lines = get_line_range(node, node.items[-1].context_expr)
-        number = self._add_statement(StatementKind.PLAIN, node.items, lines, context.controls)
-        self._statement.bound_names = find_names(node.items, ast.Store)
+        head = self._add_statement(StatementKind.PLAIN, node.items, lines, context.controls)
+        head.bound_names = find_names(node.items, ast.Store)
 
         # Later items get no hooks, because the tracer may wake up while the first one waits.
         first_item, *later_items = node.items
-        manager = self._rewrite_head("begin_statement", number, first_item.context_expr)
+        manager = self._rewrite_head("begin_statement", head, first_item.context_expr)
         items = [copy_node(first_item, context_expr=manager), *later_items]
         return copy_node(node, items=items, body=self._rewrite_block(node.body, context))
 
     def _rewrite_match(self, node: ast.Match, context: _FlowContext) -> ast.stmt:
-        """Return a ``match`` with hooks. It is traced like a loop with at most one iteration."""
+        # A `match` is traced like a loop with at most one iteration.
         lines = get_line_range(node, node.subject)
-        number = self._add_statement(StatementKind.LOOP, [node.subject], lines, context.controls)
-        head = self._statement
+        head = self._add_statement(StatementKind.LOOP, [node.subject], lines, context.controls)
         all_bodies: list[ast.stmt] = []
         for case in node.cases:
             all_bodies += case.body
         head.branches = {False: all_bodies}
 
-        subject = self._rewrite_head("begin_loop", number, node.subject)
+        subject = self._rewrite_head("begin_loop", head, node.subject)
         cases = [self._rewrite_case(case, context.nest_under(head)) for case in node.cases]
         return copy_node(node, subject=subject, cases=cases)
 
     def _rewrite_case(self, case: ast.match_case, context: _FlowContext) -> ast.match_case:
-        """Return one case of a ``match`` with hooks. Its guard is a statement of its own."""
-        guard = None
         controls = context.controls
-        if case.guard is not None:
-            guard = self._rewrite_guard(case.guard, case.body, controls)
-            controls = (self._statement,)
+        guard = case.guard
+        if guard is not None:  # it is a statement of its own, which controls the case
+            test = self._add_statement(StatementKind.TEST, [guard], get_line_range(guard), controls)
+            test.branches = {False: case.body}
+            guard = self._rewrite_test(guard, test, guard)
+            controls = (test,)
 
         pattern = case.pattern
-        lines = get_line_range(pattern)
-        number = self._add_statement(StatementKind.ITEM, [pattern], lines, controls)
-        item = self._statement
-        start = self._make_start_of_iteration(pattern, number, _list_captured_names(pattern))
+        item = self._add_statement(StatementKind.ITEM, [pattern], get_line_range(pattern), controls)
+        start = self._make_start_of_iteration(pattern, item, _list_captured_names(pattern))
         body = self._rewrite_block(case.body, context.nest_under(item))
         return copy_node(case, guard=guard, body=[start, *body])
 
-    def _rewrite_guard(
-        self, guard: ast.expr, body: list[ast.stmt], controls: tuple[Statement, ...]
-    ) -> ast.expr:
-        """Return the guard of a ``case`` with hooks, and make it the current statement."""
-        number = self._add_statement(StatementKind.TEST, [guard], get_line_range(guard), controls)
-        self._statement.branches = {False: body}
-        start_hook = self._make_hook("begin_statement", guard, number)
-        traced_guard = self._rewrite_condition(guard, start_hook, "record_outcome")
-        return self._choose_expression(number, traced_guard, guard)
-
     def _rewrite_try(self, node: Any, context: _FlowContext) -> ast.stmt:
-        """Return a ``try`` statement with hooks in all of its blocks."""
         first_number = len(self._function.statements)
         body = self._rewrite_block(node.body, context)
 
@@ -453,14 +373,72 @@ class _FileRewriter(ExpressionRewriter):
     def _rewrite_handler(
         self, handler: ast.ExceptHandler, context: _FlowContext
     ) -> ast.ExceptHandler:
-        """Return an ``except`` clause with hooks. Its first line is a statement of its own."""
+        # The `except` line is a statement of its own.
         lines = range(handler.lineno, handler.lineno + 1)
-        number = self._add_statement(StatementKind.PLAIN, [], lines, context.controls)
-        head = self._statement
-        start_hook = self._make_hook_statement("begin_statement", handler, number)
-        start = self._choose_statements(handler, number, traced=[start_hook])
+        head = self._add_statement(StatementKind.PLAIN, [], lines, context.controls)
+        start_hook = self._make_hook_statement("begin_statement", handler, head.number)
+        start = self._choose_statements(handler, head, traced=[start_hook])
         body = self._rewrite_block(handler.body, context.nest_under(head))
         return copy_node(handler, body=[start, *body])
+
+    # -- pieces that several kinds of statements share
+
+    def _make_hook_statement(self, method: str, anchor: ast.AST, *arguments: object) -> ast.stmt:
+        return make_node(ast.Expr, anchor, value=self._make_hook(method, anchor, *arguments))
+
+    def _choose_statements(
+        self,
+        anchor: ast.AST,
+        statement: Statement | None,
+        traced: list[ast.stmt],
+        original: Sequence[ast.stmt] = (),
+    ) -> ast.stmt:
+        """Return an ``if`` that runs `traced` while the tracer is awake, and otherwise `original`.
+
+        `statement` is the one of the program that begins here, if one does.
+        """
+        test = self._make_tracing_test(anchor, statement)
+        untraced = self._rewrite_untraced(list(original))
+        return make_node(ast.If, anchor, test=test, body=traced, orelse=untraced)
+
+    def _choose_expression(self, head: Statement, traced: ast.expr, original: ast.expr) -> ast.expr:
+        """Return ``traced if awake else original``, with which a compound statement begins."""
+        test = self._make_tracing_test(original, head)
+        untraced = self._rewrite_untraced(original)
+        return make_node(ast.IfExp, original, test=test, body=traced, orelse=untraced)
+
+    def _rewrite_head(self, hook: str, head: Statement, node: ast.expr) -> ast.expr:
+        """Return the expression of a ``for``, ``with`` or ``match``, which first calls `hook`."""
+        start_hook = self._make_hook(hook, node, head.number)
+        traced = make_sequence(start_hook, self._rewrite_expression(node), node)
+        return self._choose_expression(head, traced, node)
+
+    def _rewrite_test(self, anchor: ast.AST, head: Statement, test: ast.expr) -> ast.expr:
+        """Return the condition of an ``if``, ``while`` or ``case``, which records its outcome."""
+        start_hook = self._make_hook("begin_statement", anchor, head.number)
+        traced = self._rewrite_condition(test, start_hook, "record_outcome")
+        return self._choose_expression(head, traced, test)
+
+    def _rewrite_loop_body(
+        self, node: ast.For | ast.AsyncFor | ast.While, context: _FlowContext
+    ) -> list[ast.stmt]:
+        body = self._rewrite_block(node.body, context)
+        end_hook = self._make_end_of_iteration(node)
+        body.append(self._choose_statements(node, statement=None, traced=[end_hook]))
+        return body
+
+    def _make_start_of_iteration(
+        self, anchor: ast.AST, item: Statement, variables: Sequence[str]
+    ) -> ast.stmt:
+        """Return the hook that begins an iteration or a ``case``, and records its variables."""
+        values = self._bind_names(variables, anchor)
+        hook = self._make_hook_statement("begin_iteration", anchor, item.number, values)
+        return self._choose_statements(anchor, item, traced=[hook])
+
+    def _make_end_of_iteration(self, anchor: ast.AST) -> ast.stmt:
+        """Return the hook that ends an iteration of the innermost loop."""
+        first_line = self._loop_lines[0] if self._loop_lines else 0
+        return self._make_hook_statement("end_iteration", anchor, first_line)
 
 
 def _is_docstring(node: ast.stmt) -> bool:
@@ -475,7 +453,6 @@ def _must_come_first(node: ast.stmt) -> bool:
 
 
 def _is_traced_simple_statement(node: ast.stmt) -> bool:
-    """Return whether a node is a simple statement, but not a docstring or a bare annotation."""
     if isinstance(node, ast.AnnAssign) and node.value is None:
         return False
     return isinstance(node, _SIMPLE_STATEMENTS) and not _is_docstring(node)
@@ -492,7 +469,6 @@ def _guards_a_jump(statement: Statement) -> bool:
 
 
 def _list_assigned_names(node: ast.stmt) -> list[str]:
-    """Return the variables that a simple statement assigns."""
     names = []
     if isinstance(node, ast.Assign):
         for target in node.targets:
@@ -503,7 +479,6 @@ def _list_assigned_names(node: ast.stmt) -> list[str]:
 
 
 def _list_captured_names(pattern: ast.pattern) -> list[str]:
-    """Return the variables that the pattern of a ``case`` captures."""
     return [
         node.name
         for node in ast.walk(pattern)

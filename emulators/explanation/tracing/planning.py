@@ -52,11 +52,6 @@ class _TickRange(NamedTuple):
     last: int
 
 
-class _RankedPosition(NamedTuple):
-    rank: int
-    position: TickPosition
-
-
 def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = False) -> TracePlan:
     """Return the stretches in which to trace a run, as far as it has been surveyed.
 
@@ -109,6 +104,35 @@ def _iter_essential_ranges(
     for change_positions in goal.last_seen.changes.values():
         for position in change_positions:
             yield from _iter_ranges_around(position, _ESSENTIAL_RADIUS)
+
+
+def _iter_ranges_around(position: TickPosition, radius: int) -> Iterator[_TickRange]:
+    """Yield the ranges of ticks that are needed to explain a position.
+
+    These are up to `radius` ticks of its burst on each side, the edges of the neighboring bursts,
+    and the sends of the messages that the burst receives.
+    """
+    tick, burst = position
+    first = max(tick - radius, burst.start)
+    last = tick + radius
+    if burst.end is not None:
+        last = min(last, burst.end + 1)
+    yield _TickRange(first, last)
+
+    if burst.previous_end is not None:
+        yield _TickRange(burst.previous_end - _MARGIN_TICKS, burst.previous_end + 1)
+    if burst.next_start is not None:
+        yield _TickRange(burst.next_start, burst.next_start + _MARGIN_TICKS)
+    for send_tick in burst.send_ticks:
+        yield _TickRange(send_tick - _MARGIN_TICKS, send_tick + 1)
+
+
+# -- short stretches
+
+
+class _RankedPosition(NamedTuple):
+    rank: int
+    position: TickPosition
 
 
 def _list_candidates(
@@ -180,25 +204,7 @@ def _add_short_stretches(
     return blocks, chosen_positions
 
 
-def _iter_ranges_around(position: TickPosition, radius: int) -> Iterator[_TickRange]:
-    """Yield the ranges of ticks that are needed to explain a position.
-
-    These are up to `radius` ticks of its burst on each side, the edges of the neighboring bursts,
-    and the sends of the messages that the burst receives.
-    """
-    tick, burst = position
-    first = max(tick - radius, burst.start)
-    last = tick + radius
-    if burst.end is not None:
-        last = min(last, burst.end + 1)
-    yield _TickRange(first, last)
-
-    if burst.previous_end is not None:
-        yield _TickRange(burst.previous_end - _MARGIN_TICKS, burst.previous_end + 1)
-    if burst.next_start is not None:
-        yield _TickRange(burst.next_start, burst.next_start + _MARGIN_TICKS)
-    for send_tick in burst.send_ticks:
-        yield _TickRange(send_tick - _MARGIN_TICKS, send_tick + 1)
+# -- blocks
 
 
 def _find_blocks(ranges: Iterable[_TickRange]) -> set[int]:

@@ -19,7 +19,6 @@ MAX_RAW_LENGTH = 1_000
 _MAX_LINES_PER_WRITE = 50
 _MAX_LINES = 50_000
 """Beyond this many lines, the earliest ones are dropped."""
-_TAB_SIZE = 4
 _COLOR_CODE = re.compile(r"\x1b\[[0-9;]*m")
 
 
@@ -81,7 +80,7 @@ class PrintedLines:
 def format_printed(line: str) -> str:
     """Make a printed line safe to show: short, without colors, addresses or control characters."""
     text = _COLOR_CODE.sub("", line[:MAX_RAW_LENGTH])
-    text = remove_addresses(text).expandtabs(_TAB_SIZE).rstrip()
+    text = remove_addresses(text).expandtabs(4).rstrip()
     return cut_text(replace_unprintable(text), MAX_PRINTED_WIDTH)
 
 

@@ -28,21 +28,18 @@ def _get_visible_variables(frame: FrameType) -> Any:
 
 
 def _locals(*arguments: object, **keywords: object) -> Any:
-    """Act like the built-in `locals`, but hide the tracer's variables."""
     if arguments or keywords:
         return locals(*arguments, **keywords)  # raises Python's own TypeError
     return _get_visible_variables(sys._getframe(1))
 
 
 def _vars(*arguments: object, **keywords: object) -> Any:
-    """Act like the built-in `vars`, but hide the tracer's variables."""
     if arguments or keywords:
         return vars(*arguments, **keywords)
     return _get_visible_variables(sys._getframe(1))
 
 
 def _dir(*arguments: object, **keywords: object) -> list[str]:
-    """Act like the built-in `dir`, but hide the tracer's variables."""
     if arguments or keywords:
         return dir(*arguments, **keywords)
     return sorted(_get_visible_variables(sys._getframe(1)))

@@ -70,16 +70,12 @@ class NamedEvents:
             if subject.kind in (subjects.MESSAGE, subjects.IGNORED):
                 self._serials.add(subject.path[0])
             elif subject.kind == subjects.EVENT:
-                self._add_event_subject(subject)
+                kind, time, *serials = subject.path
+                serial = serials[0] if serials else None
+                self._keys.add((kind, time, subject.device, serial))
+                if serial is not None:
+                    self._serials.add(serial)
         self._times = {time for _, time, _, _ in self._keys}
-
-    def _add_event_subject(self, subject: Subject) -> None:
-        """Add the event that a subject names, and its message if it is about one."""
-        kind, time, *serials = subject.path
-        serial = serials[0] if serials else None
-        self._keys.add((kind, time, subject.device, serial))
-        if serial is not None:
-            self._serials.add(serial)
 
     def __contains__(self, event: RawEvent) -> bool:
         kind, time, _, subject = event
@@ -181,11 +177,7 @@ class SparseTracer(Tracer):
             self._follow_plan()
 
     def _switch_before_statement(self, statement: StatementKey) -> None:
-        """Turn tracing on or off just before a statement, because a planned switch is due.
-
-        Only the planned stretches of a run are traced, and `is_awake` is True within them. If the
-        run is to end early and no stretch is left, it is stopped instead, by raising `Killed`.
-        """
+        """Turn tracing on or off as planned. Raises `Killed` if the run is to end here."""
         if self.is_awake:
             # The previous statement is complete, unless it is the one that calls this function.
             call = self._get_thread().top_call
@@ -238,7 +230,6 @@ class SparseTracer(Tracer):
     # -- gaps
 
     def _begin_gap(self) -> None:
-        """Turn tracing off at the end of a stretch."""
         # The rest of the work on these messages is not traced, so none may count as ignored.
         for receipt in self._get_thread().batch:
             receipt.is_merged = True
@@ -295,13 +286,11 @@ class SparseTracer(Tracer):
             self._task_statements.clear()
 
     def _after_task(self, task: object) -> None:
-        """Record that a task has stopped running, which counts as a tick."""
         self._collect_task_statements(task)
         super()._after_task(task)
         self._count_tick()
 
     def _close(self) -> None:
-        """Record the end of the run, and the last gap if the run ends in one."""
         if not self.is_awake and not self.is_closed:
             self._end_gap()
         super()._close()

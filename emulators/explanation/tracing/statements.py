@@ -79,7 +79,7 @@ class SourceFunction:
     """The lines of the whole file."""
     node: ast.AST
     statements: list[Statement]
-    """The statements of the whole file. A statement's number is its index in this list."""
+    """The statements of the whole file."""
     parameters: tuple[str, ...] = ()
     enclosing_function: SourceFunction | None = None
     """For a lambda, the function in which it is written."""
@@ -168,6 +168,8 @@ class Statement:
     """The expressions whose values are recorded, by numbers that are unique in the file."""
     branches: dict[bool, list[ast.stmt]] = field(default_factory=dict)
     """For each outcome of a condition, the code that is *skipped* with that outcome."""
+    number: int = 0
+    """Its index among the statements of its file, by which the hooks refer to it."""
 
     @cached_property
     def read_names(self) -> tuple[str, ...]:
@@ -225,10 +227,7 @@ def find_names(nodes: Iterable[ast.AST], context: type[ast.expr_context]) -> tup
 
 
 def find_effects(code: Iterable[ast.AST], function: SourceFunction) -> frozenset[str]:
-    """Return what some code in `function` may do, without following its calls.
-
-    ``.name`` is a change in an attribute, ``=name`` a change of a variable, and ``name()`` a call.
-    """
+    """Return the effects of some code in `function`, without following its calls."""
     effects: set[str] = set()
     for node in _walk_all(code):
         target = _find_mutated_expression(node)

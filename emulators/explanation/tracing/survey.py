@@ -223,20 +223,18 @@ class Survey(SparseTracer):
         self._collect_task_statements(task)
         self._collect_changes(get_task_device(task))
         self.burst.end = self.ticks
+
         if isinstance(task, Task):
-            self._link_to_previous_burst(task)
+            previous_burst = self._last_bursts.pop(task, None)
+            if previous_burst is not None:
+                previous_burst.next_start = self.burst.start
+                self.burst.previous_end = previous_burst.end
+            if task.alive:
+                self._last_bursts[task] = self.burst
+
         super()._after_task(task)
         self.burst = Burst(start=self.ticks)
         self._endless_line_ticks.clear()
-
-    def _link_to_previous_burst(self, task: Task) -> None:
-        """Connect the current burst with the previous burst of the same task."""
-        previous_burst = self._last_bursts.pop(task, None)
-        if previous_burst is not None:
-            previous_burst.next_start = self.burst.start
-            self.burst.previous_end = previous_burst.end
-        if task.alive:
-            self._last_bursts[task] = self.burst
 
     # -- events
 
@@ -267,19 +265,16 @@ class Survey(SparseTracer):
     # -- the goal
 
     def _check_goal(self, event: TracedEvent | None) -> None:
-        """Check for the goal as every tracer does, and record the position at which it is met."""
         super()._check_goal(event)
         if self._has_reached_goal and self.goal is None:
             self._record_goal()
 
     def _close(self) -> None:
-        """Record the end of the run, which is also the goal if there was no earlier one."""
-        if self.goal is None:
+        if self.goal is None:  # then the end of the run is the goal
             self._record_goal()
         super()._close()
 
     def _record_goal(self) -> None:
-        """Make the present position the goal, and save what has been seen up to here."""
         task = self._get_running_task()
         self._collect_task_statements(task)
         self._collect_changes(get_task_device(task))

@@ -2,6 +2,9 @@
 
 The hooks in `calls` record the statements. The tracer adds what they cannot see: the events of the
 run, the reason why each thread runs, and the changes of the watched values.
+
+It is called from three sides: by the program at the start of each function (`enter_function`), by
+the run for each event (`on_event`), and by the scheduler whenever a task stops (`_after_task`).
 """
 
 from __future__ import annotations
@@ -148,8 +151,7 @@ class Tracer(TraceHistory, Observer):
         """Record that the current execution has started a timer or a task."""
         if self.is_awake:
             self._origins[id(timer_or_task)] = self._get_thread().current_execution
-        else:
-            # The origin is unknown, and that of an earlier start would be wrong.
+        else:  # the origin is unknown, and that of an earlier start would be wrong
             self._origins.pop(id(timer_or_task), None)
 
     # -- pausing
@@ -281,23 +283,6 @@ class Tracer(TraceHistory, Observer):
             self.resume_thread(thread)
         return thread
 
-    def _get_running_task(self) -> Task | None:
-        return None if self.run is None else self.run.scheduler.current_task()
-
-    def resume_thread(self, thread: TracedThread) -> Cause:
-        """Give a thread that continues after a wait a new cause, and return that cause."""
-        time = self.run.scheduler.now if self.run else 0
-        thread.cause = self._make_cause(RESUME, thread.cause.device, time)
-        return thread.cause
-
-    def merge_batch(self, thread: TracedThread) -> Cause:
-        """Make all messages that a thread has just received its cause, and return that cause."""
-        thread.clear_current_message()
-        if len(thread.batch) > 1:
-            thread.cause = self._make_cause(BATCH, thread.cause.device, thread.cause.time)
-            thread.cause.batch = thread.batch
-        return thread.cause
-
     def _make_first_cause(self, scheduler: Any, port: Port | None) -> Cause:
         """Return why a new thread runs. `port` belongs to its device, and is None for a check."""
         if port is None:
@@ -316,12 +301,30 @@ class Tracer(TraceHistory, Observer):
             cause.origin = self._origins.get(id(timer))
         return cause
 
+    def _get_running_task(self) -> Task | None:
+        return None if self.run is None else self.run.scheduler.current_task()
+
+    def resume_thread(self, thread: TracedThread) -> Cause:
+        """Give a thread that continues after a wait a new cause, and return that cause."""
+        time = self.run.scheduler.now if self.run else 0
+        thread.cause = self._make_cause(RESUME, thread.cause.device, time)
+        return thread.cause
+
+    def merge_batch(self, thread: TracedThread) -> Cause:
+        """Make all messages that a thread has just received its cause, and return that cause."""
+        thread.clear_current_message()
+        if len(thread.batch) > 1:
+            thread.cause = self._make_cause(BATCH, thread.cause.device, thread.cause.time)
+            thread.cause.batch = thread.batch
+        return thread.cause
+
     def _make_cause(self, kind: str, device: int | None, time: int) -> Cause:
-        """Return a new cause with the next number."""
         self._last_number += 1
         # A receipt has begun a step already. Anything else leads up to the next step.
         step = self.steps if kind in (MESSAGE, BATCH) else self.steps + 1
         return Cause(kind, device, self._last_number, step=step, first_step=step, time=time)
+
+    # -- the end of a task's turn
 
     def _after_task(self, task: object) -> None:
         """Record that a task has stopped running. The scheduler calls this after each step."""
@@ -399,21 +402,6 @@ class Tracer(TraceHistory, Observer):
 
     on_call = on_event
 
-    def on_output(self, text: str, writer: FrameType) -> None:
-        """Record what the program prints. `writer` is the frame that writes to the stream."""
-        if not self.is_awake or not is_printed_by_program(writer):
-            return
-        execution = self._get_thread().current_execution
-        if execution is not None:
-            self.printed.add(text, execution)
-
-    def _make_traced_event(
-        self, event: RawEvent, cause: Cause | None = None, execution: Execution | None = None
-    ) -> TracedEvent:
-        """Return an event together with the present position in the history."""
-        clock = len(self.executions)
-        return TracedEvent(event, self._last_number, self.steps, clock, cause, execution)
-
     def _record_receipt(self, event: RawEvent, thread: TracedThread) -> None:
         """Make a received message the cause of what its thread does next."""
         _, time, device, envelope = event
@@ -459,8 +447,25 @@ class Tracer(TraceHistory, Observer):
         if len(execution.events) < _MAX_EVENTS_PER_EXECUTION:
             execution.events += (event,)
 
+    def _move_changes_to_this_send(self, cause: Cause) -> None:
+        """Assign the changes between two sends for one cause to the step of the second send.
+
+        That is the step at which the stepping views first show them.
+        """
+        if cause.device not in self._value_checks or not self.sends:
+            return
+        previous_send = next(reversed(self.sends.values()))
+        if previous_send.cause is cause:
+            for watched in self.values.values():
+                watched.move_recent_changes(cause, since=previous_send.clock, step=self.steps)
+
+    def _make_traced_event(
+        self, event: RawEvent, cause: Cause | None = None, execution: Execution | None = None
+    ) -> TracedEvent:
+        clock = len(self.executions)
+        return TracedEvent(event, self._last_number, self.steps, clock, cause, execution)
+
     def _store_event(self, traced_event: TracedEvent) -> None:
-        """Add an event to the history, and update the tables that depend on its kind."""
         kind, time, device, subject = traced_event.event
         self.traced_events.append(traced_event)
         if kind in ("send", "undeliverable"):
@@ -476,6 +481,14 @@ class Tracer(TraceHistory, Observer):
             new_device = self.run.ports[device].device
             self._link_writes_across_restart(old_device, new_device, traced_event.number)
             self._record_initial_values(device, restart=self._make_cause(START, device, time))
+
+    def on_output(self, text: str, writer: FrameType) -> None:
+        """Record what the program prints. `writer` is the frame that writes to the stream."""
+        if not self.is_awake or not is_printed_by_program(writer):
+            return
+        execution = self._get_thread().current_execution
+        if execution is not None:
+            self.printed.add(text, execution)
 
     # -- ending the run
 
@@ -548,11 +561,6 @@ class Tracer(TraceHistory, Observer):
     def _make_change(
         self, old: Any, new: Any, execution: Execution | None, thread: TracedThread | None
     ) -> ValueChange:
-        """Return the record of a watched value's change from `old` to `new`.
-
-        The change is attributed to `execution`. Without an execution it is attributed to `thread`,
-        which defaults to the running thread.
-        """
         clock = len(self.executions)
         if execution is not None:
             return ValueChange(clock, old, new, execution.cause, execution.step, execution)
@@ -563,19 +571,6 @@ class Tracer(TraceHistory, Observer):
             clock, old, new, thread.cause, thread.cause.step, is_untraced=is_untraced
         )
 
-    def _move_changes_to_this_send(self, cause: Cause) -> None:
-        """Assign the changes between two sends for one cause to the step of the second send.
-
-        That is the step at which the stepping views first show them.
-        """
-        if cause.device not in self._value_checks or not self.sends:
-            return
-        previous_send = next(reversed(self.sends.values()))
-        if previous_send.cause is cause:
-            for watched in self.values.values():
-                watched.move_recent_changes(cause, since=previous_send.clock, step=self.steps)
-
 
 def _filter_receipts(receipts: dict[int, Cause], causes: set[Cause]) -> dict[int, Cause]:
-    """Return the entries of a table of receipts that are among `causes`."""
     return {key: receipt for key, receipt in receipts.items() if receipt in causes}
