@@ -46,6 +46,14 @@ def find_early_read(graph: DependenceGraph, distances: Slice) -> StepDraft | Non
     return None
 
 
+def _find_sends_in_transit(history: TraceHistory, read: Execution) -> list[TracedEvent]:
+    return [
+        send
+        for send in find_sends_to(history, read.cause.device)
+        if send.envelope[SENT] <= read.cause.time < send.envelope[ARRIVES]
+    ]
+
+
 def find_read_before_answer(
     graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
 ) -> StepDraft | None:
@@ -83,6 +91,30 @@ def _find_read_that_missed(graph: DependenceGraph, receipt: Cause) -> Execution 
     return None
 
 
+def _draft_read_step(
+    history: TraceHistory, read: Execution, missed_sends: Sequence[TracedEvent]
+) -> StepDraft:
+    """Return the step for an empty read, which says why the messages were not there yet."""
+    envelope = missed_sends[0].envelope
+    if len(missed_sends) == 1:
+        sender = device_name(envelope[SENDER], history.names)
+        mail = f"The message {format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
+    else:
+        mail = f"The {len(missed_sends)} messages sent to it"
+    is_in_rounds = history.run is not None and history.run.in_rounds
+    if is_in_rounds and envelope[SENT] <= read.cause.time:
+        reason = "can be read only in the next round"
+    else:
+        reason = "cannot have arrived yet"
+    again = " again" if read.cause.batch or read.cause.event else ""
+    return draft_action_step(
+        history, read, f"reads its mail{again}, and finds none", f"{mail} {reason}."
+    )
+
+
+# -- which reads are empty
+
+
 def _is_empty_read(execution: Execution) -> bool:
     """Return whether an execution certainly asked the medium for a message, and got none."""
     statement = execution.statement
@@ -107,13 +139,7 @@ def _may_skip_read(statement: Statement) -> bool:
     return bool(optional_effects & NONBLOCKING_RECEIVE_CALLS)
 
 
-def _find_sends_in_transit(history: TraceHistory, read: Execution) -> list[TracedEvent]:
-    """Return the sends of the messages that were on their way to a device at the time of a read."""
-    return [
-        send
-        for send in find_sends_to(history, read.cause.device)
-        if send.envelope[SENT] <= read.cause.time < send.envelope[ARRIVES]
-    ]
+# -- which empty reads are harmless
 
 
 def _is_end_of_batch(history: TraceHistory, read: Execution) -> bool:
@@ -158,24 +184,3 @@ def _is_made_up_for(
     receipts = [history.find_receipt(send.envelope[SERIAL]) for send in missed_sends]
     takers = {receipt.taken_by for receipt in receipts if receipt is not None}
     return any(taker in distances and distances[taker] <= distances[read] + 1 for taker in takers)
-
-
-def _draft_read_step(
-    history: TraceHistory, read: Execution, missed_sends: Sequence[TracedEvent]
-) -> StepDraft:
-    """Return the step for an empty read, which says why the messages were not there yet."""
-    envelope = missed_sends[0].envelope
-    if len(missed_sends) == 1:
-        sender = device_name(envelope[SENDER], history.names)
-        mail = f"The message {format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
-    else:
-        mail = f"The {len(missed_sends)} messages sent to it"
-    is_in_rounds = history.run is not None and history.run.in_rounds
-    if is_in_rounds and envelope[SENT] <= read.cause.time:
-        reason = "can be read only in the next round"
-    else:
-        reason = "cannot have arrived yet"
-    again = " again" if read.cause.batch or read.cause.event else ""
-    return draft_action_step(
-        history, read, f"reads its mail{again}, and finds none", f"{mail} {reason}."
-    )

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
 
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.events.outlines import Collection
@@ -36,15 +35,6 @@ _MAX_LOOK_BACK = 200
 # Restarts
 
 
-class _RestartLoss(NamedTuple):
-    """A value that was lost in a restart."""
-
-    restart: TracedEvent
-    change_text: str
-    reset_by: Execution | None
-    """The line of the constructor that gave the attribute its initial value again."""
-
-
 def find_loss_in_restart(
     graph: DependenceGraph, criteria: Sequence[SlicingCriterion], distances: Slice
 ) -> StepDraft | None:
@@ -52,28 +42,14 @@ def find_loss_in_restart(
 
     That value is either a subject, or is read by a near execution of the slice.
     """
-    history = graph.history
-    loss = _find_lost_subject(history, criteria) or _find_lost_input(history, distances)
-    if loss is None:
-        return None
-    _, _, device, _ = loss.restart.event
-    name = capitalize_first(device_name(device, history.names))
-    stable_declaration = graph.find_constant(STABLE, device)
-    return StepDraft(
-        position=locate_event(loss.restart),
-        text=f"{name} restarts.",
-        device=device,
-        step=loss.restart.step,
-        evidence=[line for line in (stable_declaration, loss.reset_by) if line is not None],
-        effect=f"{loss.change_text}: lost in the restart",
-        is_fault=True,
-    )
+    return _find_lost_subject(graph, criteria) or _find_lost_input(graph, distances)
 
 
 def _find_lost_subject(
-    history: TraceHistory, criteria: Sequence[SlicingCriterion]
-) -> _RestartLoss | None:
+    graph: DependenceGraph, criteria: Sequence[SlicingCriterion]
+) -> StepDraft | None:
     """Find a value among the subjects that a restart has lately reset."""
+    history = graph.history
     for criterion in criteria:
         for change in reversed(criterion.changes[-_MAX_CHANGES_TO_RESTART:]):
             if not change.is_restart:
@@ -82,32 +58,43 @@ def _find_lost_subject(
             earlier_restarts = [restart for restart in restarts if restart.clock <= change.clock]
             if earlier_restarts:
                 text = describe_change(history.values[criterion.subject], change.old, change.new)
-                return _RestartLoss(earlier_restarts[-1], text, change.execution)
+                return _draft_restart_step(graph, earlier_restarts[-1], text, change.execution)
     return None
 
 
-def _find_lost_input(history: TraceHistory, distances: Slice) -> _RestartLoss | None:
+def _find_lost_input(graph: DependenceGraph, distances: Slice) -> StepDraft | None:
     """Find an attribute that a restart has reset, and that a line near the violation reads."""
     for execution in list_near_executions(distances):
         for _, write in execution.reads:
             reset = find_restart_write(write)
             if reset is None:
                 continue
-            for restart in find_events(history, execution.cause.device, "restart"):
+            for restart in find_events(graph.history, execution.cause.device, "restart"):
                 if restart.number == reset.restart:
                     text = format_change(reset.key, reset.old, reset.new)
-                    return _RestartLoss(restart, text, reset.execution)
+                    return _draft_restart_step(graph, restart, text, reset.execution)
     return None
 
 
+def _draft_restart_step(
+    graph: DependenceGraph, restart: TracedEvent, change_text: str, reset_by: Execution | None
+) -> StepDraft:
+    """Return the step for a loss. `reset_by` is the constructor's line that reset the value."""
+    _, _, device, _ = restart.event
+    name = capitalize_first(device_name(device, graph.history.names))
+    stable_declaration = graph.find_constant(STABLE, device)
+    return StepDraft(
+        position=locate_event(restart),
+        text=f"{name} restarts.",
+        device=device,
+        step=restart.step,
+        evidence=[line for line in (stable_declaration, reset_by) if line is not None],
+        effect=f"{change_text}: lost in the restart",
+        is_fault=True,
+    )
+
+
 # Transfers
-
-
-class _Transfer(NamedTuple):
-    """The execution that saved some state, and the one that installed it."""
-
-    saver: Execution
-    installer: Execution
 
 
 def find_loss_in_transfer(graph: DependenceGraph, distances: Slice) -> list[StepDraft]:
@@ -120,13 +107,15 @@ def find_loss_in_transfer(graph: DependenceGraph, distances: Slice) -> list[Step
     if history.gaps:
         return []
     for device, names in _list_collections_read(distances).items():
-        for transfer in _find_transfers(graph, device, names):
-            saver, installer = transfer
+        for installer in _find_last_assignments(history, device, names):
+            saver = _find_saver(graph, installer)
+            if saver is None or not _is_transfer(history, saver, device):
+                continue
             end_of_step = graph.get_executions(installer.cause)[-1].number + 1
             for name in names:
                 saved_size = _estimate_size(history, saver.cause.device, name, before=saver.number)
                 if saved_size and not _estimate_size(history, device, name, before=end_of_step):
-                    return _draft_transfer_steps(history, transfer, name, saved_size)
+                    return _draft_transfer_steps(history, saver, installer, name, saved_size)
     return []
 
 
@@ -146,34 +135,7 @@ def _list_collections_read(distances: Slice) -> dict[int, list[str]]:
 
 
 def _assigns_collection(write: Write) -> bool:
-    """Return whether a write has stored a whole collection in an attribute."""
     return write.is_attribute and isinstance(write.new, Collection)
-
-
-def _find_transfers(
-    graph: DependenceGraph, device: int, names: Sequence[str]
-) -> Iterator[_Transfer]:
-    """Yield the transfers in which a device last replaced one of the attributes in `names`.
-
-    A transfer is a pair of executions: one saves the state, and the other installs it. The state
-    must come from another device, or from before a restart.
-    """
-    history = graph.history
-    for installer in _find_last_assignments(history, device, names):
-        saver = _find_saver(graph, installer)
-        if saver is None or saver.cause.device is None:
-            continue
-        restarts = find_events(history, device, "restart")
-        has_restarted = any(restart.clock > saver.number for restart in restarts)
-        if saver.cause.device != device or has_restarted:
-            yield _Transfer(saver, installer)
-
-
-def _iter_writes(history: TraceHistory, device: int | None, before: int) -> Iterator[Write]:
-    """Yield the writes of a device before the execution with this number, the latest first."""
-    for execution in reversed(history.executions[:before]):
-        if execution.writes and execution.cause.device == device:
-            yield from reversed(execution.writes)
 
 
 def _find_last_assignments(
@@ -187,6 +149,13 @@ def _find_last_assignments(
             yield write.execution
         if not remaining_names:
             return
+
+
+def _iter_writes(history: TraceHistory, device: int | None, before: int) -> Iterator[Write]:
+    """Yield the writes of a device before the execution with this number, the latest first."""
+    for execution in reversed(history.executions[:before]):
+        if execution.writes and execution.cause.device == device:
+            yield from reversed(execution.writes)
 
 
 def _find_saver(graph: DependenceGraph, installer: Execution) -> Execution | None:
@@ -243,6 +212,14 @@ def _find_source(graph: DependenceGraph, execution: Execution) -> Execution | No
     return call.caller if variables & parameters else None
 
 
+def _is_transfer(history: TraceHistory, saver: Execution, device: int) -> bool:
+    """Return whether saved state comes to `device` from another one, or from before a restart."""
+    if saver.cause.device != device:
+        return saver.cause.device is not None
+    restarts = find_events(history, device, "restart")
+    return any(restart.clock > saver.number for restart in restarts)
+
+
 def _estimate_size(history: TraceHistory, device: int | None, name: str, before: int) -> int:
     """Return a lower bound for the size of a device's collection before an execution number.
 
@@ -278,13 +255,12 @@ def _is_write_to(write: Write, name: str) -> bool:
 
 
 def _draft_transfer_steps(
-    history: TraceHistory, transfer: _Transfer, name: str, saved_size: int
+    history: TraceHistory, saver: Execution, installer: Execution, name: str, saved_size: int
 ) -> list[StepDraft]:
-    """Return the steps that save and install the state, from which collection `name` is missing."""
     size_text = "1 entry" if saved_size == 1 else f"{saved_size} entries"
     save_action = f"copies its state, while {name} has {size_text}"
     install_action = f"takes over that copy, but {name} is empty afterward"
     return [
-        draft_action_step(history, transfer.saver, save_action),
-        draft_action_step(history, transfer.installer, install_action),
+        draft_action_step(history, saver, save_action),
+        draft_action_step(history, installer, install_action),
     ]

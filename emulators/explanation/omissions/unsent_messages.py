@@ -9,28 +9,11 @@ from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.slicing_criteria.calls import find_callers
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import (
-    describe_sends,
-    draft_action_step,
-)
+from emulators.explanation.step_text import describe_sends, draft_action_step
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import find_unread_sends
 from emulators.properties import subjects
-
-
-def collect_message_classes(history: TraceHistory) -> set[str]:
-    """Return the names of the message classes that a program has defined or sent."""
-    names = _collect_sent_classes(history)
-    for functions in history.functions.values():
-        # The body of a class counts as a function, and only it has bases.
-        class_bodies = [function for function in functions if "MessageStub" in function.bases]
-        names.update(body.class_name or body.name for body in class_bodies)
-    return names
-
-
-def _collect_sent_classes(history: TraceHistory) -> set[str]:
-    return {send.envelope[CLASS].__name__ for send in history.sends.values()}
 
 
 def find_unsent_message(
@@ -70,12 +53,25 @@ def _find_creator(
 
 
 def _constructs(execution: Execution, class_name: str) -> bool:
-    """Return whether an execution has called the constructor of a class."""
     calls = [child for child in execution.children or () if isinstance(child, CallRecord)]
     return any(
         call.function.class_name == class_name and call.function.name == "__init__"
         for call in calls
     )
+
+
+def collect_message_classes(history: TraceHistory) -> set[str]:
+    """Return the names of the message classes that a program has defined or sent."""
+    names = _collect_sent_classes(history)
+    for functions in history.functions.values():
+        # The body of a class counts as a function, and only it has bases.
+        class_bodies = [function for function in functions if "MessageStub" in function.bases]
+        names.update(body.class_name or body.name for body in class_bodies)
+    return names
+
+
+def _collect_sent_classes(history: TraceHistory) -> set[str]:
+    return {send.envelope[CLASS].__name__ for send in history.sends.values()}
 
 
 def find_message_to_itself(graph: DependenceGraph, device: int | None) -> StepDraft | None:
