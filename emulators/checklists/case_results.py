@@ -62,7 +62,6 @@ def _build_blocked_result(verdict: Verdict, grader: Grader) -> CaseResult:
 
 
 def _build_failed_result(verdict: Verdict, summary: str) -> CaseResult:
-    """Return the result of a failed case. If there is evidence, it says which runs have failed."""
     result = CaseResult(
         "failed",
         points=verdict.points,
@@ -73,11 +72,17 @@ def _build_failed_result(verdict: Verdict, summary: str) -> CaseResult:
     )
     evidence = verdict.evidence
     if evidence and evidence.share:
-        failed_count, total_count = evidence.share
-        result.runs = _describe_failed_runs(failed_count, total_count)
+        result.runs = _describe_failed_runs(*evidence.share)
     if evidence and evidence.run:
         result.looked_at = evidence.run
     return result
+
+
+def _describe_failed_runs(failed_count: int, total_count: int) -> str:
+    if failed_count == total_count:
+        return f"all {total_count} runs fail" if total_count > 1 else "1 run fails"
+    verb = "fail" if failed_count > 1 else "fails"
+    return f"{failed_count} of {total_count} runs {verb}"
 
 
 def _choose_todo_hint(verdict: Verdict, ungraded_classes: Sequence[str]) -> str:
@@ -95,10 +100,3 @@ def _choose_todo_hint(verdict: Verdict, ungraded_classes: Sequence[str]) -> str:
         candidates = " or ".join(ungraded_classes)
         return f"If {candidates} is meant for this, rename it to {verdict.case.algorithm}."
     return ""
-
-
-def _describe_failed_runs(failed_count: int, total_count: int) -> str:
-    if failed_count == total_count:
-        return f"all {total_count} runs fail" if total_count > 1 else "1 run fails"
-    verb = "fail" if failed_count > 1 else "fails"
-    return f"{failed_count} of {total_count} runs {verb}"

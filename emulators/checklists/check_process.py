@@ -89,35 +89,13 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
         with on_stuck_code(report_endless_loop):
             checklist = _JobChecklist(job, lecture, Path(program))
             checklist.check_groups([cases, others])
-    except (Exception, KeyboardInterrupt) as error:
-        job.send(Concluded(_build_abort_verdict(error)))
-
-
-def _build_abort_verdict(error: Exception | KeyboardInterrupt) -> Verdict:
-    """Return the verdict for an exception that has ended a whole check."""
-    if isinstance(error, KeyboardInterrupt):
-        return Verdict("The program raised KeyboardInterrupt.", BAD)
-    if isinstance(error, UsageError):
-        return Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)
-    failure = framework_failure(error)
-    return Verdict(failure.headline, BAD, failure.hint)
-
-
-@dataclass(frozen=True, kw_only=True)
-class _DeferredEvidence(Evidence):
-    """Evidence without a recording yet. `record` repeats the run and writes it to a given file."""
-
-    record: Callable[[Path], Evidence] = field(repr=False)
-
-
-def _defer_evidence(run: GradedRun, context: str) -> Evidence:
-    """Return evidence for a failed run that is described now, but only recorded on demand.
-
-    Recording is slow and should not delay the verdict. `context` is added to the description.
-    """
-    description = f"{describe_run(run.config)}; {context}"
-    record = partial(build_evidence, run, context, page=False)
-    return _DeferredEvidence(description, record=record)
+    except KeyboardInterrupt:
+        job.send(Concluded(Verdict("The program raised KeyboardInterrupt.", BAD)))
+    except UsageError as error:
+        job.send(Concluded(Verdict(to_sentence(str(error)), OPEN, COURSE_BUG_HINT)))
+    except Exception as error:
+        failure = framework_failure(error)
+        job.send(Concluded(Verdict(failure.headline, BAD, failure.hint)))
 
 
 class _JobChecklist(Checklist):
@@ -159,3 +137,20 @@ class _JobChecklist(Checklist):
         recording = str(recorded_evidence.recording or "")
         self._job.send(Explanation(explanation, recording, recorded_evidence.checks, case.name))
         return result
+
+
+@dataclass(frozen=True, kw_only=True)
+class _DeferredEvidence(Evidence):
+    """Evidence without a recording yet. `record` repeats the run and writes it to a given file."""
+
+    record: Callable[[Path], Evidence] = field(repr=False)
+
+
+def _defer_evidence(run: GradedRun, context: str) -> Evidence:
+    """Return evidence for a failed run that is described now, but only recorded on demand.
+
+    Recording is slow and should not delay the verdict. `context` is added to the description.
+    """
+    description = f"{describe_run(run.config)}; {context}"
+    record = partial(build_evidence, run, context, page=False)
+    return _DeferredEvidence(description, record=record)

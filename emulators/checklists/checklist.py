@@ -35,8 +35,6 @@ from emulators.stand_ins.output_capture import capture_output
 CaseCallback = Callable[[CaseUpdate], object]
 """A function that is called when a case starts, and again when it has a result."""
 
-_SKIPPED_TEXT = "Not checked: this tests given code that you have left unchanged or removed."
-
 
 class Checklist:
     """The test cases of a lecture, with their results so far for one version of the program.
@@ -59,6 +57,8 @@ class Checklist:
         """The submission, including which of the student's classes stand in for missing ones."""
         return self._grader.submission
 
+    # -- testing cases
+
     def check(
         self, cases: Sequence[Case], notify: CaseCallback, recordings_folder: Path
     ) -> dict[str, CaseResult]:
@@ -75,27 +75,81 @@ class Checklist:
                 self._grade_with_prerequisites(case, results, notify)
         for case in cases:
             if case.name not in results:  # the grader has skipped it, as the `grade` command does
-                results[case.name] = CaseResult("passed", happened=_SKIPPED_TEXT)
+                text = "Not checked: this tests given code that you have left unchanged or removed."
+                results[case.name] = CaseResult("passed", happened=text)
                 notify(CaseUpdate(case.name, results[case.name]))
         return results
 
-    def locate(self, case_name: str, suspect_lines: Sequence[int]) -> Located:
-        """Search for the line of the program that makes a case fail.
+    def _try_early(self, case: Case, notify: CaseCallback) -> None:
+        """Test a case before its untested prerequisites, so that the student gets a fast answer."""
+        if self._grader.is_tested(case) or self.load_error:
+            return
+        are_prerequisites_tested = all(name in self._grader.known_verdicts for name in case.needs)
+        if are_prerequisites_tested or self._is_blocked(case):
+            return
+        notify(CaseUpdate(case.name))  # no result yet: the case is starting
+        verdict = self._grader.grade_ahead(case)
+        if verdict.outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
+            self._report(verdict, notify)
+        elif verdict.outcome is Outcome.PASSED:
+            self.on_early_pass(case)
 
-        The line numbers in `suspect_lines` are tried first.
+    def _grade_with_prerequisites(
+        self, case: Case, results: dict[str, CaseResult], notify: CaseCallback
+    ) -> None:
+        """Grade the prerequisites of a case, then the case. Add each final result to `results`."""
+        if case.name in results:
+            return
+        for name in case.needs:
+            self._grade_with_prerequisites(self.cases[name], results, notify)
+            if self._grader.known_verdicts[name].blocks(case):
+                break
+        if not self._grader.is_tested(case) and not self._is_blocked(case):
+            notify(CaseUpdate(case.name))  # no result yet: the case is starting
+        verdict = self._grader.grade(case)
+        results[case.name] = self._report(verdict, notify)
+
+    def _is_blocked(self, case: Case) -> bool:
+        """Return whether the verdicts so far already keep a case from being tested.
+
+        A case is blocked by the verdict on a prerequisite, or by a prerequisite that must pass, has
+        no verdict yet, and is itself blocked.
         """
-        from emulators.grading.locating.search import locate
+        for name in case.needs:
+            verdict = self._grader.known_verdicts.get(name)
+            if verdict is not None:
+                if verdict.blocks(case):
+                    return True
+            elif case.requires(name) and self._is_blocked(self.cases[name]):
+                return True
+        return False
 
-        if not current_course().allows_locate:
-            return Located(case_name, "The search for a line is turned off in this course.")
-        if case_name not in self.cases:
-            return Located(case_name, "The lecture no longer has this check.")
-        findings = locate(self._grader, {case_name: suspect_lines})
-        if not findings.located:
-            return Located(case_name, findings.no_result_text)
-        finding = findings.located[0]
-        text = f"{finding.sentence} {finding.unimplemented_note}".strip()
-        return Located(case_name, text, Place(finding.file, finding.line), finding.listing)
+    def _report(self, verdict: CaseVerdict, notify: CaseCallback) -> CaseResult:
+        name = verdict.case.name
+        result = build_case_result(verdict, self._grader)
+        if self.load_error and not verdict.has_full_points:
+            result = CaseResult("could not run", happened="The program does not load.")
+        elif result.state == "failed" and verdict.evidence:
+            if name not in self._explained_failures:
+                # Explaining repeats the run, which takes time, so report the plain failure first.
+                notify(CaseUpdate(name, result))
+                explained_result = self.explain_failure(verdict.case, result, verdict.evidence)
+                self._explained_failures[name] = explained_result
+            result = self._explained_failures[name]
+        notify(CaseUpdate(name, result))
+        return result
+
+    def on_early_pass(self, case: Case) -> None:
+        """Hook for a case that has passed before its prerequisites were tested."""
+
+    def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
+        """Hook for explaining a failed case, whose plain `result` has already been reported.
+
+        Return the result to report in its place. This is called at most once for each case.
+        """
+        return result
+
+    # -- after the cases have been tested
 
     def summarize_passed_cases(self, cases: Sequence[Case]) -> Verdict:
         """Return the overall verdict on cases that have all passed.
@@ -117,16 +171,6 @@ class Checklist:
         text = f"All {len(cases)} cases pass." if len(cases) > 1 else "The case passes."
         return Verdict(text, GOOD, " ".join(notes))
 
-    def on_early_pass(self, case: Case) -> None:
-        """Hook for a case that has passed before its prerequisites were tested."""
-
-    def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
-        """Hook for explaining a failed case, whose plain `result` has already been reported.
-
-        Return the result to report in its place. This is called at most once for each case.
-        """
-        return result
-
     def _find_tested_classes(self, cases: Sequence[Case]) -> dict[str, str]:
         """Map the algorithm of each case that has passed to the student's class for it."""
         class_by_algorithm = {}
@@ -137,71 +181,26 @@ class Checklist:
                 class_by_algorithm[algorithm] = self.submission.name_of(algorithm)
         return class_by_algorithm
 
-    def _try_early(self, case: Case, notify: CaseCallback) -> None:
-        """Test a case before its untested prerequisites, so that the student gets a fast answer."""
-        if self._grader.is_tested(case) or self.load_error:
-            return
-        if self._is_blocked(case) or not self._has_untested_prerequisite(case):
-            return
-        notify(CaseUpdate(case.name))  # no result yet: the case is starting
-        verdict = self._grader.grade_ahead(case)
-        if verdict.outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
-            self._report(verdict, notify)
-        elif verdict.outcome is Outcome.PASSED:
-            self.on_early_pass(case)
+    def locate(self, case_name: str, suspect_lines: Sequence[int]) -> Located:
+        """Search for the line of the program that makes a case fail.
 
-    def _has_untested_prerequisite(self, case: Case) -> bool:
-        return any(name not in self._grader.known_verdicts for name in case.needs)
-
-    def _is_blocked(self, case: Case) -> bool:
-        """Return whether the verdicts so far already keep a case from being tested.
-
-        A case is blocked by the verdict on a prerequisite, or by a prerequisite that must pass, has
-        no verdict yet, and is itself blocked.
+        The line numbers in `suspect_lines` are tried first.
         """
-        for name in case.needs:
-            verdict = self._grader.known_verdicts.get(name)
-            if verdict is not None:
-                if verdict.blocks(case):
-                    return True
-            elif case.requires(name) and self._is_blocked(self.cases[name]):
-                return True
-        return False
+        from emulators.grading.locating.search import locate
 
-    def _grade_with_prerequisites(
-        self, case: Case, results: dict[str, CaseResult], notify: CaseCallback
-    ) -> None:
-        """Grade the prerequisites of a case, then the case. Add each final result to `results`."""
-        if case.name in results:
-            return
-        for name in case.needs:
-            self._grade_with_prerequisites(self.cases[name], results, notify)
-            if self._grader.known_verdicts[name].blocks(case):
-                break
-        if not self._grader.is_tested(case) and not self._is_blocked(case):
-            notify(CaseUpdate(case.name))  # no result yet: the case is starting
-        verdict = self._grader.grade(case)
-        results[case.name] = self._report(verdict, notify)
-
-    def _report(self, verdict: CaseVerdict, notify: CaseCallback) -> CaseResult:
-        """Convert a verdict to a checklist result, pass that to `notify`, and return it."""
-        name = verdict.case.name
-        result = build_case_result(verdict, self._grader)
-        if self.load_error and not verdict.has_full_points:
-            result = CaseResult("could not run", happened="The program does not load.")
-        elif result.state == "failed" and verdict.evidence:
-            if name not in self._explained_failures:
-                # Explaining repeats the run, which takes time, so report the plain failure first.
-                notify(CaseUpdate(name, result))
-                explained_result = self.explain_failure(verdict.case, result, verdict.evidence)
-                self._explained_failures[name] = explained_result
-            result = self._explained_failures[name]
-        notify(CaseUpdate(name, result))
-        return result
+        if not current_course().allows_locate:
+            return Located(case_name, "The search for a line is turned off in this course.")
+        if case_name not in self.cases:
+            return Located(case_name, "The lecture no longer has this check.")
+        findings = locate(self._grader, {case_name: suspect_lines})
+        if not findings.located:
+            return Located(case_name, findings.no_result_text)
+        finding = findings.located[0]
+        text = f"{finding.sentence} {finding.unimplemented_note}".strip()
+        return Located(case_name, text, Place(finding.file, finding.line), finding.listing)
 
 
 def _find_load_error(lecture: int, folder: Path) -> Verdict | None:
-    """Load the student's program for a lecture. Return the error as a verdict, or else None."""
     config = RunConfig(lecture, algorithm="", exercises=folder)
     try:
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):

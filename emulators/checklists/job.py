@@ -134,13 +134,6 @@ class Job:
         watcher.start()
         return order
 
-    def send(self, update: JobUpdate) -> None:
-        """Append an update to the file that the window reads. A failure to write is ignored."""
-        serializable_update = _escape_surrogates(msgspec.to_builtins(update))
-        line = msgspec.json.encode(serializable_update)
-        with self._write_lock, contextlib.suppress(OSError), self._updates_file.open("ab") as file:
-            file.write(line + b"\n")
-
     def _watch_window(self, window_pid: int, reports_progress: bool) -> None:
         """Send progress while the window's process exists, and then end this process.
 
@@ -156,14 +149,18 @@ class Job:
                     self.send(ProgressUpdate(text, progress.fraction_done))
                     previous_text = text
             time.sleep(_POLL_SECONDS)
-        _exit_with_children()
 
+        # If this process leads a process group, its children must end with it.
+        if sys.platform != "win32" and os.getpgrp() == os.getpid():
+            os.killpg(0, signal.SIGKILL)  # 0 stands for the caller's group
+        os._exit(1)
 
-def _exit_with_children() -> None:
-    """End this process at once. If it leads a process group, end that whole group."""
-    if sys.platform != "win32" and os.getpgrp() == os.getpid():
-        os.killpg(0, signal.SIGKILL)  # 0 stands for the caller's group
-    os._exit(1)
+    def send(self, update: JobUpdate) -> None:
+        """Append an update to the file that the window reads. A failure to write is ignored."""
+        serializable_update = _escape_surrogates(msgspec.to_builtins(update))
+        line = msgspec.json.encode(serializable_update)
+        with self._write_lock, contextlib.suppress(OSError), self._updates_file.open("ab") as file:
+            file.write(line + b"\n")
 
 
 def _escape_surrogates(value: Any) -> Any:

@@ -27,7 +27,6 @@ from emulators.grading.cases.suite_files import list_helper_files
 from emulators.inspection.imported_files import imports_of
 
 _CHUNK_SIZE = 1 << 20
-_DIGEST_LENGTH = 16
 
 
 def compute_lecture_digest(lecture: Lecture, program: Path) -> str:
@@ -36,17 +35,43 @@ def compute_lecture_digest(lecture: Lecture, program: Path) -> str:
     The student's file `program` is not included, but the lecture modules that it imports are.
     """
     course = Course(*current_course().roots)  # a fresh instance also finds newly added files
+    declaration_files, shared_files = _list_lecture_files(lecture, course)
     entry_files = [
         course.suite_path(lecture.number),
-        *_list_declaration_files(lecture, course),
+        *declaration_files,
         *_list_imported_lecture_files(program, course),
     ]
     files = _collect_with_imports(entry_files, course.roots)
-    files.update(_list_supporting_files(lecture, course))
+    files.update(shared_files, _list_supporting_files(lecture, course))
     files.discard(program)
     file_digests = [(str(file), _hash_file(file)) for file in sorted(files)]
     description = ascii([__version__, file_digests])
-    return hashlib.sha256(description.encode()).hexdigest()[:_DIGEST_LENGTH]
+    return hashlib.sha256(description.encode()).hexdigest()[:16]
+
+
+# -- the files that count
+
+
+def _list_lecture_files(lecture: Lecture, course: Course) -> tuple[list[Path], list[Path]]:
+    """Return the files that declare a lecture, and those that all lectures share."""
+    declaration_files = []
+    shared_files = []
+    for root in course.roots_of(lecture.number):
+        for name in list_folder(os.path.join(root, LECTURES_FOLDER)):
+            number = declaration_lecture_number(name)
+            if number == lecture.number:
+                declaration_files += _list_files(Path(root, LECTURES_FOLDER, name))
+            elif number is None:
+                shared_files += _list_files(Path(root, LECTURES_FOLDER, name))
+    return declaration_files, shared_files
+
+
+def _list_imported_lecture_files(program: Path, course: Course) -> list[Path]:
+    """Return the files in the course's lecture folders that a program imports directly."""
+    # Joining with an empty string ends each prefix with a separator.
+    prefixes = tuple(os.path.join(root, LECTURES_FOLDER, "") for root in course.roots)
+    imported_files = _find_imports(program, course.roots)
+    return [file for file in imported_files if str(file).startswith(prefixes)]
 
 
 def _list_supporting_files(lecture: Lecture, course: Course) -> Iterator[Path]:
@@ -56,28 +81,8 @@ def _list_supporting_files(lecture: Lecture, course: Course) -> Iterator[Path]:
     yield from list_helper_files()
     yield from _list_files(Path(course.folder, "networks"))
     for root in course.roots_of(lecture.number):
-        for name in list_folder(os.path.join(root, LECTURES_FOLDER)):
-            is_shared_by_lectures = declaration_lecture_number(name) is None
-            if is_shared_by_lectures:
-                yield from _list_files(Path(root, LECTURES_FOLDER, name))
         for pattern in lecture.data:
             yield from filter(_is_content_file, find_paths(Path(root), pattern))
-
-
-def _list_declaration_files(lecture: Lecture, course: Course) -> Iterator[Path]:
-    """Yield the files of the module or package that declares a lecture."""
-    for root in course.roots_of(lecture.number):
-        for name in list_folder(os.path.join(root, LECTURES_FOLDER)):
-            if declaration_lecture_number(name) == lecture.number:
-                yield from _list_files(Path(root, LECTURES_FOLDER, name))
-
-
-def _list_imported_lecture_files(program: Path, course: Course) -> list[Path]:
-    """Return the files in the course's lecture folders that a program imports directly."""
-    # Joining with an empty string ends each prefix with a separator.
-    prefixes = tuple(os.path.join(root, LECTURES_FOLDER, "") for root in course.roots)
-    imported_files = _find_imports(program, course.roots)
-    return [file for file in imported_files if str(file).startswith(prefixes)]
 
 
 def _list_files(path: Path) -> list[Path]:
@@ -90,6 +95,9 @@ def _is_content_file(path: Path) -> bool:
     """Return whether a path is a file, and not one that a program has left behind."""
     is_temporary = path.name.startswith(".") or path.name.endswith("~") or is_clutter(path.name)
     return not is_temporary and "__pycache__" not in path.parts and os.path.isfile(path)
+
+
+# -- imports and hashes, which are cached until a file changes
 
 
 def _collect_with_imports(entry_files: Iterable[Path], course_roots: tuple[str, ...]) -> set[Path]:
@@ -105,7 +113,6 @@ def _collect_with_imports(entry_files: Iterable[Path], course_roots: tuple[str, 
 
 
 def _find_imports(file: Path, course_roots: tuple[str, ...]) -> tuple[Path, ...]:
-    """Return the course files that a file imports. It is only parsed again if it has changed."""
     if file.suffix != ".py":
         return ()
     return _parse_imports(file, _hash_file(file), course_roots)

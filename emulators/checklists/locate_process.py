@@ -17,18 +17,11 @@ def main() -> int:
     """Run the search that the window has ordered, and send back its progress and result."""
     ensure()  # installs missing packages
     job = Job.from_environment()
-    order = job.start()
-    job.send(_locate_faulty_line(**order.options))
-    return 0
-
-
-def _locate_faulty_line(lecture: int, program: str, case: str, lines: list[int]) -> Located:
-    """Search the program at the path `program` for the line that makes a test case fail.
-
-    The line numbers in `lines` are tried first. An error becomes the text of the result.
-    """
+    options = job.start().options
     try:
-        checklist = Checklist(Submission(lecture, Path(program)))
-        return checklist.locate(case, lines)
+        checklist = Checklist(Submission(options["lecture"], Path(options["program"])))
+        located = checklist.locate(options["case"], suspect_lines=options["lines"])
     except UsageError as error:
-        return Located(case, to_sentence(str(error)))
+        located = Located(options["case"], to_sentence(str(error)))
+    job.send(located)
+    return 0

@@ -37,11 +37,7 @@ class Outline(NamedTuple):
     @property
     def cases(self) -> dict[str, SiteCase]:
         """The test cases of all tasks, by name."""
-        cases = {}
-        for task in self.tasks:
-            for case in task.cases:
-                cases[case.name] = case
-        return cases
+        return {case.name: case for task in self.tasks for case in task.cases}
 
     def find_task(self, case_name: str) -> SiteTask | None:
         """Return the task to which a test case belongs, or None if there is no such case."""
@@ -84,26 +80,23 @@ def _parse_example_runs(text: str, lecture: int) -> list[dict[str, str]]:
 
 def build_outline(lecture: Lecture, program: ProgramVersion) -> Outline:
     """Return the outline of a lecture. The student's program is parsed, but not run."""
-    text = _read_lecture_text(lecture.number)
+    try:
+        text = current_course().text_path(lecture.number).read_text("utf-8-sig", errors="replace")
+    except OSError:
+        text = ""
+
     tree = ast.Module(body=[], type_ignores=[])
     algorithms: list[str] = []
     # The student needs the outline even while their program is broken.
     with contextlib.suppress(OSError, SyntaxError, ValueError, UsageError):
         tree = cached_syntax_tree(program.source)
         algorithms, _ = algorithms_and_parts(lecture, program.file)
+
     cases, note = _load_cases_with_note(lecture.number)
     if preferred_algorithm := default_algorithm(lecture, algorithms):
         algorithms = [preferred_algorithm, *algorithms]  # the first one is the default
     tasks = build_lecture_tasks(lecture, text, cases, tree, algorithms)
     return Outline(get_lecture_text(lecture, text, tree), tasks, note)
-
-
-def _read_lecture_text(number: int) -> str:
-    """Return the Markdown text of a lecture, or an empty string if it cannot be read."""
-    try:
-        return current_course().text_path(number).read_text("utf-8-sig", errors="replace")
-    except OSError:
-        return ""
 
 
 def _load_cases_with_note(number: int) -> tuple[list[Case], str]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import contextlib
 import hashlib
+import os
 from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -19,10 +20,6 @@ from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.inspection.imported_files import import_statements
 from emulators.inspection.source import decode_source_leniently
-
-_PROVIDED_PACKAGES = ("emulators", "lectures")
-_EXERCISES_PACKAGE = "exercises"
-_DIGEST_LENGTH = 16
 
 
 @dataclass(frozen=True)
@@ -61,7 +58,7 @@ class ProgramVersion:
     def digest(self) -> str:
         """A hash of the names and contents of all files."""
         entries = sorted((file.name, content) for file, content in self.contents.items())
-        return hashlib.sha256(repr(entries).encode()).hexdigest()[:_DIGEST_LENGTH]
+        return hashlib.sha256(repr(entries).encode()).hexdigest()[:16]
 
     def get_line(self, file: Path, number: int) -> str:
         """Return a line of one of the files, counting from 1, or "" if there is no such line."""
@@ -116,9 +113,9 @@ def _resolve_import(
         return
     if level > 0:
         folders = [importer.parents[level - 1]]
-    elif name_parts[0] in _PROVIDED_PACKAGES:
+    elif name_parts[0] in ("emulators", "lectures"):
         return
-    elif name_parts[0] == _EXERCISES_PACKAGE:
+    elif name_parts[0] == "exercises":
         name_parts = name_parts[1:]  # these folders take the place of that package
         folders = [program_folder, course.exercises_folder]
     else:
@@ -134,14 +131,7 @@ def _find_module_file(module_path: str, folders: list[Path], importer: Path) -> 
     for folder in folders:
         for suffix in (".py", "/__init__.py"):
             file = folder / f"{module_path}{suffix}"
-            if file != importer and _is_file(file):
+            # Unlike `Path.is_file`, this does not raise for a name that the file system rejects.
+            if file != importer and os.path.isfile(file):
                 return file
     return None
-
-
-def _is_file(path: Path) -> bool:
-    """Like `Path.is_file`, but a name that the file system rejects is simply not a file."""
-    try:
-        return path.is_file()
-    except OSError:
-        return False

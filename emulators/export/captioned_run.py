@@ -75,6 +75,9 @@ _STORED_DEVICE_FIELDS = (
 _StructT = TypeVar("_StructT", bound=Struct)
 
 
+# -- loading
+
+
 def load_captioned_run(lecture: Lecture) -> Story | None:
     """Return the captioned run of a lecture, or None if it has no watch.toml.
 
@@ -97,7 +100,27 @@ def load_captioned_run(lecture: Lecture) -> Story | None:
             f"{watch_path} describes a different run from the recorded one: {record_command}"
         )
     _check_caption_steps(watch_file, story.steps, watch_path)
-    return replace(story, captions=_build_captions(watch_file))
+    captions = tuple(
+        Caption(entry.step, normalize_caption(entry.text), normalize_caption(entry.answer))
+        for entry in sorted(watch_file.caption, key=lambda entry: entry.step)
+    )
+    return replace(story, captions=captions)
+
+
+def _read_stored_run(path: Path) -> tuple[list[Any], Story]:
+    """Return the key of the run in a stored file, and its story. Raises `UsageError`."""
+    file_content = read_bytes(path, "captioned run")
+    with contextlib.suppress(*DAMAGE_ERRORS):
+        content = json.loads(file_content)
+        if content.pop("format") > FORMAT_VERSION:
+            raise UsageError(f"{path} is from a newer release: update the framework to watch it")
+        stored_checksum = content.pop("checksum")
+        if stored_checksum == _compute_checksum(content):
+            return content["run"], unpack_story(content["story"])
+    raise UsageError(f"{path} is damaged: copy it again, or record it again")
+
+
+# -- recording
 
 
 def record_captioned_run(config: RunConfig, watched: WatchFile, path: Path) -> bytes:
@@ -136,7 +159,6 @@ def _narrate_correct_run(config: RunConfig) -> Story:
 
 
 def _choose_last_step(watch_file: WatchFile, story: Story, path: Path) -> int:
-    """Return the number of the last step to store. Raises `UsageError` if it is out of range."""
     end = story.steps[-1].number
     last = end if watch_file.last is None else watch_file.last
     if last > end:
@@ -160,6 +182,9 @@ def _copy_fields(value: _StructT, field_names: Iterable[str]) -> _StructT:
     return type(value)(**fields)
 
 
+# -- what loading and recording share
+
+
 def _build_run_key(watch_file: WatchFile) -> list[Any]:
     """Return the JSON value that identifies the run of a watch.toml, whatever its captions are."""
     run_key: list[Any] = [watch_file.arguments, watch_file.last]
@@ -168,29 +193,7 @@ def _build_run_key(watch_file: WatchFile) -> list[Any]:
     return run_key
 
 
-def _encode_compactly(content: dict[str, Any]) -> bytes:
-    return json.dumps(content, separators=(",", ":")).encode()
-
-
-def _compute_checksum(content: dict[str, Any]) -> int:
-    return zlib.crc32(_encode_compactly(content))
-
-
-def _read_stored_run(path: Path) -> tuple[list[Any], Story]:
-    """Return the key of the run in a stored file, and its story. Raises `UsageError`."""
-    file_content = read_bytes(path, "captioned run")
-    with contextlib.suppress(*DAMAGE_ERRORS):
-        content = json.loads(file_content)
-        if content.pop("format") > FORMAT_VERSION:
-            raise UsageError(f"{path} is from a newer release: update the framework to watch it")
-        stored_checksum = content.pop("checksum")
-        if stored_checksum == _compute_checksum(content):
-            return content["run"], unpack_story(content["story"])
-    raise UsageError(f"{path} is damaged: copy it again, or record it again")
-
-
 def _check_caption_steps(watch_file: WatchFile, steps: Sequence[Step], path: Path) -> None:
-    """Raise `UsageError` if a caption lies beyond the last of the steps."""
     if not watch_file.caption:
         return
     last_caption_step = max(caption.step for caption in watch_file.caption)
@@ -201,10 +204,9 @@ def _check_caption_steps(watch_file: WatchFile, steps: Sequence[Step], path: Pat
         )
 
 
-def _build_captions(watch_file: WatchFile) -> tuple[Caption, ...]:
-    """Return the captions of a watch.toml, in the order of their steps."""
-    entries = sorted(watch_file.caption, key=lambda entry: entry.step)
-    return tuple(
-        Caption(entry.step, normalize_caption(entry.text), normalize_caption(entry.answer))
-        for entry in entries
-    )
+def _compute_checksum(content: dict[str, Any]) -> int:
+    return zlib.crc32(_encode_compactly(content))
+
+
+def _encode_compactly(content: dict[str, Any]) -> bytes:
+    return json.dumps(content, separators=(",", ":")).encode()

@@ -69,7 +69,8 @@ class FrozenTexts:
     def __init__(self) -> None:
         self._texts: list[str] = []
         self._text_by_serial: dict[int, str] = {}
-        self._last_argument_by_device: dict[int | None, Any] = {}
+        self._is_query_by_device: dict[int | None, bool] = {}
+        """Whether the latest operation of each device was invoked without an argument."""
         self._student_calls = StudentCallGuard()
 
     def add(self, event: RawEvent) -> None:
@@ -79,15 +80,16 @@ class FrozenTexts:
             return
         if kind == "invoke":
             _, argument, _ = subject
-            self._last_argument_by_device[device] = argument
+            self._is_query_by_device[device] = argument is None
 
         if kind in MESSAGE_KINDS:
             text = self._get_message_text(subject, has_changed=kind == "corrupt")
         elif kind == "respond" and subject is None:
             # An operation without an argument asks for something, so None is its result.
-            text = "None" if self._is_query_pending(device) else ""
+            text = "None" if self._is_query_by_device.get(device) else ""
         elif kind in ("partition", "heal") and subject is not None:
-            text = _format_groups(subject)
+            groups = [" ".join(map(str, group)) for group in subject]
+            text = " | ".join(groups)
         else:
             text = _shorten(_format_subject(kind, subject))
         self._texts.append(text)
@@ -101,31 +103,17 @@ class FrozenTexts:
             else:
                 yield replace(row, text=next(texts))
 
-    def _is_query_pending(self, device: int | None) -> bool:
-        """Return whether the latest operation of a device was invoked without an argument."""
-        arguments = self._last_argument_by_device
-        return device in arguments and arguments[device] is None
-
     def _get_message_text(self, envelope: RawEnvelope, has_changed: bool) -> str:
         """Return the text of a message. It is only formatted when it is new or has changed."""
         serial = envelope[SERIAL]
         if has_changed or serial not in self._text_by_serial:
-            self._text_by_serial[serial] = self._format_message_safely(envelope)
+            cls = envelope[CLASS]
+            try:
+                text = self._student_calls.call(cls, "text", lambda: _format_message(envelope))
+            except (Exception, Unresponsive) as error:  # Its `__str__` has failed or hangs.
+                text = f"<{cls.__name__}: {error}>"
+            self._text_by_serial[serial] = text
         return self._text_by_serial[serial]
-
-    def _format_message_safely(self, envelope: RawEnvelope) -> str:
-        """Return the text of a message, or a placeholder if its `__str__` fails or hangs."""
-        cls = envelope[CLASS]
-        try:
-            return self._student_calls.call(cls, "text", lambda: _format_message(envelope))
-        except (Exception, Unresponsive) as error:
-            return f"<{cls.__name__}: {error}>"
-
-
-def _format_groups(groups: Iterable[Iterable[int]]) -> str:
-    """Return the groups of a partition as in ``0 1 | 2``."""
-    group_texts = [" ".join(map(str, group)) for group in groups]
-    return " | ".join(group_texts)
 
 
 def _format_subject(kind: str, subject: Any) -> str:
@@ -175,7 +163,6 @@ def _remove_route(text: str) -> str:
 
 
 def _shorten(text: str) -> str:
-    """Limit the length of a text, and replace the characters that are unsafe to display."""
     if len(text) > _MAX_LENGTH:
         text = text[: _MAX_LENGTH - 1] + "…"
     return replace_unprintable(text)

@@ -47,6 +47,9 @@ class _NotebookRun(NamedTuple):
 _runs: WeakKeyDictionary[Simulation, _NotebookRun] = WeakKeyDictionary()
 
 
+# -- before the run
+
+
 def record_for_notebook(emulator: Simulation) -> None:
     """Record a run that is about to begin, and check the properties that its lecture promises."""
     recorder = RunRecorder(most=_MAX_NOTEBOOK_EVENTS)
@@ -56,6 +59,63 @@ def record_for_notebook(emulator: Simulation) -> None:
     emulator.observe(recorder)
     picture = None if config.lecture == NO_LECTURE else config.declared_lecture.picture
     recorder.watch(emulator, picture)
+
+
+def _infer_config(emulator: Simulation) -> RunConfig:
+    """Return a configuration for a run that a script has set up by hand.
+
+    If the devices' class comes from an exercise file or extends such a class, the run gets the
+    default checks of that lecture, unless the script has given it properties of its own.
+    """
+    config = RunConfig(
+        lecture=NO_LECTURE,
+        algorithm=_get_algorithm_name(emulator),
+        type=emulator.name,
+        devices=len(emulator.ids),
+        seed=emulator.seed,
+    )
+    device_classes = {type(device) for device in emulator.devices}
+    if emulator.properties or len(device_classes) != 1:
+        return config
+
+    lectures = current_course().valid_lectures()
+    lecture_by_file_name = {f"{lecture.file}.py": lecture.number for lecture in lectures}
+    for cls in device_classes.pop().__mro__:
+        file_name = getattr(sys.modules.get(cls.__module__), "__file__", None)
+        if not file_name:  # The class is built in, or from a notebook cell.
+            continue
+        file = Path(file_name)
+        if file.name in lecture_by_file_name:
+            lecture = lecture_by_file_name[file.name]
+            config = replace(config, lecture=lecture, exercises=file, stands_for=cls.__name__)
+            return with_default_checks(config)
+    return config
+
+
+def _attach_promised_properties(emulator: Simulation, config: RunConfig) -> list[PropertyGuard]:
+    """Let the properties that a lecture promises observe a run, and return their guards.
+
+    A property cannot be checked if messages have been sent already, or if it needs to see method
+    calls: the methods of an imported class are not instrumented.
+    """
+    classes = type(emulator.devices[0]).__mro__
+    modules = [sys.modules[cls.__module__] for cls in classes if cls.__module__ in sys.modules]
+    guards = []
+    for checker in promised_properties(config, modules):
+        exempt_byzantine([checker], emulator.liars)
+        if checker.calls or emulator.sent:
+            reason = "a notebook cannot observe everything that the devices do"
+            hint = "run the file with exercise_runner.py"
+            guard = uncheckable_property(checker.name, reason, hint)
+        else:
+            guard = PropertyGuard(checker, patience=DEFAULT_CHECK_TIMEOUT).attach_to(emulator)
+            guard.begin(config.devices)
+            emulator.observe(guard)
+        guards.append(guard)
+    return guards
+
+
+# -- when a cell shows it
 
 
 def render_notebook_html(emulator: Simulation) -> str:
@@ -87,6 +147,26 @@ def render_notebook_html(emulator: Simulation) -> str:
     return _render_iframe(data)
 
 
+def _wrap_in_guard(checker: Property | PropertyGuard) -> PropertyGuard:
+    if isinstance(checker, PropertyGuard):
+        return checker
+    return PropertyGuard.for_finished_run(checker)
+
+
+def _render_statistics(emulator: Simulation) -> str:
+    statistics = emulator.statistics
+    sent_counts = statistics.sent_by
+    received_counts = statistics.received_by
+    header = "<tr><th>device</th><th>sent</th><th>received</th></tr>"
+    rows = "".join(
+        f"<tr><td>{index}</td><td>{sent_counts[index]}</td><td>{received_counts[index]}</td></tr>"
+        for index in emulator.ids
+    )
+    title = html.escape(_get_algorithm_name(emulator))
+    summary = html.escape("\n".join(statistics.format_lines()))
+    return f"<b>{title}</b><table>{header}{rows}</table><pre>{summary}</pre>"
+
+
 def render_result_html(
     text: str,
     recording: Path | None = None,
@@ -105,7 +185,6 @@ def render_result_html(
 
 
 def _render_iframe(data: dict[str, Any]) -> str:
-    """Return a sandboxed frame that contains the page for the data of a run."""
     style = "width: 100%; height: 640px; border: 0"
     page = html.escape(render_page(data))
     return (
@@ -114,88 +193,7 @@ def _render_iframe(data: dict[str, Any]) -> str:
     )
 
 
-def _infer_config(emulator: Simulation) -> RunConfig:
-    """Return a configuration for a run that a script has set up by hand.
-
-    If the devices' class comes from an exercise file or extends such a class, the run gets the
-    default checks of that lecture, unless the script has given it properties of its own.
-    """
-    config = RunConfig(
-        lecture=NO_LECTURE,
-        algorithm=_get_algorithm_name(emulator),
-        type=emulator.name,
-        devices=len(emulator.ids),
-        seed=emulator.seed,
-    )
-    device_classes = {type(device) for device in emulator.devices}
-    if emulator.properties or len(device_classes) != 1:
-        return config
-
-    lectures = current_course().valid_lectures()
-    lecture_by_file_name = {f"{lecture.file}.py": lecture.number for lecture in lectures}
-    for cls in device_classes.pop().__mro__:
-        file = _find_source_file(cls)
-        if file is not None and file.name in lecture_by_file_name:
-            lecture = lecture_by_file_name[file.name]
-            config = replace(config, lecture=lecture, exercises=file, stands_for=cls.__name__)
-            return with_default_checks(config)
-    return config
-
-
-def _find_source_file(cls: type) -> Path | None:
-    """Return the file that defines a class, or None for one from a notebook cell or a built-in."""
-    module = sys.modules.get(cls.__module__)
-    file = getattr(module, "__file__", None)
-    return Path(file) if file else None
-
-
-def _attach_promised_properties(emulator: Simulation, config: RunConfig) -> list[PropertyGuard]:
-    """Let the properties that a lecture promises observe a run, and return their guards.
-
-    A property cannot be checked if messages have been sent already, or if it needs to see method
-    calls: the methods of an imported class are not instrumented.
-    """
-    classes = type(emulator.devices[0]).__mro__
-    modules = [sys.modules[cls.__module__] for cls in classes if cls.__module__ in sys.modules]
-    guards = []
-    for checker in promised_properties(config, modules):
-        exempt_byzantine([checker], emulator.liars)
-        if checker.calls or emulator.sent:
-            reason = "a notebook cannot observe everything that the devices do"
-            hint = "run the file with exercise_runner.py"
-            guard = uncheckable_property(checker.name, reason, hint)
-        else:
-            guard = PropertyGuard(checker, patience=DEFAULT_CHECK_TIMEOUT).attach_to(emulator)
-            guard.begin(config.devices)
-            emulator.observe(guard)
-        guards.append(guard)
-    return guards
-
-
-def _wrap_in_guard(checker: Property | PropertyGuard) -> PropertyGuard:
-    """Return a guard for a property whose run is over, unless it already is a guard."""
-    if isinstance(checker, PropertyGuard):
-        return checker
-    return PropertyGuard.for_finished_run(checker)
-
-
 def _get_algorithm_name(emulator: Simulation) -> str:
-    """Return the name of the first device's class, or "Run" if there are no devices."""
     if not emulator.devices:
         return "Run"
     return type(emulator.devices[0]).__name__
-
-
-def _render_statistics(emulator: Simulation) -> str:
-    """Return HTML with the number of messages that each device has sent and received."""
-    statistics = emulator.statistics
-    sent_counts = statistics.sent_by
-    received_counts = statistics.received_by
-    header = "<tr><th>device</th><th>sent</th><th>received</th></tr>"
-    rows = "".join(
-        f"<tr><td>{index}</td><td>{sent_counts[index]}</td><td>{received_counts[index]}</td></tr>"
-        for index in emulator.ids
-    )
-    title = html.escape(_get_algorithm_name(emulator))
-    summary = html.escape("\n".join(statistics.format_lines()))
-    return f"<b>{title}</b><table>{header}{rows}</table><pre>{summary}</pre>"

@@ -155,7 +155,11 @@ def replay_with_recorder(
     """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         recorded_config = config_of(recorded.header, exercises)
-        config = _add_checks(recorded_config, checks, recorded)
+        config = replace(recorded_config, checks=checks)
+        config = with_recorded_checks(config, recorded.header)
+        config = with_recorded_violation(config, recorded.header)
+        config = with_default_checks(config)
+
         recorder = create_recorder(config, for_page=for_page, for_text=for_text, max_events=most)
         if only_exercise:
             recorder.show_only(exercise_file(config))
@@ -165,11 +169,3 @@ def replay_with_recorder(
             yield recorder, result
         if result.departure:
             raise_if_damaged(recorded_config, recorded)
-
-
-def _add_checks(config: RunConfig, checks: tuple[str, ...], recorded: Recorded) -> RunConfig:
-    """Return a replay's configuration with the requested, the recorded and the default checks."""
-    config = replace(config, checks=checks)
-    config = with_recorded_checks(config, recorded.header)
-    config = with_recorded_violation(config, recorded.header)
-    return with_default_checks(config)

@@ -6,13 +6,12 @@ or has changed.
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import os
 import shutil
 import zlib
 from collections.abc import Iterable, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import msgspec
@@ -38,9 +37,10 @@ from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.runs.stepping.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import capture_output, suppress_output
-from emulators.visualization.description import Step
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.story import Caption, Story, assemble_story
+
+# -- saving
 
 
 def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) -> None:
@@ -66,35 +66,27 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
 
 def _compress_story(story: Story) -> bytes:
     """Return a story as compressed JSON, without anything that would reveal the program."""
-    steps = [_strip_code_and_state(step) for step in story.steps]
+    steps = []
+    for step in story.steps:
+        devices = tuple(replace(view, state=(), changed=(), place=None) for view in step.devices)
+        steps.append(replace(step, devices=devices, refusals=()))
     return zlib.compress(msgspec.json.encode(pack_story(story, steps)))
-
-
-def _strip_code_and_state(step: Step) -> Step:
-    devices = tuple(replace(view, state=(), changed=(), place=None) for view in step.devices)
-    return replace(step, devices=devices, refusals=())
 
 
 def _record_whole_branch(config: RunConfig, stepper: Stepper, path: Path) -> None:
     """Repeat the current branch up to its furthest step, and write its recording."""
     with capture_output():
-        branch_config = _build_whole_branch_config(config, stepper)
+        with suppress_output(), closing(stepper.new_emulator()) as emulator:
+            emulator.advance(stepper.furthest_position)
+            branch_config = config_of_branch(config, stepper, emulator)
         program = stepper.branch.program
         with prepared(branch_config, quiet=True, record=path, program=program) as run:
             run.run_and_record()
 
 
-def _build_whole_branch_config(config: RunConfig, stepper: Stepper) -> RunConfig:
-    """Return the configuration that repeats the current branch up to its furthest step."""
-    with suppress_output(), contextlib.closing(stepper.new_emulator()) as emulator:
-        emulator.advance(stepper.furthest_position)
-        return config_of_branch(config, stepper, emulator)
-
-
 def _copy_with_bookmarks(
     source_path: Path, target_path: Path, stepper: Stepper, compressed_story: bytes
 ) -> None:
-    """Copy a recording, and add a stepper's bookmarks and a story to its header."""
     # A bookmark that was saved earlier and is gone now was edited or removed on purpose.
     known_bookmarks = stepper.bookmarks.saved.union(stepper.bookmarks)
     with (
@@ -123,33 +115,7 @@ def describe_unplayed_bookmarks(stepper: Stepper) -> str:
     return f"{subject} on other branches: kept in the file, but not played by watch"
 
 
-def build_branch_story(config: RunConfig, stepper: Stepper) -> Story:
-    """Return the story of the current branch so far, with its bookmarks as captions.
-
-    The story of a long run ends with its last bookmark.
-    """
-    bookmarks = stepper.bookmarks.on_branch(stepper.branch)
-    bookmarked_steps = [bookmark.step for bookmark in bookmarks]
-    step_limit = max([MAX_DETAILED_STEPS, *bookmarked_steps])
-    last_step = min(stepper.furthest_position, step_limit)
-
-    # A step shows what its device does next, so the run has to go on beyond the last one.
-    steps_to_run = last_step + MAX_BATCH_STEPS + 1
-    longer_config = dataclasses.replace(config_of_branch(config, stepper), steps=steps_to_run)
-    recorder = create_recorder(longer_config)
-    with run_with_recorder(
-        longer_config, recorder, inspected_steps=bookmarked_steps, program=stepper.branch.program
-    ) as result:
-        longer_story = recorder.build_story(result, about=_describe_setup(result))
-    return _add_captions(_truncate_story(longer_story, last_step), bookmarks)
-
-
-def _truncate_story(story: Story, last_step: int) -> Story:
-    """Return a story without the steps and events after the step with some number."""
-    steps = tuple(step for step in story.steps if step.number <= last_step)
-    row_count = steps[-1].rows
-    shorter_story = assemble_story(story.title, story.about, steps, story.rows[:row_count])
-    return replace(shorter_story, sources=story.sources)
+# -- loading
 
 
 def load_story(path: Path, exercises: Path | None = None, checks: tuple[str, ...] = ()) -> Story:
@@ -177,8 +143,7 @@ def load_story(path: Path, exercises: Path | None = None, checks: tuple[str, ...
 
 
 def _decompress_story(recording: BookmarkedRecording, path: Path) -> Story:
-    """Return the story that is stored in a recording. Raises `UsageError` if it is damaged."""
-    with contextlib.suppress(zlib.error, msgspec.MsgspecError, *DAMAGE_ERRORS):
+    with suppress(zlib.error, msgspec.MsgspecError, *DAMAGE_ERRORS):
         decompressor = zlib.decompressobj()
         # The limit keeps a small file from expanding until it fills the memory.
         content = decompressor.decompress(recording.story, MAX_LINE_BYTES)
@@ -213,11 +178,42 @@ def _replay_story(
         config, stepper = open_recording(
             path, result.config.exercises, checks=result.config.checks, operations=True
         )
-        with contextlib.closing(stepper):
+        with closing(stepper):
             story = build_branch_story(config, stepper)
     if runs_reference_solution(result.config):
         story = replace(story, sources=())
     return story
+
+
+# -- the story of a branch
+
+
+def build_branch_story(config: RunConfig, stepper: Stepper) -> Story:
+    """Return the story of the current branch so far, with its bookmarks as captions.
+
+    The story of a long run ends with its last bookmark.
+    """
+    bookmarks = stepper.bookmarks.on_branch(stepper.branch)
+    bookmarked_steps = [bookmark.step for bookmark in bookmarks]
+    step_limit = max([MAX_DETAILED_STEPS, *bookmarked_steps])
+    last_step = min(stepper.furthest_position, step_limit)
+
+    # A step shows what its device does next, so the run has to go on beyond the last one.
+    steps_to_run = last_step + MAX_BATCH_STEPS + 1
+    longer_config = dataclasses.replace(config_of_branch(config, stepper), steps=steps_to_run)
+    recorder = create_recorder(longer_config)
+    with run_with_recorder(
+        longer_config, recorder, inspected_steps=bookmarked_steps, program=stepper.branch.program
+    ) as result:
+        longer_story = recorder.build_story(result, about=_describe_setup(result))
+    return _add_captions(_truncate_story(longer_story, last_step), bookmarks)
+
+
+def _truncate_story(story: Story, last_step: int) -> Story:
+    steps = tuple(step for step in story.steps if step.number <= last_step)
+    row_count = steps[-1].rows
+    shorter_story = assemble_story(story.title, story.about, steps, story.rows[:row_count])
+    return replace(shorter_story, sources=story.sources)
 
 
 def _describe_setup(result: Result) -> str:
@@ -230,7 +226,6 @@ def _describe_setup(result: Result) -> str:
 
 
 def _add_captions(story: Story, bookmarks: Iterable[Bookmark]) -> Story:
-    """Return a story with a caption for each bookmark that is not beyond its end."""
     end = story.steps[-1].number
     reached_bookmarks = [bookmark for bookmark in bookmarks if bookmark.step <= end]
     return replace(story, captions=bookmarks_to_captions(reached_bookmarks))

@@ -33,12 +33,9 @@ def pack_story(story: Story, steps: Sequence[Step]) -> dict[str, Any]:
 
 def unpack_story(content: dict[str, Any]) -> Story:
     """Return a story from the result of `pack_story`. Raises one of `DAMAGE_ERRORS`."""
-    title, about, steps, rows = unpack_description(content, _list_description_classes())
+    # A step is made of the classes that `description` defines or imports.
+    classes = [value for value in vars(description).values() if isinstance(value, type)]
+    step_classes = [cls for cls in classes if issubclass(cls, (Struct, tuple))]
+    title, about, steps, rows = unpack_description(content, step_classes)
     steps = tuple(replace(step, above=()) if step.is_rule else step for step in steps)
     return assemble_story(title, about, steps, rows)
-
-
-def _list_description_classes() -> list[type]:
-    """Return the classes that a step is made of: all that `description` defines or imports."""
-    classes = [value for value in vars(description).values() if isinstance(value, type)]
-    return [cls for cls in classes if issubclass(cls, (Struct, tuple))]

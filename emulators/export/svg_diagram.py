@@ -33,8 +33,6 @@ MAX_DRAWN_EVENTS = 2000
 """Of a longer run, only the last events are drawn."""
 
 _PIXELS_PER_EM = 16
-_BASELINE_OFFSET = 0.35
-"""How far the baseline of a text is below its middle."""
 
 _MIN_WIDTH = 44
 _MAX_FAILURE_WIDTH = 1.5 * _MIN_WIDTH
@@ -137,6 +135,9 @@ def render_story_svg(story: Story, rows: Sequence[int], shows_success: bool = Fa
     return _render_document(title, width, panels)
 
 
+# -- laying out the panels, in em
+
+
 def _choose_width(history: EventIndex, rows: Sequence[int]) -> float:
     """Return the width in ems for a diagram of the given rows.
 
@@ -155,7 +156,6 @@ def _choose_width(history: EventIndex, rows: Sequence[int]) -> float:
 
 
 def _draw_heading(text: str, width: float, color: str) -> _Panel:
-    """Return a text in bold, wrapped to a width."""
     lines = wrap_lines(text, width - 2 * _HEADING_SIDE_MARGIN, _MAX_HEADING_LINES, bold=True)
     shapes = []
     for index, line in enumerate(lines):
@@ -194,8 +194,10 @@ def _draw_run(history: EventIndex, end: Step, rows: Sequence[int], width: float)
     return _Panel(diagram.shapes, height)
 
 
+# -- writing them as SVG, in pixels
+
+
 def _render_document(title: str, width: float, panels: Sequence[_Panel]) -> str:
-    """Return an SVG document with some panels, one below the other."""
     elements = []
     top = 0.0
     for panel in panels:
@@ -217,7 +219,6 @@ def _render_document(title: str, width: float, panels: Sequence[_Panel]) -> str:
 
 
 def _render_shape(shape: Shape) -> str:
-    """Return the SVG element for a shape."""
     coordinates = [round(_PIXELS_PER_EM * length, 1) for length in shape.at]
     if shape.kind == "text":
         x, center_y = coordinates
@@ -228,8 +229,7 @@ def _render_shape(shape: Shape) -> str:
 
 
 def _render_text(shape: Shape, x: float, center_y: float) -> str:
-    """Return the SVG element for a text whose anchor is at some coordinates in pixels."""
-    baseline_y = center_y + _BASELINE_OFFSET * _PIXELS_PER_EM
+    baseline_y = center_y + 0.35 * _PIXELS_PER_EM  # SVG places a text by its baseline.
     style = f'fill="{_resolve_color(shape.ink)}" text-anchor="{shape.anchor}"'
     if shape.bold:
         style += ' font-weight="700"'
@@ -237,7 +237,6 @@ def _render_text(shape: Shape, x: float, center_y: float) -> str:
 
 
 def _render_paint(shape: Shape) -> str:
-    """Return the SVG attributes for the fill, the stroke and the opacity of a shape."""
     line_width = _PIXELS_PER_EM * shape.width
     attributes = [f'fill="{_resolve_color(shape.fill)}"']
     if shape.ink:

@@ -30,7 +30,6 @@ SHIVIZ_PATTERN = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
 
 _KINDS_WITHOUT_STATEMENT = {"send", "duplicate", "delay"}
 """A sequence diagram has no line for these, because an arrow is drawn where its message ends."""
-_SAFE_MERMAID_PUNCTUATION = " .,()'!?/+*="
 _CSV_COLUMNS = ("step", "seconds", "kind", "device", "message", "from", "to", "text", "line")
 _NO_MESSAGE = TableMessage(number=ABSENT, sender=ABSENT, destination=ABSENT, text="")
 
@@ -41,7 +40,6 @@ def format_table_event(data: dict[str, Any], event: list[int]) -> str:
 
 
 def _format_event(event: TableEvent, template_by_kind: dict[str, str]) -> str:
-    """Return the sentence for an event, from the template for its kind."""
     template = template_by_kind.get(event.kind, "{device}: {text}")
     message = _NO_MESSAGE if event.message is None else event.message
     values = {
@@ -52,6 +50,9 @@ def _format_event(event: TableEvent, template_by_kind: dict[str, str]) -> str:
         "text": event.text,
     }
     return capitalize_first(template.format_map(values))
+
+
+# -- Mermaid
 
 
 def render_mermaid(data: dict[str, Any]) -> str:
@@ -79,7 +80,6 @@ def render_mermaid(data: dict[str, Any]) -> str:
 def _format_mermaid_arrow(
     message: TableMessage, event_kind: str, device_count: int, is_unreceived: bool
 ) -> str:
-    """Return the statement for a message: an arrow, or a note if its destination does not exist."""
     sender = f"d{message.sender}"
     receiver = f"d{message.destination}"
     text = _escape_mermaid(message.text)
@@ -106,9 +106,12 @@ def _escape_mermaid(text: str) -> str:
         return " "
     pieces = []
     for character in single_line:
-        is_safe = character.isalnum() or character in _SAFE_MERMAID_PUNCTUATION
+        is_safe = character.isalnum() or character in " .,()'!?/+*="
         pieces.append(character if is_safe else f"#{ord(character)};")
     return "".join(pieces)
+
+
+# -- ShiViz
 
 
 def render_shiviz(data: dict[str, Any]) -> str:
@@ -133,6 +136,9 @@ def render_shiviz(data: dict[str, Any]) -> str:
         lines.append(" ".join(sentence.split()))
         lines.append(f"{host} {json.dumps(clock)}")
     return "\n".join(lines) + "\n"
+
+
+# -- CSV
 
 
 def render_csv(data: dict[str, Any]) -> str:

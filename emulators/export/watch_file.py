@@ -56,13 +56,14 @@ def read_watch_file(path: Path) -> WatchFile:
     try:
         watch_file = msgspec.convert(values, WatchFile)
     except msgspec.ValidationError as error:
-        raise UsageError(f"{path}: {_format_validation_error(error)}") from None
+        # Make msgspec's message a clause on one line, without the ``$.`` before a key.
+        message = " ".join(str(error).replace("`$.", "`").split())
+        raise UsageError(f"{path}: {message[:1].lower()}{message[1:]}") from None
     _check_captions(watch_file.caption, path)
     return watch_file
 
 
 def _check_keys(keys: Iterable[str], path: Path) -> None:
-    """Raise `UsageError` for the first unknown key, with a suggestion of what was meant."""
     known_keys = WatchFile.__struct_fields__
     for key in keys:
         if key in known_keys:
@@ -74,15 +75,7 @@ def _check_keys(keys: Iterable[str], path: Path) -> None:
         raise UsageError(f"{path}: there is no key {key!r}; {hint}")
 
 
-def _format_validation_error(error: msgspec.ValidationError) -> str:
-    """Return the message of msgspec as a clause on one line, without the ``$.`` before a key."""
-    message = str(error).replace("`$.", "`")
-    single_line = " ".join(message.split())
-    return single_line[:1].lower() + single_line[1:]
-
-
 def _check_captions(captions: Iterable[_CaptionEntry], path: Path) -> None:
-    """Raise `UsageError` if a caption has no text, or if two are at the same step."""
     seen_steps: set[int] = set()
     for caption in captions:
         if caption.step in seen_steps:

@@ -1,7 +1,7 @@
 """The Python side of the course's website, which runs in the student's browser.
 
 The page sends requests and gets data back, and `messages` defines both. Start with `jobs`, which
-puts the student's files in place and watches the program. `requests` then passes each request on:
+puts the student's files in place, watches the program, and passes each request on:
 
 - `commands` runs a command of the command line, with `site_host` as its host.
 - `checklist` tests the cases of a task, and shows one of its `failed_runs` or `sample_runs`.
@@ -11,7 +11,6 @@ puts the student's files in place and watches the program. `requests` then passe
 `emulators.handout` builds the site itself.
 """
 
-from emulators.website.jobs import work
-from emulators.website.requests import answer
+from emulators.website.jobs import answer, work
 
 __all__ = ["answer", "work"]

@@ -41,8 +41,7 @@ def check_cases(request: Check, tell: UpdateCallback) -> Outcome:
         return Outcome(Verdict(text, OPEN, hint="Reload the page: the course may have changed."))
     if not request.cases:
         return Outcome(Verdict("There is nothing to check here.", OPEN))
-    unique_names = dict.fromkeys(request.cases)
-    cases = [checklist.cases[name] for name in unique_names]
+    cases = [checklist.cases[name] for name in dict.fromkeys(request.cases)]
     return checklist.check_and_summarize(cases, tell)
 
 
@@ -64,20 +63,15 @@ def _report_broken_course(error: UsageError) -> Outcome:
 def _get_checklist(lecture: int) -> _SiteChecklist:
     """Return the checklist of a lecture, which is the same one until a program changes."""
     folder = default_exercises_folder()
-    return _create_cached_checklist(lecture, folder, _hash_programs(folder))
+    programs = [(file.as_posix(), file.read_bytes()) for file in sorted(folder.rglob("*.py"))]
+    program_hash = hashlib.sha256(repr(programs).encode()).digest()
+    return _create_cached_checklist(lecture, folder, program_hash)
 
 
 @lru_cache(maxsize=1)
 def _create_cached_checklist(lecture: int, folder: Path, program_hash: bytes) -> _SiteChecklist:
     """Create a checklist. `program_hash` is a parameter only so that it is part of the key."""
     return _SiteChecklist(lecture, folder)
-
-
-def _hash_programs(folder: Path) -> bytes:
-    """Return a hash of the names and contents of all Python files in a folder."""
-    files = sorted(folder.rglob("*.py"))
-    contents = [(file.as_posix(), file.read_bytes()) for file in files]
-    return hashlib.sha256(repr(contents).encode()).digest()
 
 
 class _SiteChecklist(Checklist):

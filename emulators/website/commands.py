@@ -48,7 +48,6 @@ from emulators.website.site_page import render_site_page
 
 _MAX_EVENTS_OF_PLAIN_RUN = 2_000
 """The limit for the picture of a run that has neither a failure nor a score to explain."""
-_INTERRUPTED_STATUS = 130
 
 
 def run_command(request: Command | Options, tell: UpdateCallback = ignore_update) -> Outcome:
@@ -65,11 +64,16 @@ def run_command(request: Command | Options, tell: UpdateCallback = ignore_update
         except UsageError as error:
             print(f"{PROGRAM_NAME}: {error}", file=sys.stderr)
             return Outcome(_explain_usage_error(error, host.options))
+        if result == 0:
+            return Outcome(Verdict("The answer is in the log", OPEN))
         if isinstance(result, int):
-            return Outcome(_describe_exit_status(result))
+            return Outcome(Verdict("The command failed: see the log for details", BAD))
         ending, run = _attach_run(result)  # The recording of the run is in the temporary folder.
     ending = ending._replace(hint=to_sentences(ending.hint, *host.file_notes))
     return Outcome(build_verdict(ending, result.score), run, _convert_table(result))
+
+
+# -- performing the command
 
 
 def _perform(
@@ -82,7 +86,7 @@ def _perform(
         return _perform_with_options(request, host, tell)
     except KeyboardInterrupt:
         print("Interrupted", file=sys.stderr)
-        return _INTERRUPTED_STATUS
+        return 130  # as in a shell
     except SystemExit as system_exit:  # This is how ``--help`` ends, for example.
         if isinstance(system_exit.code, str):
             print(system_exit.code)
@@ -115,6 +119,9 @@ def _import_request_class(command: str) -> type[ProgramRequest]:
     return RunRequest
 
 
+# -- turning its result into data for the page
+
+
 def _explain_usage_error(error: UsageError, options: argparse.Namespace) -> Verdict:
     """Return the verdict on a command that could not be carried out.
 
@@ -126,13 +133,6 @@ def _explain_usage_error(error: UsageError, options: argparse.Namespace) -> Verd
     if isinstance(error, UnknownAlgorithm) and is_students_program and algorithm:
         return build_missing_class_verdict(RunConfig(options.lecture, algorithm))
     return build_error_verdict(error)
-
-
-def _describe_exit_status(status: int) -> Verdict:
-    """Return the verdict on a command that has only printed something."""
-    if status == 0:
-        return build_verdict(CommandSummary("The answer is in the log", OPEN))
-    return build_verdict(CommandSummary("The command failed: see the log for details", BAD))
 
 
 def _attach_run(result: CommandResult) -> tuple[CommandSummary, Run | None]:
@@ -184,7 +184,6 @@ def _replay(
 
 
 def _convert_table(result: CommandResult) -> Table | None:
-    """Return the table of a result in the form that the page reads, or None if it has none."""
     if result.table is None:
         return None
     rows = []

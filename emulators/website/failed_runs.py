@@ -1,4 +1,8 @@
-"""Builds the page for the run of a failed case, which opens at the failure and explains it."""
+"""Builds the page for the run of a failed case, which opens at the failure and explains it.
+
+While a case is tested, `collect_evidence` only notes how to repeat the run. `attach_failed_run`
+repeats it later, when the student already has the verdict.
+"""
 
 from __future__ import annotations
 
@@ -25,8 +29,6 @@ from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.website.handles import make_handle
 from emulators.website.site_page import render_site_page
-
-_STEP_BACK_HINT = "Step back through the run to see what led to it."
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -94,7 +96,7 @@ def attach_failed_run(result: CaseResult, evidence: Evidence, file: Path) -> Cas
     device_names = get_device_names(why)
     hint = with_names(result.hint, device_names)
     if not hint and run is not None and not has_chain(why):
-        hint = _STEP_BACK_HINT
+        hint = "Step back through the run to see what led to it."
     tracing_problem = "" if why is None else why.problem
     explanation = ""
     if run is None and why is not None and has_chain(why):

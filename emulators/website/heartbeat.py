@@ -82,10 +82,15 @@ class Heartbeat:
         self._loop_location = location
         if location == previous_location:
             return
+        if location is None:
+            self._send_update(IfStopped(None))
+            return
         if previous_location is None:
             self._show_pending_output()
-        verdict = None if location is None else _build_stop_verdict(location)
-        self._send_update(IfStopped(verdict))
+        line = _format_line(location)
+        text = f"Stopped in {line}, which kept running without sending, receiving or waiting"
+        place = Place(location.file, location.line)
+        self._send_update(IfStopped(Verdict(text, BAD, Unresponsive.hint, place)))
 
     def _show_pending_output(self) -> None:
         """Print the output that a stuck run is holding back, since it may never get to do so."""
@@ -115,13 +120,5 @@ def _find_program_line(frame: FrameType | None) -> SourceLocation | None:
 
 
 def _format_line(location: SourceLocation) -> str:
-    """Return a phrase such as "line 12 of program.py"."""
     _, _, file_name = location.file.rpartition("/")
     return f"line {location.line} of {file_name}"
-
-
-def _build_stop_verdict(location: SourceLocation) -> Verdict:
-    """Return the verdict to show if the student presses Stop while a loop is running here."""
-    line = _format_line(location)
-    text = f"Stopped in {line}, which kept running without sending, receiving or waiting"
-    return Verdict(text, BAD, Unresponsive.hint, Place(location.file, location.line))

@@ -38,7 +38,6 @@ _VERB_BY_MESSAGE_ACTION = {
     "duplicate": "duplicated",
     "repeat": "repeated",
 }
-"""The actions on one message, whose first event is about that message."""
 _SENTENCE_BY_ACTION = {
     "crash": "You crashed device {}",
     "restart": "You restarted device {}",
@@ -56,21 +55,16 @@ def act_in_run(request: Act, tell: UpdateCallback = ignore_update) -> Outcome:
     try:
         if request.step < 0:
             raise UsageError("there is no such step")
-        handle = _decode_handle(request.handle)
+        try:
+            handle = msgspec.json.decode(request.handle, type=RunHandle)
+        except msgspec.DecodeError:
+            raise UsageError("this run can only be watched") from None
         with Progress("Running"):
             return _execute(handle, request.step, str(request.action).strip(), tell)
     except UsageError as error:
         verdict = build_error_verdict(error)
         verdict.text = f"That cannot be done at step {request.step:,}: {verdict.text}"
         return Outcome(verdict, is_refusal=True)
-
-
-def _decode_handle(text: str) -> RunHandle:
-    """Decode the handle of a run. Raises `UsageError` for a run that has none."""
-    try:
-        return msgspec.json.decode(text, type=RunHandle)
-    except msgspec.DecodeError:
-        raise UsageError("this run can only be watched") from None
 
 
 def open_live_run(handle: RunHandle, tell: UpdateCallback) -> Outcome:
@@ -95,17 +89,6 @@ def _execute(handle: RunHandle, step: int, line: str, tell: UpdateCallback) -> O
     if line == "show":
         return _show_step(handle, step, note="", tell=tell)
     return _apply_action(handle, step, line, tell)
-
-
-@contextmanager
-def _open_stepper(config: RunConfig, step: int) -> Iterator[Stepper]:
-    """Context manager: provide a stepper at this step of a run, whose output is suppressed."""
-    prepare_data(config)
-    with suppress_output():
-        _, stepper = in_steps(config, source_lines=False)
-        with closing(stepper):
-            stepper.go_to(step)
-            yield stepper
 
 
 def _show_step(handle: RunHandle, step: int, note: str, tell: UpdateCallback) -> Outcome:
@@ -165,6 +148,17 @@ def _adopt_actions(handle: RunHandle, actions: Sequence[Action]) -> None:
     ]
 
 
+@contextmanager
+def _open_stepper(config: RunConfig, step: int) -> Iterator[Stepper]:
+    """Context manager: provide a stepper at this step of a run, whose output is suppressed."""
+    prepare_data(config)
+    with suppress_output():
+        _, stepper = in_steps(config, source_lines=False)
+        with closing(stepper):
+            stepper.go_to(step)
+            yield stepper
+
+
 def _build_outcome(
     run: RunWithActions, opening_step: int, notes: Sequence[str], tell: UpdateCallback
 ) -> Outcome:
@@ -179,28 +173,7 @@ def _build_outcome(
 
 
 # -- the effect of an action. In each function, `effects` are the events from the action on.
-
-
-def _is_on_one_message(action: Action) -> bool:
-    """Return whether an action names a message by its number, instead of a rule for many."""
-    return action.kind in _VERB_BY_MESSAGE_ACTION and action.subject != 0 and not action.details
-
-
-def _is_pick(action: Action) -> bool:
-    """Return whether an action chooses the message that is received next."""
-    return _is_on_one_message(action) and action.kind in ("pick", "deliver")
-
-
-def _find_receipt(effects: Sequence[EventRow]) -> EventRow | None:
-    """Return the event in which an action's message is received, or None if it never is.
-
-    `effects` are the events from the action on. The first of them identifies the message.
-    """
-    serial = effects[0].message
-    for event in effects:
-        if event.kind == "receive" and event.message == serial:
-            return event
-    return None
+# For an action on one message, the first of them identifies that message.
 
 
 def _find_first_shown_step(action: Action, effects: Sequence[EventRow], earliest: int) -> int:
@@ -212,15 +185,13 @@ def _find_first_shown_step(action: Action, effects: Sequence[EventRow], earliest
 
 
 def _choose_opening_step(entry: ShownAction, effects: Sequence[EventRow]) -> int:
-    """Return the step at which to open the run after an action: for a pick, at the receipt."""
     if not _is_pick(entry.action):
         return entry.first_shown_step
-    receipt = _find_receipt(effects)
+    receipt = _find_receipt(effects)  # A pick opens where its message is received.
     return effects[0].step if receipt is None else receipt.step
 
 
 def _describe_effect(action: Action, description: str, effects: Sequence[EventRow]) -> str:
-    """Tell the student in a sentence what they have done, given the events from the action on."""
     if _is_on_one_message(action):
         return _describe_message_action(action, effects)
     if action.kind == "cut":
@@ -237,10 +208,28 @@ def _describe_effect(action: Action, description: str, effects: Sequence[EventRo
 
 
 def _describe_message_action(action: Action, effects: Sequence[EventRow]) -> str:
-    """Tell the student what they have done to a message, which the first of the `effects` names."""
     event = effects[0]
     message = f"“{event.text}” from device {event.source} to device {event.destination}"
     sentence = f"You {_VERB_BY_MESSAGE_ACTION[action.kind]} {message}"
     if _is_pick(action) and _find_receipt(effects) is None:
         sentence += ", which never receives it"
     return sentence
+
+
+def _is_on_one_message(action: Action) -> bool:
+    """Return whether an action names a message by its number, instead of a rule for many."""
+    return action.kind in _VERB_BY_MESSAGE_ACTION and action.subject != 0 and not action.details
+
+
+def _is_pick(action: Action) -> bool:
+    """Return whether an action chooses the message that is received next."""
+    return _is_on_one_message(action) and action.kind in ("pick", "deliver")
+
+
+def _find_receipt(effects: Sequence[EventRow]) -> EventRow | None:
+    """Return the event in which an action's message is received, or None if it never is."""
+    serial = effects[0].message
+    for event in effects:
+        if event.kind == "receive" and event.message == serial:
+            return event
+    return None

@@ -12,7 +12,7 @@ import os
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.inspection.source import clear_line_cache
 from emulators.simulation import watchdog
@@ -34,7 +34,12 @@ _last_modification_time = 0.0
 
 def install_files(files: Mapping[str, str]) -> None:
     """Write a student's files, given by their paths, and restore those that are no longer given."""
-    _unload_student_modules()
+    # Forget the student's earlier files that an ordinary import has loaded.
+    student_paths = {os.path.abspath(path) for path in _original_contents}
+    for name, module in list(sys.modules.items()):
+        if name.startswith("exercises.") and getattr(module, "__file__", None) in student_paths:
+            del sys.modules[name]
+
     for path in files:
         if path not in _original_contents:
             _original_contents[path] = _read_if_exists(Path(path))
@@ -65,56 +70,13 @@ def _write_or_remove(file: Path, content: bytes | None) -> None:
         os.utime(file, (_last_modification_time, _last_modification_time))
 
 
-def _unload_student_modules() -> None:
-    """Remove from `sys.modules` the student's files that an ordinary import has loaded."""
-    student_paths = {os.path.abspath(path) for path in _original_contents}
-    for name, module in list(sys.modules.items()):
-        if name.startswith("exercises.") and getattr(module, "__file__", None) in student_paths:
-            del sys.modules[name]
-
-
-class _SavedNamespace(NamedTuple):
-    """A module or a class, with a copy of the attributes that it had when it was imported."""
-
-    owner: Any
-    attributes: dict[str, Any]
-
-    def has_changed(self) -> bool:
-        """Return whether a program has added, removed or replaced any attribute since then."""
-        return self._has_additions() or self._has_removals() or self._has_replacements()
-
-    def _has_additions(self) -> bool:
-        added_names = vars(self.owner).keys() - self.attributes.keys()
-        return any(not self._is_added_by_python(name) for name in added_names)
-
-    def _is_added_by_python(self, name: str) -> bool:
-        """Return whether a new attribute is one of Python's caches, or an imported submodule."""
-        is_cache = name.startswith("__") and not callable(vars(self.owner)[name])
-        return is_cache or f"{self.owner.__name__}.{name}" in sys.modules
-
-    def _has_removals(self) -> bool:
-        removed_names = self.attributes.keys() - vars(self.owner).keys()
-        # The loader lends a module its own `eval` and `exec`, and takes them away again.
-        return any(name not in vars(builtins) for name in removed_names)
-
-    def _has_replacements(self) -> bool:
-        """Return whether an attribute has another value, apart from a module's private caches."""
-        is_module = not isinstance(self.owner, type)
-        current_attributes = vars(self.owner)
-        for name, old_value in self.attributes.items():
-            if is_module and name.startswith("_"):
-                continue
-            if name in current_attributes and current_attributes[name] is not old_value:
-                return True
-        return False
-
-
 class ImportTracker:
     """Watches the modules that a program imports, because it shares them with all later ones."""
 
     def __init__(self) -> None:
         self._has_module_with_settings = False
-        self._namespaces_by_id: dict[int, _SavedNamespace] = {}
+        self._namespaces_by_id: dict[int, tuple[Any, dict[str, Any]]] = {}
+        """Each module or class, with a copy of the attributes that it had when it was imported."""
 
     def add(self, name: str, parts: Sequence[str]) -> None:
         """Take note of ``from name import parts``, where each part may be a submodule."""
@@ -135,11 +97,31 @@ class ImportTracker:
         classes = [value for value in vars(module).values() if isinstance(value, type)]
         for owner in (module, *classes):
             if id(owner) not in self._namespaces_by_id:
-                self._namespaces_by_id[id(owner)] = _SavedNamespace(owner, dict(vars(owner)))
+                self._namespaces_by_id[id(owner)] = (owner, dict(vars(owner)))
 
     @property
     def may_have_changed(self) -> bool:
         """Whether the program may have changed a module, so that a later one could notice."""
         if self._has_module_with_settings:
             return True
-        return any(namespace.has_changed() for namespace in self._namespaces_by_id.values())
+        return any(_has_changed(owner, saved) for owner, saved in self._namespaces_by_id.values())
+
+
+def _has_changed(owner: Any, saved: dict[str, Any]) -> bool:
+    """Return whether a program has added, removed or replaced an attribute of a module or class."""
+    current = vars(owner)
+    for name in current.keys() - saved.keys():
+        is_python_cache = name.startswith("__") and not callable(current[name])
+        # Importing a submodule adds it to its package, which is no change either.
+        if not is_python_cache and f"{owner.__name__}.{name}" not in sys.modules:
+            return True
+
+    # The loader lends a module its own `eval` and `exec`, and takes them away again.
+    if any(name not in vars(builtins) for name in saved.keys() - current.keys()):
+        return True
+
+    for name in saved.keys() & current.keys():
+        is_module_cache = not isinstance(owner, type) and name.startswith("_")
+        if not is_module_cache and current[name] is not saved[name]:
+            return True
+    return False

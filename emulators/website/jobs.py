@@ -1,4 +1,8 @@
-"""Does a job for the page: answers a request with the student's files in place, and watches it."""
+"""Answers the requests of the page.
+
+`work` does a whole job: it puts the student's files in place, and watches the program while
+`dispatch_request` passes the request to its handler. `answer` does only that last part.
+"""
 
 from __future__ import annotations
 
@@ -20,13 +24,19 @@ from emulators.website.heartbeat import Heartbeat
 from emulators.website.job_cleanup import ImportTracker, install_files
 from emulators.website.limits import BreakpointHook
 from emulators.website.line_tracker import LineTracker
-from emulators.website.messages import Outcome, Tainted
-from emulators.website.requests import dispatch_request, encode_message
+from emulators.website.messages import (
+    Act,
+    Ask,
+    Check,
+    Locate,
+    Outcome,
+    Request,
+    Tainted,
+    UpdateCallback,
+)
 
 HEARTBEAT = "SIGALRM"
 """The signal that the page's worker sends a few times a second."""
-_STDOUT_DESCRIPTOR = 1
-_STDERR_DESCRIPTOR = 2
 
 
 def work(request: str, files: str, tell: Callable[[str], object]) -> str:
@@ -81,8 +91,8 @@ def _run_watched(
 @contextmanager
 def _replace_standard_streams() -> Iterator[None]:
     """Context manager: make the input empty, and the output unbuffered so that Stop loses none."""
-    stdout = _open_unbuffered(_STDOUT_DESCRIPTOR)
-    stderr = _open_unbuffered(_STDERR_DESCRIPTOR)
+    stdout = _open_unbuffered(descriptor=1)
+    stderr = _open_unbuffered(descriptor=2)
     original_stdin = sys.stdin
     sys.stdin = io.TextIOWrapper(io.BytesIO(), encoding="utf-8")
     try:
@@ -96,3 +106,47 @@ def _open_unbuffered(descriptor: int) -> io.TextIOWrapper:
     """Return a text stream that writes to a file descriptor at once, and never closes it."""
     file = io.FileIO(descriptor, "w", closefd=False)
     return io.TextIOWrapper(file, encoding="utf-8", errors="backslashreplace", write_through=True)
+
+
+# -- passing a request to its handler
+
+
+def answer(request: str, tell: Callable[[str], object]) -> str:
+    """Answer a request with the files that are there, and return the outcome.
+
+    `tell` gets updates in the meantime. The request, the updates and the outcome are all JSON.
+    """
+    outcome = dispatch_request(request, lambda update: tell(encode_message(update)))
+    return encode_message(outcome)
+
+
+def dispatch_request(asked: str, tell: UpdateCallback) -> Outcome:
+    """Decode the JSON request `asked`, and return what its handler answers.
+
+    Each handler is imported only when it is needed, because imports are slow in a browser.
+    """
+    request = msgspec.json.decode(asked, type=Request)
+    if isinstance(request, Check):
+        from emulators.website.checklist import check_cases
+
+        return check_cases(request, tell)
+    if isinstance(request, Locate):
+        from emulators.website.checklist import locate_faulty_line
+
+        return locate_faulty_line(request)
+    if isinstance(request, Act):
+        from emulators.website.interactive_runs import act_in_run
+
+        return act_in_run(request, tell)
+    if isinstance(request, Ask):
+        from emulators.website.why_requests import answer_why
+
+        return answer_why(request)
+    from emulators.website.commands import run_command
+
+    return run_command(request, tell)
+
+
+def encode_message(message: object) -> str:
+    """Return an update or an outcome as the JSON that the page reads."""
+    return msgspec.json.encode(message).decode()

@@ -8,48 +8,33 @@ import random
 import socket
 import subprocess
 import sys
-from collections.abc import Callable, Sized
-from typing import NamedTuple, NoReturn
+from collections.abc import Sized
+from typing import NoReturn
 
 from emulators.base.errors import StudentError
 from emulators.base.source_locations import location_of_frame
 
-
-class _MissingFeature(NamedTuple):
-    """Something that a browser cannot do, with the functions that would need it."""
-
-    problem: str
-    hint: str
-    functions: list[tuple[object, str]]
-    """Each function is given by its module or class, and its name."""
-
-
-_MISSING_FEATURES = (
-    _MissingFeature(
-        problem="the browser has no real sockets",
-        hint="send messages with self.medium.send",
-        functions=[(socket.socket, "__init__"), (socket, "getaddrinfo")],
-    ),
-    _MissingFeature(
-        problem="the browser cannot start processes",
-        hint="do the work in the device itself, or in a threading.Thread",
-        functions=[(subprocess.Popen, "__init__"), (os, "fork"), (os, "system")],
-    ),
-    _MissingFeature(
-        problem="the browser has no real threads",
-        hint="use threading.Thread, which is simulated in a run",
-        functions=[(_thread, "start_new_thread")],
-    ),
-)
 _MAX_RECURSION_LIMIT = 50_000
 """Reporting an error from a depth of a million calls would take a minute."""
 
 
 def adapt_library() -> None:
     """Patch the standard library of this Python for the browser. This cannot be undone."""
-    for feature in _MISSING_FEATURES:
-        for owner, name in feature.functions:
-            setattr(owner, name, _make_refusing_function(feature))
+    _refuse_calls(
+        [(socket.socket, "__init__"), (socket, "getaddrinfo")],
+        problem="the browser has no real sockets",
+        hint="send messages with self.medium.send",
+    )
+    _refuse_calls(
+        [(subprocess.Popen, "__init__"), (os, "fork"), (os, "system")],
+        problem="the browser cannot start processes",
+        hint="do the work in the device itself, or in a threading.Thread",
+    )
+    _refuse_calls(
+        [(_thread, "start_new_thread")],
+        problem="the browser has no real threads",
+        hint="use threading.Thread, which is simulated in a run",
+    )
 
     # The browser's Python has 32 bits. With this, it draws from range(2**32) as any other does.
     vars(random)["len"] = _compute_length
@@ -62,13 +47,14 @@ def adapt_library() -> None:
     vars(sys)["setrecursionlimit"] = set_capped_recursion_limit
 
 
-def _make_refusing_function(feature: _MissingFeature) -> Callable[..., NoReturn]:
-    """Return a function that takes any arguments, and raises an error about a missing feature."""
+def _refuse_calls(functions: list[tuple[object, str]], problem: str, hint: str) -> None:
+    """Make some functions raise an error. Each is given by its module or class, and its name."""
 
     def refuse(*arguments: object, **options: object) -> NoReturn:
-        raise StudentError(feature.problem, feature.hint)
+        raise StudentError(problem, hint)
 
-    return refuse
+    for owner, name in functions:
+        setattr(owner, name, refuse)
 
 
 def _compute_length(values: Sized) -> int:

@@ -1,18 +1,21 @@
 """Does a run with a student's actions ahead of the student, for its page and its verdict.
 
-An ordinary run is done to its end. A live run has none, so its page goes only a little beyond the
-step at which it opens, and the player asks for the next page when it gets there.
+An ordinary run is done to its end, and a `ContinuationGuard` sees to it that it has one. A live run
+has none, so its page goes only a little beyond the step at which it opens, and the player asks for
+the next page when it gets there.
 """
 
 from __future__ import annotations
 
+import time
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
+from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.device_names import Names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM
-from emulators.base.outcomes import BAD, GOOD
+from emulators.base.outcomes import BAD, GOOD, NOT_FINISHED
 from emulators.checklists.verdicts import CommandSummary, summarize_command
 from emulators.cli.terminal.presenter import print_verdict
 from emulators.cli.terminal.run_summary import print_report
@@ -30,12 +33,13 @@ from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.untimed import UntimedTiming
+from emulators.simulation.timing.untimed_standstill import StandstillDetector
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import build_current_result
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.story import Story
-from emulators.website.continuation import ContinuationGuard
 from emulators.website.handles import MAX_SHOWN_EVENTS, HandleEdit, RunHandle
 from emulators.website.site_page import render_site_page
 
@@ -45,6 +49,8 @@ LIVE_STEPS_BEHIND = 150
 """The same for a live run, which gets a new page much more often."""
 LIVE_STEPS_AHEAD = 150
 """How many steps the page of a live run has after the one at which it opens."""
+BUDGET_SECONDS = 30.0
+"""The real time that a run may take after the last action."""
 
 
 class RunWithActions:
@@ -81,28 +87,7 @@ class RunWithActions:
             else:
                 self._run_to_end(run)
 
-    @property
-    def effects(self) -> Sequence[EventRow]:
-        """The events from the last action on."""
-        return self._story.rows[self._first_effect_row :]
-
-    @property
-    def device_names(self) -> Names:
-        """What the devices are called at the last step of the page."""
-        return collect_device_names(self._story.steps[-1].devices)
-
-    @property
-    def is_over(self) -> bool:
-        """Whether the run has come to an end."""
-        return self._final_result is not None
-
-    def _before_action(self, action: Action) -> None:
-        """At the last action, note where its effects begin, and see to it that the run will end."""
-        if action is not self._config.actions[-1]:
-            return
-        self._first_effect_row = len(self._recorder.rows)
-        if not self.handle.is_live:
-            self._guard = ContinuationGuard(self._emulator, was_live=self._config.is_live)
+    # -- doing the run
 
     def _run_to_end(self, run: Run) -> None:
         if not self._config.actions:  # Otherwise, the last action sets up the guard.
@@ -123,6 +108,14 @@ class RunWithActions:
         else:
             self._conclude_live_run()
             emulator.close()
+
+    def _before_action(self, action: Action) -> None:
+        """At the last action, note where its effects begin, and see to it that the run will end."""
+        if action is not self._config.actions[-1]:
+            return
+        self._first_effect_row = len(self._recorder.rows)
+        if not self.handle.is_live:
+            self._guard = ContinuationGuard(self._emulator, was_live=self._config.is_live)
 
     def _conclude_ended_run(self, result: Result) -> None:
         """Set the story, the score and the ending of a run that is over."""
@@ -153,6 +146,23 @@ class RunWithActions:
             hint, location = find_hint_and_location(emulator)
             ending = ending._replace(hint=hint, place=location)
         self.ending = _add_assumption_hint(ending, result, verdict)
+
+    # -- what the page gets
+
+    @property
+    def effects(self) -> Sequence[EventRow]:
+        """The events from the last action on."""
+        return self._story.rows[self._first_effect_row :]
+
+    @property
+    def device_names(self) -> Names:
+        """What the devices are called at the last step of the page."""
+        return collect_device_names(self._story.steps[-1].devices)
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the run has come to an end."""
+        return self._final_result is not None
 
     def render_page(self) -> str:
         """Return the page, with any failure explained. If the run is over, print its report."""
@@ -245,3 +255,52 @@ def _add_assumption_hint(
     if has_exception and ending.hint:
         hint += f"; {ending.hint}"
     return ending._replace(hint=hint)
+
+
+class ContinuationGuard:
+    """Watches a run from the student's last action on, and ends it in time.
+
+    The site runs to the end before it shows anything, and an action may keep a program from ever
+    finishing. Devices that wait forever are detected as in any run, and anything else is cut off.
+    A run that `was_live` already detects by itself that its devices are stuck.
+    """
+
+    def __init__(self, run: SteppingEmulator, was_live: bool = False) -> None:
+        self._emulator = run
+        self._was_live = was_live
+        self._deadline = time.monotonic() + BUDGET_SECONDS
+        run.stop_condition = self._stop_if_late
+        run.scheduler.after_step.append(self._after_task)
+        if was_live:
+            return
+        if isinstance(run.timing, UntimedTiming):
+            detector = StandstillDetector(run.timing)
+            run.timing.on_quiescent = lambda devices: detector.check()
+        else:
+            run.deadlock_detector.next_check_time = run.scheduler.now + QUIET_PERIOD
+
+    def build_verdict(self, result: Result) -> RunVerdict:
+        """Return the verdict on the run. If the run was cut off, the verdict says after what."""
+        verdict = verdict_of(result)
+        if result.ended == "interrupted":
+            return replace(verdict, headline=f"{NOT_FINISHED}: stopped after {BUDGET_SECONDS:g} s")
+        old_outcome = verdict.outcome_text
+        starts_with_outcome = bool(old_outcome) and verdict.headline.startswith(old_outcome)
+        if self._emulator.stopped_by == "moves" and starts_with_outcome:
+            new_outcome = f"{NOT_FINISHED}: stopped after {self._emulator.steps:,} steps"
+            headline = new_outcome + verdict.headline.removeprefix(old_outcome)
+            return replace(verdict, headline=headline, outcome_text=new_outcome)
+        return verdict
+
+    def _stop_if_late(self) -> bool:
+        """Stop the run if its time is up, and return whether it is."""
+        is_late = time.monotonic() >= self._deadline
+        if is_late:
+            self._emulator.scheduler.stop("interrupted")
+        return is_late
+
+    def _after_task(self, task: object) -> None:
+        """Keep deadlock detection on, which each fault switches off, and check the deadline."""
+        if not self._was_live:
+            self._emulator.detects_deadlock = not self._emulator.timing.is_scheduled
+        self._stop_if_late()

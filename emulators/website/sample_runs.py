@@ -27,7 +27,6 @@ _MAX_MESSAGES = 1_000
 """A run with more messages than this is not repeated for its picture."""
 _MAX_MESSAGES_IF_UNFINISHED = 30
 """The run of an unfinished program is stopped after this many messages."""
-_PASSED_DETAIL = "the program passed the checks"
 
 
 class _Drawbacks(NamedTuple):
@@ -78,11 +77,12 @@ class SampleRuns:
         """
         student_cases = [case for case in cases if not case.given]
         case = student_cases[0] if student_cases else cases[0]
-        best_config = self._find_best_config(cases, submission.name_of(case.algorithm))
+        samples = self._list_samples(cases, submission.name_of(case.algorithm))
         try:
             configs = [_build_fault_free_config(case, submission, _MAX_MESSAGES)]
-            if best_config is not None:
-                configs.insert(0, best_config)
+            if samples:
+                best_sample = min(samples, key=lambda sample: sample.drawbacks)
+                configs.insert(0, best_sample.config)
             # Prefer a run that shows the promised properties. But a case may stop its run before
             # they hold, or not ask for them at all, so the last resort is a run without them.
             checked_configs = [with_default_checks(config) for config in configs]
@@ -90,16 +90,9 @@ class SampleRuns:
         except Exception:  # The student must get the verdict, even without its picture.
             return None
 
-    def _find_best_config(self, cases: Sequence[CurrentCase], algorithm: str) -> RunConfig | None:
-        """Return the run of an algorithm in these cases that is easiest to follow, or None."""
-        samples = []
-        for case in cases:
-            sample = self._best_by_case.get(case.name)
-            if sample is not None and sample.config.algorithm == algorithm:
-                samples.append(sample)
-        if not samples:
-            return None
-        return min(samples, key=lambda sample: sample.drawbacks).config
+    def _list_samples(self, cases: Sequence[CurrentCase], algorithm: str) -> list[_Sample]:
+        samples = [self._best_by_case.get(case.name) for case in cases]
+        return [sample for sample in samples if sample and sample.config.algorithm == algorithm]
 
     def render_unfinished_run(self, case: CurrentCase, submission: Submission) -> Run | None:
         """Return a short run of the unfinished class of a case, or None if that sends nothing."""
@@ -158,6 +151,6 @@ def _render_sample(config: RunConfig, may_fail: bool) -> Run | None:
         if end.tone == BAD:
             return None
         if not end.lights:  # No property was checked, so only the cases have tested the program.
-            passed_end = replace(end, tone=GOOD, detail=_PASSED_DETAIL)
+            passed_end = replace(end, tone=GOOD, detail="the program passed the checks")
             story = replace(story, steps=(*earlier_steps, passed_end))
     return Run(render_site_page(story), handle=handle)

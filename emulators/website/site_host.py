@@ -17,7 +17,6 @@ from emulators.website.messages import Judged, UpdateCallback, ignore_update
 _USE_EDITOR = "on this site, you write in the editor and save your program from the File menu"
 _USE_SIMULATION = "on this site, the devices are simulated with --type sync or async"
 _USE_PICTURE = "on this site, you can step through any run in its picture"
-_GRADE_OWN_PROGRAM = "on this site, grade --lecture N tests your own program"
 _CANNOT_SAVE_FILES = "the site cannot save files to your computer"
 
 _ADVICE_BY_COMMAND = {
@@ -50,7 +49,7 @@ _ADVICE_BY_OPTION = {
     "hosts": _USE_SIMULATION,
     "index": _USE_SIMULATION,
     "cluster": "leave it out to run everything in your browser",
-    **dict.fromkeys(_INSTRUCTOR_OPTIONS, _GRADE_OWN_PROGRAM),
+    **dict.fromkeys(_INSTRUCTOR_OPTIONS, "on this site, grade --lecture N tests your own program"),
 }
 """The same for options, under the names that they have after parsing."""
 _OUTPUT_FILE_OPTIONS = ("html", "log", "json_file", "junit", "csv")
@@ -141,7 +140,6 @@ class SiteHost(Host):
 
 
 def _refuse_unavailable_options(command: str, options: argparse.Namespace) -> None:
-    """Raise `UsageError` if a command has an option or a network type that a browser lacks."""
     if getattr(options, "type", None) in REAL_PROCESS_TYPES:
         raise _make_installation_error(f"--type {options.type}", _USE_SIMULATION)
     if command == "run" and options.type is not None and options.type not in SIMULATED_TYPES:

@@ -71,7 +71,6 @@ def _iter_menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
 
 
 def _build_menus(step: Step, cache: _MenuCache) -> tuple[_Menu, ...]:
-    """Return the menu of each device at a step, from the cache where possible."""
     refusals_by_device: defaultdict[int, list[Refusal]] = defaultdict(list)
     for refusal in step.refusals:
         refusals_by_device[refusal.device].append(refusal)

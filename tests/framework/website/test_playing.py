@@ -206,7 +206,7 @@ def test_a_run_that_goes_on_and_on_is_cut_off_and_not_judged(write, monkeypatch,
     first = "        if self.index == 0: self.medium.send(NumberMessage(0, 0, 1))\n"
     write(RUN, f"{RUN}{first}        if {timeout}:\n            while True: {loop}\n")
     run = do(f"{LARGEST} --max-rounds 1000000000 --max-messages 1000000000")
-    monkeypatch.setattr("emulators.website.continuation.BUDGET_SECONDS", 0.02)
+    monkeypatch.setattr("emulators.website.run_with_actions.BUDGET_SECONDS", 0.02)
     outcome = act(run, 1, "drop", 1)
     assert said(outcome)[0] == "open"
     assert "Not finished: stopped after" in story(outcome).steps[-1].verdict
