@@ -17,7 +17,6 @@ from msgspec import Struct
 
 from emulators.course.declaration import Score
 from emulators.visualization.block_tree import Block
-from emulators.visualization.refusal import Refusal
 
 MESSAGE_STEP_KINDS = ("send", "receive", "undeliverable")
 """The kinds of events that are always a step. Any other step has a row that `begins_step`."""
@@ -203,6 +202,17 @@ class RequestView(Struct, frozen=True):
     but it is a released key of the JSON of a story."""
     also_offered_at: int | None = None
     """Another device whose menu lists the request."""
+
+
+class Refusal(Struct, frozen=True):
+    """The reason why an action on a device is not possible."""
+
+    device: int
+    action: str
+    """One of ``timeout``, ``pause`` and ``resume``, or ``request`` followed by a request's name."""
+    reason: str
+    about_values: bool = False
+    """Whether only the suggested values of a request are refused, so that others may work."""
 
 
 class Light(Struct, frozen=True):

@@ -13,11 +13,9 @@ from msgspec.structs import replace
 
 from emulators.base.device_names import Names, capitalize_first, list_devices, with_names
 from emulators.scenarios.actions import combine_partitions
-from emulators.visualization.description import DeviceView, RequestView, Step
-from emulators.visualization.refusal import Refusal
+from emulators.visualization.description import DeviceView, Refusal, RequestView, Step
 from emulators.visualization.sentences import collect_device_names
 
-_STOPPED_FLAGS = ("crashed", "failed", "ended")
 _NO_PARTITION = "there is no partition"
 
 
@@ -88,6 +86,18 @@ def _format_reason(reason: str, names: Names) -> str:
     return with_names(without_advice, names)
 
 
+# -- the entries, in the order of the menu
+
+
+def _offer_suggested_request(request: RequestView, step: Step) -> Offer:
+    offer = build_request_offer(request, request.values)
+    refusal = _collect_refusals(step, request.device).get(f"request {request.name}")
+    if refusal is None:
+        return offer
+    form_refusal = "" if refusal.about_values else refusal.reason
+    return replace(offer, refusal=refusal.reason, form_refusal=form_refusal)
+
+
 def build_request_offer(request: RequestView, values: Sequence[str]) -> Offer:
     """Return the menu entry for a request, given the text of a value for each of its fields."""
     value_by_field = dict(zip(request.fields, values, strict=True))
@@ -103,26 +113,7 @@ def _quote_if_needed(text: str) -> str:
     return text if text.isalpha() or is_plain_number else repr(text)
 
 
-def _offer_suggested_request(request: RequestView, step: Step) -> Offer:
-    """Return the entry for a request with its suggested values, disabled if it is refused."""
-    offer = build_request_offer(request, request.values)
-    refusal = _collect_refusals(step, request.device).get(f"request {request.name}")
-    if refusal is None:
-        return offer
-    form_refusal = "" if refusal.about_values else refusal.reason
-    return replace(offer, refusal=refusal.reason, form_refusal=form_refusal)
-
-
-def _describe_stop(view: DeviceView) -> str:
-    """Return a reason such as "it has crashed" if a device has stopped, or else ""."""
-    for flag in _STOPPED_FLAGS:
-        if flag in view.flags:
-            return f"it has {flag}"
-    return ""
-
-
 def _offer_timeout(view: DeviceView, refusals: Mapping[str, Refusal]) -> Offer:
-    """Return the entry that makes a device time out at once."""
     if stop_reason := _describe_stop(view):
         reason = stop_reason
     elif "paused" in view.flags:
@@ -132,21 +123,6 @@ def _offer_timeout(view: DeviceView, refusals: Mapping[str, Refusal]) -> Offer:
     else:
         reason = ""
     return Offer("Time out now", f"timeout {view.index}", refusal=reason)
-
-
-def _offer_faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Offer]:
-    """Return the entries to crash, to restart, and to either pause or resume a device."""
-    index = view.index
-    stop_reason = _describe_stop(view)
-    crash = Offer("Crash", f"crash {index}", refusal=stop_reason)
-    restart = Offer("Restart", f"restart {index}")
-    can_pause = "paused" not in view.flags and "pause" not in refusals
-    if can_pause:
-        pause_or_resume = Offer("Pause", f"pause {index}", refusal=stop_reason)
-    else:
-        resume_reason = refusals["resume"].reason if "resume" in refusals else ""
-        pause_or_resume = Offer("Resume", f"resume {index}", refusal=resume_reason)
-    return [crash, restart, pause_or_resume]
 
 
 def _offer_network_changes(step: Step, device: int) -> list[Offer]:
@@ -170,22 +146,37 @@ def _offer_network_changes(step: Step, device: int) -> list[Offer]:
 def _offer_move(step: Step, device: int, groups: Sequence[Sequence[int]]) -> Offer:
     """Return the entry that moves a device to the next group. Repeating it reaches every group."""
     title = "Move to the other side"
-    has_other_group = any(device not in group for group in groups)
-    if not has_other_group:
+    if all(device in group for group in groups):
         return Offer(title, f"move {device} to …", refusal=_NO_PARTITION)
 
-    current_index = _find_group_index(device, groups)
-    target_index = 0 if current_index is None else (current_index + 1) % len(groups)
+    own_indices = [index for index, group in enumerate(groups) if device in group]
+    target_index = (own_indices[0] + 1) % len(groups) if own_indices else 0
     target_group = groups[target_index]
-    is_other_side_ambiguous = current_index is None or len(groups) > 2
+    is_other_side_ambiguous = not own_indices or len(groups) > 2
     if is_other_side_ambiguous:
         names = collect_device_names(step.devices)
         title = f"Move to the side of {list_devices(target_group, names)}"
     return Offer(title, f"move {device} to {target_group[0]}")
 
 
-def _find_group_index(device: int, groups: Sequence[Sequence[int]]) -> int | None:
-    for index, group in enumerate(groups):
-        if device in group:
-            return index
-    return None
+def _offer_faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Offer]:
+    """Return the entries to crash, to restart, and to either pause or resume a device."""
+    index = view.index
+    stop_reason = _describe_stop(view)
+    crash = Offer("Crash", f"crash {index}", refusal=stop_reason)
+    restart = Offer("Restart", f"restart {index}")
+    can_pause = "paused" not in view.flags and "pause" not in refusals
+    if can_pause:
+        pause_or_resume = Offer("Pause", f"pause {index}", refusal=stop_reason)
+    else:
+        resume_reason = refusals["resume"].reason if "resume" in refusals else ""
+        pause_or_resume = Offer("Resume", f"resume {index}", refusal=resume_reason)
+    return [crash, restart, pause_or_resume]
+
+
+def _describe_stop(view: DeviceView) -> str:
+    """Return a reason such as "it has crashed" if a device has stopped, or else ""."""
+    for flag in ("crashed", "failed", "ended"):
+        if flag in view.flags:
+            return f"it has {flag}"
+    return ""

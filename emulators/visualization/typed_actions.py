@@ -1,10 +1,18 @@
-"""Carries out an action that the user has typed or chosen, and collects the feedback for it."""
+"""Carries out an action that the user has typed or chosen, and collects the feedback for it.
+
+An action applies to the run as the user sees it. The picture can be ahead of the run, so a crash or
+a restart may first have to let the run catch up.
+"""
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from contextlib import closing
+from itertools import takewhile
 from typing import NamedTuple
 
 from emulators.base.device_names import Names, with_names
+from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
 from emulators.runs.stepping.action_syntax import parse_action
@@ -12,7 +20,12 @@ from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import Action
-from emulators.visualization.crash_step import find_crash_step
+from emulators.simulation.faults.step_completion import find_interrupted_task
+from emulators.stand_ins.output_capture import suppress_output
+from emulators.visualization.annotations import describe_annotation_value
+from emulators.visualization.description import DeviceView, Step
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 
 
 class PerformedAction(NamedTuple):
@@ -55,3 +68,53 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
     warning = describe_untolerated_action(config, action)
     description = ShownNames(config, stepper).describe_action(action)
     return PerformedAction(action, description, side_effect or stepper.action_note, warning)
+
+
+def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
+    """Return the step at which a device can crash: the current one, or a later one of its turn.
+
+    A crash must not take back anything that has been shown, and nearly always it does not. But
+    messages that are received together are each shown with their effect, although the device
+    reaches a later effect only after it has answered the earlier messages. A key moment can also
+    rest on an answer that is still to be sent.
+    """
+    port = stepper.emulator.ports.get(device)
+    if stepper.ended or port is None or find_interrupted_task(port) is None:
+        return stepper.position
+
+    with suppress_output(), closing(Lookahead()) as lookahead, closing(stepper.clone()) as trial:
+        turn = [lookahead.describe_step(config, trial, trial.position, hurried=True)]
+        for number in range(trial.position + 1, trial.position + MAX_BATCH_STEPS):
+            step = lookahead.describe_step(config, trial, number, hurried=True)
+            if (step.number, step.actor, step.time) != (number, device, turn[0].time):
+                break
+            turn.append(step)
+        trial.go_to(turn[-1].number + 1)  # so that each crash opens a branch of its own
+        branch = trial.branch
+
+        def survives_crash(shown: Step) -> bool:
+            trial.go_to_branch(branch, shown.number)
+            try:
+                trial.do(f"crash {device}", as_shown=True)
+            except UsageError:  # The action itself will report that.
+                return True
+            crashed = lookahead.describe_step(config, trial, shown.number, hurried=True)
+            if _get_key_step(crashed) < _get_key_step(shown):
+                return False
+            return _read_values(crashed.devices[device]) == _read_values(shown.devices[device])
+
+        if len(turn) == 1 or survives_crash(turn[0]):
+            return stepper.position
+        index = bisect_left(turn, True, lo=1, key=survives_crash)
+        return turn[index].number if index < len(turn) else stepper.position
+
+
+def _get_key_step(step: Step) -> int:
+    return 0 if step.key_moment is None else step.key_moment.step
+
+
+def _read_values(view: DeviceView) -> list[str]:
+    """Return what the picture shows of a device: its annotations, or else its attributes."""
+    if view.marks:
+        return [describe_annotation_value(annotation) for annotation in view.marks]
+    return [line.text for line in takewhile(lambda line: not line.is_function, view.state)]

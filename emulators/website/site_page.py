@@ -9,9 +9,8 @@ from msgspec import Struct
 
 from emulators.explanation.answer import Why
 from emulators.export.html_page import render_story_page
-from emulators.visualization.description import Step
+from emulators.visualization.description import Refusal, Step
 from emulators.visualization.device_menu import Offer, list_offers
-from emulators.visualization.refusal import Refusal
 from emulators.visualization.story import Story
 
 ActionLabel = tuple[int, str, str]

@@ -24,9 +24,14 @@ from emulators.simulation.port import Port
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.visualization.description import DeviceView, EventRow, RequestView, RunningTimer
+from emulators.visualization.description import (
+    DeviceView,
+    EventRow,
+    Refusal,
+    RequestView,
+    RunningTimer,
+)
 from emulators.visualization.narration.scene import MAX_INSPECTED_DEVICES
-from emulators.visualization.refusal import Refusal
 
 
 class SuggestedRequest(NamedTuple):
