@@ -37,11 +37,20 @@ _LEAD_IN_STEPS = 24
 """How many steps are described up to a requested one, in case the user goes back from there."""
 _MAX_CACHED_STEPS = 5000
 _MAX_UNCHANGED_STEPS = 500
-_UNREPEATABLE_NOTE = "shown before the device acts: the run could not be repeated"
 
 
 class NoChange(UsageError):
     """Raised when the user asks for the next change in a live run that only keeps itself busy."""
+
+
+@dataclass
+class _Copy:
+    """The copy of the run that is ahead, and the narrator that observes it."""
+
+    emulator: SteppingEmulator
+    narrator: Narrator
+    is_over: bool = False
+    """Whether it has ended or waits for the user, and its last steps have been described."""
 
 
 @dataclass
@@ -69,11 +78,7 @@ class Lookahead:
         self._selected_device = NOBODY
         self._cached_steps: dict[int, Step] = {}
         self._fallback: _Fallback | None = None
-
-        # The copy of the run.
-        self._narrator: Narrator | None = None
-        self._emulator: SteppingEmulator | None = None
-        self._is_copy_over = False
+        self._copy: _Copy | None = None
         self._first_narrated_step = 0
         self._baseline_step = 0
         """The steps up to this one are only narrated so that later ones can be compared to them."""
@@ -95,8 +100,8 @@ class Lookahead:
             with listening_to_output(self._on_output), suppress_output():
                 self._run_copy_until(config, stepper, number, lead_in)
                 if number not in self._cached_steps:  # The run ends or waits before that step.
-                    assert self._emulator is not None
-                    number = self._emulator.steps + (1 if self._emulator.ended else 0)
+                    assert self._copy is not None
+                    number = self._copy.emulator.steps + (1 if self._copy.emulator.ended else 0)
                 if number not in self._cached_steps:
                     self._close_copy()
                     self._run_copy_until(config, stepper, number, lead_in)
@@ -115,8 +120,8 @@ class Lookahead:
             self._describe_without_copy(config, stepper)
         elif stepper.position not in self._cached_steps:
             with listening_to_output(self._on_output), suppress_output():
-                _, emulator = self._prepare_copy(config, stepper, stepper.position, _LEAD_IN_STEPS)
-                emulator.advance(self._first_narrated_step - 1)
+                copy = self._prepare_copy(config, stepper, stepper.position, _LEAD_IN_STEPS)
+                copy.emulator.advance(self._first_narrated_step - 1)
 
     def find_next_stop(
         self, config: RunConfig, stepper: Stepper, steps: range, stops: StepFilter
@@ -148,7 +153,7 @@ class Lookahead:
     @property
     def has_output(self) -> bool:
         """Whether a device in the lookahead copy of the run has printed anything."""
-        return self._narrator is not None and not self._narrator.output.is_empty
+        return self._copy is not None and not self._copy.narrator.output.is_empty
 
     def close(self) -> None:
         """End the copy of the run, and forget its steps. A later request starts a new copy."""
@@ -156,8 +161,8 @@ class Lookahead:
         self._close_copy()
 
     def _on_output(self, text: str, writer: FrameType) -> None:
-        if self._narrator is not None:
-            self._narrator.on_output(text, writer)
+        if self._copy is not None:
+            self._copy.narrator.on_output(text, writer)
 
     def _reset_if_branch_changed(self, stepper: Stepper) -> None:
         """Forget everything if the stepper has moved to another branch, or the user has acted."""
@@ -170,7 +175,7 @@ class Lookahead:
             self.rows = ()
             self._fallback = None
 
-    # -- the run itself
+    # -- the run itself, once the copy has diverged
 
     def _matches_real_run(self, step: Step, stepper: Stepper) -> bool:
         """Return whether a step of the run's lookahead copy equals the stepper's current step."""
@@ -197,7 +202,11 @@ class Lookahead:
         trace = stepper.trace
         emulator = stepper.emulator
         if self._fallback is None or self._fallback.trace is not trace:
-            self._fallback = self._start_fallback(config, stepper)
+            narrator = Narrator(self.student_calls, traces=False)
+            narrator.watch(emulator, config.declared_lecture.picture)
+            narrator.is_wanted = lambda number: number >= stepper.position
+            self._fallback = _Fallback(trace, narrator)
+
         narrator = self._fallback.narrator
         with emulator.watchdog:
             for index in range(self._fallback.events_read, len(trace)):
@@ -208,53 +217,44 @@ class Lookahead:
         self._fallback.events_read = len(trace)
         self.rows = narrator.rows
         self.files.update(narrator.inspector.files)
-        step = structs.replace(step, number=stepper.position, detail=_UNREPEATABLE_NOTE)
-        return apply_findings(step, self.findings)
 
-    def _start_fallback(self, config: RunConfig, stepper: Stepper) -> _Fallback:
-        """Return a narrator for the run itself, which describes only the stepper's current step."""
-        narrator = Narrator(self.student_calls, traces=False)
-        narrator.watch(stepper.emulator, config.declared_lecture.picture)
-        narrator.is_wanted = lambda number: number >= stepper.position
-        return _Fallback(stepper.trace, narrator)
+        detail = "shown before the device acts: the run could not be repeated"
+        step = structs.replace(step, number=stepper.position, detail=detail)
+        return apply_findings(step, self.findings)
 
     # -- the copy
 
     def _run_copy_until(
         self, config: RunConfig, stepper: Stepper, number: int, lead_in: int
     ) -> None:
-        """Advance the lookahead copy of the run until step `number` is described.
-
-        The last `lead_in` steps up to that step are cached.
-        """
-        if self._is_copy_over and self._narrator is not None and number > self._narrator.step_count:
+        """Advance the copy until step `number` is described. Cache `lead_in` steps up to that."""
+        if self._copy and self._copy.is_over and number > self._copy.narrator.step_count:
             return
-        narrator, emulator = self._prepare_copy(config, stepper, number, lead_in)
-        while (
-            narrator.last_settled_step < number and not emulator.ended and not emulator.is_waiting
-        ):
+        copy = self._prepare_copy(config, stepper, number, lead_in)
+        emulator = copy.emulator
+        while copy.narrator.last_settled_step < number:
+            if emulator.ended or emulator.is_waiting:
+                break
             emulator.advance(max(number, emulator.steps) + 1)
         branch_config = replace(config, actions=tuple(stepper.branch.actions))
         with emulator.watchdog:
-            self._collect_results(branch_config, narrator, emulator)
-            self._cache_finished_steps(narrator)
+            self._collect_results(branch_config, copy)
+            self._cache_finished_steps(copy)
 
     def _prepare_copy(
         self, config: RunConfig, stepper: Stepper, number: int, lead_in: int
-    ) -> tuple[Narrator, SteppingEmulator]:
+    ) -> _Copy:
         """Return a copy of the run that will describe the `lead_in` steps up to step `number`.
 
         The existing copy is reused, unless it has already passed that step.
         """
-        narrator = self._narrator
-        emulator = self._emulator
         baseline_step = number - lead_in
-        if narrator is not None and emulator is not None:
+        if self._copy is not None:
             # A copy that is far behind only counts the steps in between, without describing them.
-            if baseline_step > narrator.step_count:
+            if baseline_step > self._copy.narrator.step_count:
                 self._skip_to(stepper, baseline_step)
-            if number > max(self._baseline_step, narrator.last_settled_step):
-                return narrator, emulator
+            if number > max(self._baseline_step, self._copy.narrator.last_settled_step):
+                return self._copy
         self._close_copy()
         self._skip_to(stepper, baseline_step)
         return self._start_copy(config, stepper)
@@ -267,34 +267,28 @@ class Lookahead:
         self._baseline_step = baseline_step
         self._first_narrated_step = _find_step_before_batch(stepper, baseline_step + 1)
 
-    def _start_copy(self, config: RunConfig, stepper: Stepper) -> tuple[Narrator, SteppingEmulator]:
-        """Start a new copy of the stepper's branch, with a narrator that observes it."""
+    def _start_copy(self, config: RunConfig, stepper: Stepper) -> _Copy:
         narrator = Narrator(self.student_calls)
         narrator.may_quote_code = not runs_reference_solution(config)
         narrator.is_wanted = lambda number: number >= self._first_narrated_step
         emulator = stepper.new_emulator(narrator)
-        self._narrator = narrator
-        self._emulator = emulator
+        self._copy = _Copy(emulator, narrator)
         narrator.watch(emulator, config.declared_lecture.picture)
         narrator.scene.selected_device = self._selected_device
         if any(action.step == 0 for action in stepper.branch.actions):
             narrator.apply_initial_actions(partial(emulator.advance, 0, once=True))
-        return narrator, emulator
+        return self._copy
 
-    def _collect_results(
-        self, config: RunConfig, narrator: Narrator, emulator: SteppingEmulator
-    ) -> None:
-        """Store the events and findings of `emulator`, a copy of the run that executes ahead of it.
-
-        `narrator` observes that copy. If the copy has ended or waits for the user, the narrator
-        first describes the remaining steps.
-        """
-        if not self._is_copy_over:
+    def _collect_results(self, config: RunConfig, copy: _Copy) -> None:
+        """Store a copy's events and findings. If it is over, describe its remaining steps first."""
+        emulator = copy.emulator
+        narrator = copy.narrator
+        if not copy.is_over:
             if emulator.ended:
-                self._is_copy_over = True
+                copy.is_over = True
                 narrator.end()
             elif emulator.is_waiting:
-                self._is_copy_over = True
+                copy.is_over = True
                 narrator.describe_pending_steps()
         # Keep the results of an earlier copy that has run further, or has reached the verdict.
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
@@ -302,12 +296,13 @@ class Lookahead:
             self.findings = collect_findings(build_current_result(config, emulator), narrator)
         self.files.update(narrator.inspector.files)
 
-    def _cache_finished_steps(self, narrator: Narrator) -> None:
+    def _cache_finished_steps(self, copy: _Copy) -> None:
         """Move the steps that can no longer change from the narrator into the cache."""
         if len(self._cached_steps) > _MAX_CACHED_STEPS:
             self._cached_steps.clear()
+        narrator = copy.narrator
         for number in list(narrator.steps):
-            if self._is_copy_over or number <= narrator.last_settled_step:
+            if copy.is_over or number <= narrator.last_settled_step:
                 step = narrator.steps.pop(number)
                 # Steps up to the baseline were only narrated for later ones to be compared to.
                 is_complete = number > self._baseline_step or number == 0 or step.is_end
@@ -316,16 +311,12 @@ class Lookahead:
 
     def _close_copy(self) -> None:
         """End the copy of the run, if there is one. Its cached steps remain."""
-        emulator = self._emulator
-        narrator = self._narrator
-        self._emulator = None
-        self._narrator = None
-        self._is_copy_over = False
-        if emulator is not None:
+        copy = self._copy
+        self._copy = None
+        if copy is not None:
             with suppress_output():
-                emulator.close()
-        if narrator is not None:
-            narrator.stop_tracing()
+                copy.emulator.close()
+            copy.narrator.stop_tracing()
 
 
 def _find_step_before_batch(stepper: Stepper, number: int) -> int:
