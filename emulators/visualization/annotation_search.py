@@ -11,9 +11,7 @@ from contextlib import closing
 from itertools import pairwise, repeat
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.events.message_selectors import (
-    label_starts_with,
-)
+from emulators.events.message_selectors import label_starts_with
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.breakpoints import (
     CONDITION_EXAMPLES,
@@ -34,123 +32,6 @@ _MAX_STEPS_TO_ANNOTATION = 100
 _STEPS_PER_YIELD = 20
 _KEY_MOMENT = "key moment"
 NO_FURTHER_KEY_MOMENT = "There is no further key moment"
-
-
-def find_changed_annotations(step: Step) -> dict[str, str]:
-    """Return the search words for the annotations that a step changes, each with an explanation."""
-    explanations = {}
-    for device in step.devices:
-        for annotation in device.marks:
-            if annotation.changed:
-                explanations[_get_search_word(annotation)] = _explain_change(annotation)
-    if step.key_moment is not None and step.key_moment.step == step.number:
-        explanations[_KEY_MOMENT] = "the next key moment of the lecture"
-    return explanations
-
-
-def changes_annotation(step: Step, words: str) -> bool:
-    """Return whether a step changes what words such as ``leader`` or ``term 3`` name."""
-    if words.lower() == _KEY_MOMENT:
-        return _KEY_MOMENT in find_changed_annotations(step)
-    annotations = (mark for device in step.devices for mark in device.marks if mark.changed)
-    return any(_is_called(annotation, words) for annotation in annotations)
-
-
-def shows_message(step: Step, rows: Sequence[EventRow], words: str) -> bool:
-    """Return whether a step sends or receives a message whose label begins with these words."""
-    if step.event < 0:
-        return False
-    event = rows[step.event]
-    return bool(event.type) and label_starts_with(event.text, words)
-
-
-def _list_values(step: Step, words: str) -> list[str]:
-    annotations = step.devices[step.actor].marks
-    return [describe_annotation_value(mark) for mark in annotations if _is_called(mark, words)]
-
-
-def _is_called(annotation: Mark, words: str) -> bool:
-    if annotation.kind == "role":
-        return label_starts_with(annotation.text, words)
-    label = f"{annotation.name} {describe_annotation_value(annotation)}"
-    return label_starts_with(words, annotation.name) and label_starts_with(label, words)
-
-
-def _get_search_word(annotation: Mark) -> str:
-    """Return what a user types to search for an annotation: a role's text, or else its name."""
-    word = annotation.text if annotation.kind == "role" else annotation.name
-    return word.lower()
-
-
-def _explain_change(annotation: Mark) -> str:
-    if annotation.kind == "role":
-        return f"a device becomes {annotation.text}"
-    if annotation.kind == "holds":
-        return f"a device acquires “{annotation.name}”"
-    return f"“{annotation.name}” changes at a device"
-
-
-def iter_coming_steps(
-    config: RunConfig, stepper: Stepper, with_current: bool = False
-) -> Iterator[tuple[Step, Sequence[EventRow]]]:
-    """Yield each step after the current one, with the events so far, without advancing the run."""
-    first_number = stepper.position if with_current else stepper.position + 1
-    with closing(Lookahead()) as lookahead:
-        for number in range(first_number, stepper.position + _MAX_STEPS + 1):
-            step = lookahead.describe_step(config, stepper, number, hurried=True)
-            has_ended = step.number < number
-            if has_ended:
-                return
-            yield step, lookahead.rows
-
-
-def seek_key_moment(
-    config: RunConfig, stepper: Stepper, fallback: Iterable[int | None] | None = None
-) -> Iterator[int | None]:
-    """Yield None for each step that is passed, and then the number of the next key moment.
-
-    Raises `NoChange` if there is none. With a `fallback`, other steps will do: a run that has no
-    earlier key moment either is searched with that, and a live run goes on to where it comes to
-    rest or ends. No step is described, so this is much faster than other searches.
-    """
-    picture = config.declared_lecture.picture
-    if picture.key_moments is None:
-        yield from fallback or ()
-        raise NoChange("This algorithm has no key moments")
-
-    narrator = Narrator()
-    narrator.is_wanted = lambda number: False
-    with suppress_output():
-        copy = stepper.new_emulator(narrator)
-        narrator.watch(copy, picture)
-    try:
-        is_over = False
-        while not is_over and not (copy.is_live and copy.steps >= stepper.position + _MAX_STEPS):
-            with suppress_output():
-                copy.advance(copy.steps + _STEPS_PER_YIELD)
-                is_over = copy.ended or copy.is_waiting
-                if is_over:
-                    with copy.watchdog:
-                        narrator.describe_pending_steps()
-            for number in narrator.key_moments.steps:
-                if stepper.position < number < narrator.key_moments.first_open_step:
-                    yield number
-                    return
-            yield from repeat(None, _STEPS_PER_YIELD)
-        last_step = copy.steps + 1 if copy.ended else copy.steps
-    finally:
-        with suppress_output():
-            copy.close()
-        narrator.stop_tracing()
-
-    if not narrator.key_moments.steps:
-        yield from fallback or ()
-    if not is_over:
-        raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
-    if fallback is not None and stepper.has_been_live:
-        yield last_step
-        return
-    raise NoChange("No further key moment until you act" if copy.is_live else NO_FURTHER_KEY_MOMENT)
 
 
 def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
@@ -220,3 +101,122 @@ def _advise_on_failed_search(
     if alternatives:
         return f"try {', '.join(alternatives)}"
     return f"write a condition, {CONDITION_EXAMPLES}"
+
+
+def iter_coming_steps(
+    config: RunConfig, stepper: Stepper, with_current: bool = False
+) -> Iterator[tuple[Step, Sequence[EventRow]]]:
+    """Yield each step after the current one, with the events so far, without advancing the run."""
+    first_number = stepper.position if with_current else stepper.position + 1
+    with closing(Lookahead()) as lookahead:
+        for number in range(first_number, stepper.position + _MAX_STEPS + 1):
+            step = lookahead.describe_step(config, stepper, number, hurried=True)
+            if step.number < number:  # The run has ended.
+                return
+            yield step, lookahead.rows
+
+
+def seek_key_moment(
+    config: RunConfig, stepper: Stepper, fallback: Iterable[int | None] | None = None
+) -> Iterator[int | None]:
+    """Yield None for each step that is passed, and then the number of the next key moment.
+
+    Raises `NoChange` if there is none. With a `fallback`, other steps will do: a run that has no
+    earlier key moment either is searched with that, and a live run goes on to where it comes to
+    rest or ends. No step is described, so this is much faster than other searches.
+    """
+    picture = config.declared_lecture.picture
+    if picture.key_moments is None:
+        yield from fallback or ()
+        raise NoChange("This algorithm has no key moments")
+
+    narrator = Narrator()
+    narrator.is_wanted = lambda number: False
+    with suppress_output():
+        copy = stepper.new_emulator(narrator)
+        narrator.watch(copy, picture)
+    try:
+        is_over = False
+        while not is_over and not (copy.is_live and copy.steps >= stepper.position + _MAX_STEPS):
+            with suppress_output():
+                copy.advance(copy.steps + _STEPS_PER_YIELD)
+                is_over = copy.ended or copy.is_waiting
+                if is_over:
+                    with copy.watchdog:
+                        narrator.describe_pending_steps()
+            for number in narrator.key_moments.steps:
+                if stepper.position < number < narrator.key_moments.first_open_step:
+                    yield number
+                    return
+            yield from repeat(None, _STEPS_PER_YIELD)
+        last_step = copy.steps + 1 if copy.ended else copy.steps
+    finally:
+        with suppress_output():
+            copy.close()
+        narrator.stop_tracing()
+
+    if not narrator.key_moments.steps:
+        yield from fallback or ()
+    if not is_over:
+        raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
+    if fallback is not None and stepper.has_been_live:
+        yield last_step
+        return
+    raise NoChange("No further key moment until you act" if copy.is_live else NO_FURTHER_KEY_MOMENT)
+
+
+# -- what a search word matches
+
+
+def find_changed_annotations(step: Step) -> dict[str, str]:
+    """Return the search words for the annotations that a step changes, each with an explanation."""
+    explanations = {}
+    for device in step.devices:
+        for annotation in device.marks:
+            if annotation.changed:
+                explanations[_get_search_word(annotation)] = _explain_change(annotation)
+    if step.key_moment is not None and step.key_moment.step == step.number:
+        explanations[_KEY_MOMENT] = "the next key moment of the lecture"
+    return explanations
+
+
+def _explain_change(annotation: Mark) -> str:
+    if annotation.kind == "role":
+        return f"a device becomes {annotation.text}"
+    if annotation.kind == "holds":
+        return f"a device acquires “{annotation.name}”"
+    return f"“{annotation.name}” changes at a device"
+
+
+def changes_annotation(step: Step, words: str) -> bool:
+    """Return whether a step changes what words such as ``leader`` or ``term 3`` name."""
+    if words.lower() == _KEY_MOMENT:
+        return _KEY_MOMENT in find_changed_annotations(step)
+    annotations = (mark for device in step.devices for mark in device.marks if mark.changed)
+    return any(_is_called(annotation, words) for annotation in annotations)
+
+
+def shows_message(step: Step, rows: Sequence[EventRow], words: str) -> bool:
+    """Return whether a step sends or receives a message whose label begins with these words."""
+    if step.event < 0:
+        return False
+    event = rows[step.event]
+    return bool(event.type) and label_starts_with(event.text, words)
+
+
+def _list_values(step: Step, words: str) -> list[str]:
+    annotations = step.devices[step.actor].marks
+    return [describe_annotation_value(mark) for mark in annotations if _is_called(mark, words)]
+
+
+def _is_called(annotation: Mark, words: str) -> bool:
+    if annotation.kind == "role":
+        return label_starts_with(annotation.text, words)
+    label = f"{annotation.name} {describe_annotation_value(annotation)}"
+    return label_starts_with(words, annotation.name) and label_starts_with(label, words)
+
+
+def _get_search_word(annotation: Mark) -> str:
+    """Return what a user types to search for an annotation: a role's text, or else its name."""
+    word = annotation.text if annotation.kind == "role" else annotation.name
+    return word.lower()

@@ -72,6 +72,9 @@ class InvalidAnnotationError(ValueError):
     """An appearance is malformed. The message tells its author what it should look like."""
 
 
+# -- parsing an appearance
+
+
 def parse_annotations(appearance: object, devices: int | None = None) -> tuple[Mark, ...]:
     """Return the annotations in the result of ``appearance()``, or raise `InvalidAnnotationError`.
 
@@ -112,7 +115,6 @@ def _reject_unknown_devices(annotations: Iterable[Mark], device_count: int) -> N
 
 
 def _parse_entry(kind: str, entry: Any, bold: bool) -> list[Mark]:
-    """Return the annotations in one entry of an appearance, such as ``"values": {"term": 4}``."""
     annotations = _KINDS[kind].parse(entry)
     if kind == "role" and bold:
         return [replace(annotation, bold=True) for annotation in annotations]
@@ -223,11 +225,18 @@ def _make_sort_key(value: object) -> tuple[int, str]:
     return len(text), text
 
 
-def format_annotation_value(value: object) -> str:
-    """Return a value as a short text of one line. None becomes a dash."""
-    if value is None:
-        return NO_VALUE
-    return format_phrase(value)
+def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
+    """Combine the annotations that a lecture has `declared` with a device's `own` ones.
+
+    If two annotations have the same kind and name, the device's wins.
+    """
+    annotations_by_key = {
+        (annotation.kind, annotation.name): annotation for annotation in (*declared, *own)
+    }
+    return tuple(annotations_by_key.values())
+
+
+# -- counting
 
 
 def count_cells(mark: Mark) -> int:
@@ -250,11 +259,6 @@ def has_held_item(annotations: Iterable[Mark]) -> bool:
     return any(annotation.kind == "holds" for annotation in annotations)
 
 
-def describe_annotation_value(annotation: Mark) -> str:
-    """Return what an annotation shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
-    return get_kind(annotation).describe(annotation)
-
-
 def count_items(annotation: Mark) -> int:
     """Return an annotation's number, or count its devices or cells: of a log, the final ones."""
     if annotation.kind == "cells":
@@ -262,6 +266,21 @@ def count_items(annotation: Mark) -> int:
     if annotation.text.isdecimal():
         return int(annotation.text)
     return get_kind(annotation).measure(annotation) or 0
+
+
+# -- words
+
+
+def format_annotation_value(value: object) -> str:
+    """Return a value as a short text of one line. None becomes a dash."""
+    if value is None:
+        return NO_VALUE
+    return format_phrase(value)
+
+
+def describe_annotation_value(annotation: Mark) -> str:
+    """Return what an annotation shows, without its name, such as ``2 of 5`` or ``{0, 2}``."""
+    return get_kind(annotation).describe(annotation)
 
 
 def describe_briefly(annotation: Mark) -> str | None:
@@ -342,19 +361,7 @@ def _summarize_cells(annotation: Mark) -> str | None:
     return " ".join(text for text in [annotation.name, *texts] if text)
 
 
-def _leave_out(_annotation: Mark) -> None:
-    """Return None. `_KINDS` uses this function to leave a kind out of an output."""
-
-
-def merge_annotations(declared: Iterable[Mark], own: Iterable[Mark]) -> tuple[Mark, ...]:
-    """Combine the annotations that a lecture has `declared` with a device's `own` ones.
-
-    If two annotations have the same kind and name, the device's wins.
-    """
-    annotations_by_key = {
-        (annotation.kind, annotation.name): annotation for annotation in (*declared, *own)
-    }
-    return tuple(annotations_by_key.values())
+# -- what a step has changed
 
 
 def flag_changes(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...]:
@@ -367,7 +374,6 @@ def flag_changes(before: Iterable[Mark], now: Iterable[Mark]) -> tuple[Mark, ...
 
 
 def _flag_change(old_annotation: Mark | None, annotation: Mark) -> Mark:
-    """Return an annotation with `changed` and `new` set, if it differs from the old one."""
     if old_annotation == annotation:
         return annotation
     if old_annotation is None:
@@ -380,9 +386,8 @@ def _flag_change(old_annotation: Mark | None, annotation: Mark) -> Mark:
     if is_log(annotation) and not annotation.is_set:
         return _flag_log_changes(old_annotation, annotation)
     if annotation.kind == "cells":
-        return replace(
-            annotation, changed=True, new=tuple(_find_new_cells(old_annotation, annotation))
-        )
+        new_cells = _find_new_cells(old_annotation, annotation)
+        return replace(annotation, changed=True, new=tuple(new_cells))
     return replace(annotation, changed=True, new=())
 
 
@@ -430,6 +435,13 @@ def _find_new_cells(old_annotation: Mark, annotation: Mark) -> list[int]:
         else:
             new_indices.append(index)
     return new_indices
+
+
+# -- the table of kinds
+
+
+def _leave_out(_annotation: Mark) -> None:
+    """Return None. `_KINDS` uses this function to leave a kind out of an output."""
 
 
 _KINDS = {

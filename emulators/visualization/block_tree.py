@@ -27,7 +27,6 @@ Chain = Sequence[tuple[str, str]]
 """The blocks of a device from the genesis block on, each as its name and that of its parent."""
 
 _NO_MINER = -1
-_HASH = re.compile("[0-9a-f]{8,}")
 _SHOWN_HASH_DIGITS = 4
 
 _BLOCK_WIDTH = 3.7
@@ -38,17 +37,8 @@ _LEFT_MARGIN = 2.9
 """The space for the count of the blocks that are not shown."""
 _TOP_MARGIN = LINE_HEIGHT + 0.15
 """The space for the holders of the blocks in the first row."""
-_RIGHT_TRIM = 0.3
-"""The last column does not need the whole gap that follows the other columns."""
 _TEXT_PADDING = 0.2
 _HOLDER_GAP = 0.05
-_HOLDERS_TOP = -LINE_HEIGHT - 0.1
-_ELBOW_DISTANCE = 0.45
-"""How far before a block the line from its parent turns up or down."""
-_STUB_SHORTENING = 0.4
-"""How much shorter the line to a block is if its parent is not shown."""
-_HIDDEN_COUNT_RIGHT = _LEFT_MARGIN - 0.6
-_HIDDEN_COUNT_TOP = LINE_HEIGHT + 0.25
 
 
 class _GridSize(NamedTuple):
@@ -126,6 +116,9 @@ def assign_rows(tree: Sequence[Block]) -> dict[str, int]:
     return rows
 
 
+# -- drawing
+
+
 @lru_cache(maxsize=64)
 def draw_trees(tree: tuple[Block, ...]) -> tuple[Tile, ...]:
     """Draw the newest blocks of a tree in several sizes, the largest first."""
@@ -147,9 +140,10 @@ def _draw_tree(tree: Sequence[Block], rows: Mapping[str, int], grid: _GridSize) 
         shapes += shift_shapes(_draw_block(block), *corner)
     if hidden_count := len(tree) - len(visible_blocks):
         counter = draw_hidden_count(hidden_count)
-        x = max(0, _HIDDEN_COUNT_RIGHT - counter.width)
-        shapes += shift_shapes(counter.shapes, x, _HIDDEN_COUNT_TOP)
-    width = _LEFT_MARGIN + _COLUMN_PITCH * grid.columns - _RIGHT_TRIM
+        x = max(0, _LEFT_MARGIN - 0.6 - counter.width)
+        shapes += shift_shapes(counter.shapes, x, LINE_HEIGHT + 0.25)
+    # The last column does not need the whole gap that follows the other columns.
+    width = _LEFT_MARGIN + _COLUMN_PITCH * grid.columns - 0.3
     return Tile(width, _ROW_PITCH * grid.rows, tuple(shapes))
 
 
@@ -174,8 +168,8 @@ def _place_blocks(
 def _draw_line_from_parent(corner: Point, parent_corner: Point | None) -> tuple[Shape, ...]:
     """Connect two blocks, given by their upper left corners. A hidden parent gets a short stub."""
     if parent_corner is None:
-        parent_corner = Point(corner.x - _COLUMN_PITCH + _STUB_SHORTENING, corner.y)
-    elbow_x = corner.x - _ELBOW_DISTANCE
+        parent_corner = Point(corner.x - _COLUMN_PITCH + 0.4, corner.y)
+    elbow_x = corner.x - 0.45  # where the line turns up or down
     points = [
         Point(parent_corner.x + _BLOCK_WIDTH, parent_corner.y),
         Point(elbow_x, parent_corner.y),
@@ -188,14 +182,15 @@ def _draw_line_from_parent(corner: Point, parent_corner: Point | None) -> tuple[
 
 def _draw_block(block: Block) -> tuple[Shape, ...]:
     """Draw a block with its upper left corner at the origin, and its holders above it."""
-    name = block.name[:_SHOWN_HASH_DIGITS] if _HASH.fullmatch(block.name) else block.name
+    is_hash = re.fullmatch("[0-9a-f]{8,}", block.name)
+    name = block.name[:_SHOWN_HASH_DIGITS] if is_hash else block.name
     label = fit_text(name, _BLOCK_WIDTH - _TEXT_PADDING, bold=True)
     fill = get_device_color(block.miner)
     holders = _draw_holders(block.holders)
     return (
         make_box((0, 0, _BLOCK_WIDTH, _BLOCK_HEIGHT), corner_radius=0.25, fill=fill),
         make_centered_text(label, _BLOCK_WIDTH / 2, _BLOCK_HEIGHT / 2, ink="on_color", bold=True),
-        *shift_shapes(holders.shapes, 0, _HOLDERS_TOP),
+        *shift_shapes(holders.shapes, 0, -LINE_HEIGHT - 0.1),
     )
 
 

@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 from emulators.base.time_units import seconds
 from emulators.events import causality
 from emulators.visualization.columns import ColumnLayout
-from emulators.visualization.description import MESSAGE_STEP_KINDS, NO_ROW, EventRow
+from emulators.visualization.description import MESSAGE_STEP_KINDS, NO_ROW, NOBODY, EventRow
 from emulators.visualization.partitions import Groups, Partition, combine_splits, parse_split
 
 NETWORK_EVENTS = frozenset(
@@ -36,7 +36,6 @@ MIN_CROWD_SIZE = 13
 _MAX_LANES = 32
 """With more devices than this, a diagram folds those that are not involved into one lane."""
 _INITIALLY_UNFOLDED = (0, 1, 2, 3, 4, 5)
-_NO_DEVICE = -1
 _NO_PARTITION = Partition()
 
 _SPAN_BEGUN_BY_EVENT = {
@@ -140,7 +139,6 @@ class EventIndex:
             self._add(event)
 
     def _add(self, event: EventRow) -> None:
-        """Append an event, and bring every part of the index up to date."""
         row = len(self.rows)
         self.rows.append(event)
         kind = event.kind
@@ -151,8 +149,11 @@ class EventIndex:
             self._begin_arrow(row, event)
         elif kind in ("receive", "lose"):
             self._end_arrow(row, event)
-        elif kind == "cut":
-            self._add_cut(row, event)
+        elif kind == "cut":  # A device has saved its state for a snapshot.
+            name = f"snapshot {_get_last_word(event.text)}"
+            cut = Span("cut", event.device, start=row, end=row, text=name)
+            self.spans.append(cut)
+            self.cuts.append(cut)
         elif kind == "round":
             self.rounds.append(row)
         elif kind in ("partition", "heal"):
@@ -170,11 +171,10 @@ class EventIndex:
         return self.lanes[device]
 
     def _begin_arrow(self, row: int, event: EventRow) -> None:
-        """Add the arrow of a message that is sent or duplicated."""
         arrow = Arrow(
             message=event.message,
-            source=_NO_DEVICE if event.source is None else event.source,
-            destination=_NO_DEVICE if event.destination is None else event.destination,
+            source=NOBODY if event.source is None else event.source,
+            destination=NOBODY if event.destination is None else event.destination,
             start=row,
             origin=row,
             fate=UNDELIVERABLE if event.kind == "undeliverable" else IN_TRANSIT,
@@ -208,13 +208,6 @@ class EventIndex:
             arrow.fate = RECEIVED if event.kind == "receive" else LOST
             self._in_transit_by_start.pop(arrow.start, None)
 
-    def _add_cut(self, row: int, event: EventRow) -> None:
-        """Record that a device has saved its state for a snapshot."""
-        name = f"snapshot {_get_last_word(event.text)}"
-        cut = Span("cut", event.device, start=row, end=row, text=name)
-        self.spans.append(cut)
-        self.cuts.append(cut)
-
     def _update_spans(self, row: int, event: EventRow) -> None:
         """End and begin the spans of an event's device, and record which are open after it."""
         open_spans = self._open_spans[-1]
@@ -230,7 +223,6 @@ class EventIndex:
         self._open_spans.append(open_spans)
 
     def _apply_network_change(self, row: int) -> None:
-        """Update the partitions for an event that splits or heals the network."""
         event = self.rows[row]
         self._network_change_rows.append(row)
         split = parse_split(event.text)

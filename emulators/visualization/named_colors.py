@@ -33,8 +33,6 @@ _COLORS_BY_NAME = {
     "darkred": "#9c2b2f",
     "gold": "#e3b505",
 }
-_DARK_TEXT = "#111111"
-_LIGHT_TEXT = "#ffffff"
 
 
 def parse_color(name: str) -> str:
@@ -54,7 +52,7 @@ def choose_text_color(color: str) -> str:
     luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
     contrast_with_black = (luminance + 0.05) / 0.05
     contrast_with_white = 1.05 / (luminance + 0.05)
-    return _DARK_TEXT if contrast_with_black > contrast_with_white else _LIGHT_TEXT
+    return "#111111" if contrast_with_black > contrast_with_white else "#ffffff"
 
 
 def _linearize(channel: float) -> float:

@@ -59,6 +59,7 @@ class Partition(Struct, frozen=True):
         """
         if len(set(labels)) < len(labels):
             labels = [str(index) for index in range(len(labels))]
+        # The most detailed name comes first.
         names = self._list_group_names(labels) if self.groups else self._list_cut_names(labels)
         for name in names:
             if measure_rounded(name, bold=True) <= _MAX_NAME_WIDTH:
@@ -66,11 +67,7 @@ class Partition(Struct, frozen=True):
         return names[-1]
 
     def _list_group_names(self, labels: Sequence[str]) -> list[str]:
-        """Return names that describe the groups, the most detailed one first."""
-        members = []
-        for group in self.groups:
-            group_labels = [labels[device] for device in group]
-            members.append(" ".join(group_labels))
+        members = [" ".join(labels[device] for device in group) for group in self.groups]
         sizes = [str(len(group)) for group in self.groups]
         return [
             f"partition {' | '.join(members)}",
@@ -79,7 +76,6 @@ class Partition(Struct, frozen=True):
         ]
 
     def _list_cut_names(self, labels: Sequence[str]) -> list[str]:
-        """Return names that describe the cut links, the most detailed one first."""
         noun = "cut links" if len(self.cuts) > 1 else "cut link"
         links = ", ".join(f"{labels[first]}–{labels[second]}" for first, second in self.cuts)
         return [f"{noun} {links}", f"{len(self.cuts)} cut links"]

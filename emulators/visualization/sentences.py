@@ -29,7 +29,9 @@ _DEVICE_ACTIONS = frozenset({"timeout", "crash", "restart", "pause", "resume"})
 _NETWORK_ACTIONS = frozenset({"heal", "lose", "delay", "duplicate", "corrupt"})
 _LABELED_ACTIONS = _DEVICE_ACTIONS | _NETWORK_ACTIONS
 """The kinds of events that a diagram labels with their short form if the user has caused them."""
-_IDENTIFIER = re.compile(r"[^\W\d]\w*")
+
+
+# -- names, and sentences in general
 
 
 def collect_device_names(devices: Iterable[DeviceView]) -> dict[int, str]:
@@ -58,12 +60,6 @@ def to_plain_text(sentence: Iterable[Part]) -> str:
     return "".join(part.text for part in sentence)
 
 
-@lru_cache(maxsize=256)
-def _parse_template(template: str) -> list[tuple[str, str | None]]:
-    """Split a format string into pairs of a literal text and the placeholder after it, if any."""
-    return [(text, placeholder) for text, placeholder, _, _ in Formatter().parse(template)]
-
-
 def fill_template(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
     """Build a sentence by replacing each placeholder in a template with one or several parts."""
     sentence: list[Part] = []
@@ -77,6 +73,12 @@ def fill_template(template: str, parts: Mapping[str, Part | Sentence]) -> Senten
         else:
             sentence.extend(value)
     return capitalize(sentence)
+
+
+@lru_cache(maxsize=256)
+def _parse_template(template: str) -> list[tuple[str, str | None]]:
+    """Split a format string into pairs of a literal text and the placeholder after it, if any."""
+    return [(text, placeholder) for text, placeholder, _, _ in Formatter().parse(template)]
 
 
 def capitalize(parts: Iterable[Part]) -> Sentence:
@@ -107,6 +109,9 @@ def highlight_devices(text: str, names: Names) -> Sentence:
         device = NOBODY if piece.device is None else piece.device
         parts.append(Part(piece.text, device))
     return capitalize(parts)
+
+
+# -- the sentences for events
 
 
 def build_event_sentence(event: EventRow, names: Names, template: str = "") -> Sentence:
@@ -225,7 +230,7 @@ def _describe_receivers(sends: Sequence[EventRow], device_count: int, names: Nam
 
 def _name_message_kind(send: EventRow) -> str:
     """Return the first word of a message or else the name of its class, without "Message"."""
-    first_word = _IDENTIFIER.match(send.text)
+    first_word = re.match(r"[^\W\d]\w*", send.text)
     kind = first_word.group() if first_word else send.type
     if kind == "Message":
         return kind

@@ -1,5 +1,8 @@
 """A story is the description of all steps of a run. It can be played without the program.
 
+`build_narrated_story` takes the steps from a narrator, `assemble_story` adds what follows from
+them, and `illustrate_story` adds what only the HTML page needs.
+
 The fields of these classes are read by player/src/description.ts, so their names must not change.
 """
 
@@ -91,13 +94,30 @@ def build_narrated_story(
     title: str, about: str, narrator: Narrator, findings: RunFindings
 ) -> Story:
     """Return the story of a run that a narrator has observed to its end."""
-    steps = []
-    for step in narrator.steps.values():
-        step_with_key_moment = narrator.key_moments.add_to(step)
-        steps.append(apply_findings(step_with_key_moment, findings))
+    steps = [
+        apply_findings(narrator.key_moments.add_to(step), findings)
+        for step in narrator.steps.values()
+    ]
     story = assemble_story(title, about, tuple(steps), narrator.rows)
     sources = _collect_excerpts(steps, narrator.inspector.files)
     return replace(story, sources=sources, start=_choose_opening_step(steps, findings))
+
+
+def _collect_excerpts(steps: Iterable[Step], paths: Mapping[str, str]) -> tuple[Excerpt, ...]:
+    """Return an excerpt of each file in which a device stops. `paths` maps file names to paths."""
+    line_numbers_by_file: dict[str, set[int]] = {}
+    for step in steps:
+        for view in step.devices:
+            if view.place is not None:
+                line_numbers_by_file.setdefault(view.place.file, set()).add(view.place.line)
+
+    excerpts = []
+    for file, line_numbers in sorted(line_numbers_by_file.items()):
+        first = max(1, min(line_numbers) - _CONTEXT_LINES)
+        last = max(line_numbers) + _CONTEXT_LINES
+        lines = cached_source_lines(paths[file])[first - 1 : last]
+        excerpts.append(Excerpt(file, first, tuple(shorten(line.rstrip("\n")) for line in lines)))
+    return tuple(excerpts)
 
 
 def _choose_opening_step(steps: Sequence[Step], findings: RunFindings) -> int:
@@ -154,7 +174,6 @@ def illustrate_story(story: Story) -> Story:
 
 
 def _iter_indicator_wordings(steps: Iterable[Step]) -> Iterator[list[list[Label]]]:
-    """Yield the alternative wordings of each step's indicator."""
     cached_indicator_lines = cache(list_indicator_lines)
     for step in steps:
         if step.failure is None:
@@ -165,7 +184,6 @@ def _iter_indicator_wordings(steps: Iterable[Step]) -> Iterator[list[list[Label]
 
 
 def _build_failure_step(story: Story) -> Step | None:
-    """Return the step at which a story fails, with the failure as its headline, or None."""
     for step in story.steps:
         if is_failure_step(step):
             return promote_failure_to_headline(step, story.rows)
@@ -173,7 +191,6 @@ def _build_failure_step(story: Story) -> Step | None:
 
 
 def _iter_boards(story: Story) -> Iterator[Board]:
-    """Yield the picture of the network at each step."""
     arrows = [arrow for arrow in story.arrows if arrow.fate != UNDELIVERABLE]
     start_rows = [arrow.start for arrow in arrows]
     end_rows = sorted(arrow.end for arrow in arrows if arrow.end is not None)
@@ -186,31 +203,6 @@ def _iter_boards(story: Story) -> Iterator[Board]:
 
 
 def _iter_pills(story: Story) -> Iterator[Pill | None]:
-    """Yield the picture of the message in each row, or None for a row without a message."""
     device_count = len(story.steps[-1].devices)
     for event in story.rows:
-        if event.source is None:
-            yield None
-        else:
-            yield build_pill(event.text, event.marks, device_count)
-
-
-def _collect_excerpts(steps: Iterable[Step], paths: Mapping[str, str]) -> tuple[Excerpt, ...]:
-    """Return an excerpt of each file in which a device stops. `paths` maps file names to paths."""
-    line_numbers_by_file: dict[str, set[int]] = {}
-    for step in steps:
-        for view in step.devices:
-            if view.place is not None:
-                line_numbers_by_file.setdefault(view.place.file, set()).add(view.place.line)
-    return tuple(
-        _read_excerpt(file, paths[file], line_numbers)
-        for file, line_numbers in sorted(line_numbers_by_file.items())
-    )
-
-
-def _read_excerpt(file: str, path: str, line_numbers: set[int]) -> Excerpt:
-    """Return the part of a file that spans some lines, with context before and after them."""
-    first = max(1, min(line_numbers) - _CONTEXT_LINES)
-    last = max(line_numbers) + _CONTEXT_LINES
-    lines = cached_source_lines(path)[first - 1 : last]
-    return Excerpt(file, first, tuple(shorten(line.rstrip("\n")) for line in lines))
+        yield None if event.source is None else build_pill(event.text, event.marks, device_count)

@@ -38,12 +38,6 @@ BADGE_PADDING = 0.9
 _MIN_BOLD_BADGE_PADDING = 0.6
 _MIN_BADGE_PADDING = 0.4
 _DOT_PADDING = 0.3
-
-_UNDERLINE_INSET = 0.1
-_UNDERLINE_OFFSET = 0.06
-_HIGHLIGHT_OFFSET = 0.04
-_HIGHLIGHT_EXTRA_HEIGHT = 0.14
-"""A highlight is moved down and made taller, so that it includes the underline."""
 _ROUNDING_TOLERANCE = 0.001
 
 
@@ -59,21 +53,7 @@ Rows = tuple[Tile, ...]
 """Tiles that are meant to stand below each other, such as the lines of a text."""
 
 
-def shift_shapes(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ...]:
-    """Return copies of the shapes that are moved right by `x` and down by `y`."""
-    if x == 0 and y == 0:
-        return tuple(shapes)
-    return tuple(_shift_shape(shape, x, y) for shape in shapes)
-
-
-def _shift_shape(shape: Shape, x: float, y: float) -> Shape:
-    numbers = list(shape.at)
-    # A box or a disc has only one point. Its other numbers are lengths, which must not change.
-    coordinate_count = 2 if shape.kind in ("box", "disc") else len(numbers)
-    for index in range(0, coordinate_count, 2):
-        numbers[index] = round(numbers[index] + x, 2)
-        numbers[index + 1] = round(numbers[index + 1] + y, 2)
-    return replace(shape, at=tuple(numbers))
+# -- the basic tiles
 
 
 def measure_rounded(text: str, bold: bool = False) -> float:
@@ -172,17 +152,15 @@ def highlight(tile: Tile, is_changed: bool = True, rim: float = 0.12) -> Tile:
     """
     if not is_changed:
         return tile
-    bounds = (
-        -rim,
-        _HIGHLIGHT_OFFSET - rim,
-        tile.width + 2 * rim,
-        tile.height + rim + _HIGHLIGHT_EXTRA_HEIGHT,
-    )
+    # The background is moved down and made taller, so that it includes the underline.
+    bounds = (-rim, 0.04 - rim, tile.width + 2 * rim, tile.height + rim + 0.14)
     background = make_box(bounds, corner_radius=0.2, fill="lit")
-    y = tile.height + _UNDERLINE_OFFSET
-    ends = (_UNDERLINE_INSET, y, tile.width - _UNDERLINE_INSET, y)
-    underline = Shape("line", ends, ink="text", width=0.12)
+    y = tile.height + 0.06
+    underline = Shape("line", (0.1, y, tile.width - 0.1, y), ink="text", width=0.12)
     return Tile(tile.width, tile.height, (background, *tile.shapes, underline))
+
+
+# -- combining tiles
 
 
 def join_horizontally(tiles: Sequence[Tile], gap: float = TILE_GAP) -> Tile:
@@ -225,3 +203,20 @@ def flow_tiles(tiles: Iterable[Tile], width: float, gap: float = TILE_GAP) -> Ro
         lines[-1].append(tile)
         free_width -= tile.width + gap
     return tuple(join_horizontally(line, gap) for line in lines)
+
+
+def shift_shapes(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ...]:
+    """Return copies of the shapes that are moved right by `x` and down by `y`."""
+    if x == 0 and y == 0:
+        return tuple(shapes)
+    return tuple(_shift_shape(shape, x, y) for shape in shapes)
+
+
+def _shift_shape(shape: Shape, x: float, y: float) -> Shape:
+    numbers = list(shape.at)
+    # A box or a disc has only one point. Its other numbers are lengths, which must not change.
+    coordinate_count = 2 if shape.kind in ("box", "disc") else len(numbers)
+    for index in range(0, coordinate_count, 2):
+        numbers[index] = round(numbers[index] + x, 2)
+        numbers[index + 1] = round(numbers[index + 1] + y, 2)
+    return replace(shape, at=tuple(numbers))

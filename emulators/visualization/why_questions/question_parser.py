@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Callable, Hashable, Iterator, Sequence
+from itertools import takewhile
 
 from emulators.base.device_names import NO_NAMES, Names, device_name
 from emulators.base.usage_error import UsageError, closest_match
@@ -34,8 +35,6 @@ _MISSING_QUESTION = re.compile(rf"not (?:device )?(?P<device>{_NUMBER}) (?P<name
 """As in ``not 1 Grant``."""
 _DEVICE_QUESTION = re.compile(rf"(?:device ?\[?)?(?P<device>{_NUMBER})\]?(?:[ .](?P<value>.+))?")
 """As in ``1``, ``1 table[5]`` or ``device[1].term``."""
-_KEYWORDS = ("message", "not", "device")
-_EXAMPLES = "why 1 table[5], why 1, why message 7, why not 7"
 _MAX_LISTED_NAMES = 8
 
 
@@ -56,7 +55,9 @@ def parse_question(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
     if match := _IGNORED_QUESTION.fullmatch(question):
         if match["serial"]:
             return subjects.ignored(_parse_serial(match["serial"], past_rows))
-        return subjects.ignored(_get_current_serial(step, past_rows))
+        if step.event < 0:
+            raise UsageError("this step has no message; name one, as in: why not 7")
+        return subjects.ignored(past_rows[step.event].message)
     if match := _MISSING_QUESTION.fullmatch(question):
         view = _get_device_view(int(match["device"]), step)
         return subjects.missing(view.index, match["name"])
@@ -68,7 +69,7 @@ def parse_question(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
 
     # A question that names no device is about the one that acts in this step.
     first_word, _, _ = question.partition(" ")
-    if step.actor == NOBODY or first_word in _KEYWORDS:
+    if step.actor == NOBODY or first_word in ("message", "not", "device"):
         raise _make_syntax_error(question)
     return _parse_value(question, step.devices[step.actor], past_rows)
 
@@ -80,7 +81,8 @@ def parse_device_index(text: str) -> int | None:
 
 
 def _make_syntax_error(text: str) -> UsageError:
-    return UsageError(f"cannot ask about {format_annotation_value(text)!r}; try: {_EXAMPLES}")
+    examples = "why 1 table[5], why 1, why message 7, why not 7"
+    return UsageError(f"cannot ask about {format_annotation_value(text)!r}; try: {examples}")
 
 
 def _parse_serial(digits: str, rows: Sequence[EventRow]) -> int:
@@ -91,13 +93,6 @@ def _parse_serial(digits: str, rows: Sequence[EventRow]) -> int:
         hint = f"the messages so far are 1 to {last}" if last else "none has been sent so far"
         raise UsageError(f"there is no message {serial}; {hint}")
     return serial
-
-
-def _get_current_serial(step: Step, rows: Sequence[EventRow]) -> int:
-    """Return the number of a step's message. Raises `UsageError` if the step has none."""
-    if step.event < 0:
-        raise UsageError("this step has no message; name one, as in: why not 7")
-    return rows[step.event].message
 
 
 def _get_device_view(index: int, step: Step) -> DeviceView:
@@ -137,7 +132,6 @@ def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subje
 
 
 def _format_names(view: DeviceView) -> str:
-    """List the first few names that can be asked about, for an error message."""
     names = list_askable_names(view)
     if len(names) > _MAX_LISTED_NAMES:
         names = [*names[:_MAX_LISTED_NAMES], "…"]
@@ -266,19 +260,11 @@ def choose_receipt_subject(serial: int, receiver: DeviceView) -> Subject:
     If an attribute or an annotation has changed, the question is why the message was sent.
     Otherwise it is why the message was ignored.
     """
-    attribute_lines = _count_attribute_lines(receiver.state)
-    has_changed_attribute = any(change.line < attribute_lines for change in receiver.changed)
+    attributes = list(takewhile(lambda line: not line.is_function, receiver.state))
+    has_changed_attribute = any(change.line < len(attributes) for change in receiver.changed)
     if has_changed_attribute or any(annotation.changed for annotation in receiver.marks):
         return subjects.message(serial)
     return subjects.ignored(serial)
-
-
-def _count_attribute_lines(state: Sequence[StateLine]) -> int:
-    """Count the lines of a state that come before those of the running functions."""
-    for index, line in enumerate(state):
-        if line.is_function:
-            return index
-    return len(state)
 
 
 # From a subject back to words

@@ -34,7 +34,6 @@ _MESSAGE_KINDS = (*_ORIGIN_KINDS, "receive", "lose")
 _RESULT_KINDS = ("enter", "respond", "cut", "todo", "fail")
 """The outcomes that a device brings about itself."""
 _FAULT_KINDS = ("lose", "undeliverable", "crash", "restart", "fail")
-_IN_TRANSIT = "{message} from {from} is still on its way to {to}"
 
 
 class Reteller:
@@ -139,20 +138,7 @@ class Reteller:
         If it has asked to enter or begun an operation, those are its unanswered requests, or the
         answers that have not arrived. Otherwise they are the newest messages to it that have not.
         """
-        asking_devices = set()
-        all_requests = set()
-        open_requests: dict[int | None, list[EventRow]] = {}
-        for row in self._rows:
-            if row.kind in ("ask", "invoke", "enter", "respond", "refuse", "restart"):
-                open_requests[row.device] = []
-            if row.kind in ("ask", "invoke"):
-                asking_devices.add(row.device)
-            elif row.kind == "send" and row.device in asking_devices:
-                open_requests[row.device].append(row)
-                all_requests.add(row.message)
-            elif row.kind != "lose":
-                asking_devices.discard(row.device)
-
+        open_requests, all_requests = self._collect_requests()
         mail = [send for send in self._sends.values() if send.destination == device]
         missing = []
         for request in open_requests.get(device, []):
@@ -171,6 +157,26 @@ class Reteller:
         newest_mail = (self._fates[send.message] for send in reversed(mail))
         return missing or list(takewhile(lambda row: row.kind != "receive", newest_mail))
 
+    def _collect_requests(self) -> tuple[dict[int | None, list[EventRow]], set[int]]:
+        """Return the sends of each device's open requests, and the numbers of all requests ever.
+
+        A request is a message that a device sends right after it asks to enter or invokes.
+        """
+        asking_devices = set()
+        all_requests = set()
+        open_requests: dict[int | None, list[EventRow]] = {}
+        for row in self._rows:
+            if row.kind in ("ask", "invoke", "enter", "respond", "refuse", "restart"):
+                open_requests[row.device] = []
+            if row.kind in ("ask", "invoke"):
+                asking_devices.add(row.device)
+            elif row.kind == "send" and row.device in asking_devices:
+                open_requests[row.device].append(row)
+                all_requests.add(row.message)
+            elif row.kind != "lose":
+                asking_devices.discard(row.device)
+        return open_requests, all_requests
+
     def _make_entries(self, events: Iterable[EventRow]) -> list[WhyStep]:
         return [
             WhyStep(
@@ -188,8 +194,10 @@ class Reteller:
     def _describe_fate(self, fate: EventRow) -> Sentence:
         if fate.kind == "receive":
             return self._describe_event(fate, self._describe_step(fate.step))
-        template = _IN_TRANSIT if fate.kind in ("send", "duplicate") else ""
-        return build_event_sentence(fate, self._names, template)
+        if fate.kind in ("send", "duplicate"):
+            template = "{message} from {from} is still on its way to {to}"
+            return build_event_sentence(fate, self._names, template)
+        return build_event_sentence(fate, self._names)
 
     def _describe_event(self, event: EventRow, step: Step) -> Sentence:
         """Return the headline of an event's step, unless a fault or another device has taken it."""
