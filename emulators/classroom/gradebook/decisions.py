@@ -136,7 +136,6 @@ def _find_name_mistakes(names: Iterable[str], students: Sequence[Student]) -> It
 
 
 def _find_decision_mistakes(table: Any) -> Iterator[str]:
-    """Yield a message for each mistake in the TOML table about one student."""
     if not isinstance(table, dict):
         yield "write a table with total, add or file, and the reason"
         return
@@ -177,17 +176,15 @@ def format_table_header(submission: str, encoding: str = "utf-8") -> str:
 
     The instructor copies it from a terminal, so characters that `encoding` lacks are escaped.
     """
-    key = "".join(_escape_for_toml(character, encoding) for character in submission)
+    key = ""
+    for character in submission:
+        if not character.isprintable() or not character.encode(encoding, "ignore"):
+            key += f"\\U{ord(character):08X}"
+        elif character in '"\\':
+            key += f"\\{character}"
+        else:
+            key += character
     return f'[students."{key}"]'
-
-
-def _escape_for_toml(character: str, encoding: str) -> str:
-    """Return a character as it is written in a quoted TOML key, in a text of this encoding."""
-    if not character.isprintable() or not character.encode(encoding, "ignore"):
-        return f"\\U{ord(character):08X}"
-    if character in '"\\':
-        return f"\\{character}"
-    return character
 
 
 # -- the names of students
@@ -208,10 +205,6 @@ def find_students(name: str, students: Sequence[Student]) -> list[Student]:
     return [student for student in students if normal_name.casefold() in _list_aliases(student)]
 
 
-def _normalize(name: str) -> str:
-    return unicodedata.normalize("NFC", name)
-
-
 def _list_aliases(student: Student) -> list[str]:
     """Return all names by which the instructor may refer to a student, casefolded."""
     # On Windows, earlier releases replaced these characters in the name of a submission.
@@ -225,6 +218,10 @@ def _list_aliases(student: Student) -> list[str]:
         windows_name,
     )
     return [_normalize(alias).casefold() for alias in aliases]
+
+
+def _normalize(name: str) -> str:
+    return unicodedata.normalize("NFC", name)
 
 
 def describe_mismatch(name: str, found: Sequence[Student], students: Sequence[Student]) -> str:

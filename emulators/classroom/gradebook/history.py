@@ -31,8 +31,6 @@ from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
 
 _NO_GRADE = "no grade"
-_EARLIER_RELEASE = "earlier"
-"""Stands for the framework of a release that kept no history."""
 
 
 class _Basis(msgspec.Struct):
@@ -94,7 +92,7 @@ class GradeHistory:
         with contextlib.suppress(OSError, ValueError, LookupError, TypeError):
             result = json.loads(self._store.get_result_path(job).read_bytes())
             if "timed_out" not in result:  # This key is as old as the history.
-                basis.framework = _EARLIER_RELEASE
+                basis.framework = "earlier"  # It stands for any release that kept no history.
             # Another digest proves nothing, since releases differ in the files that they select.
             if result["digest"] == job.entry.digest:
                 basis.files = basis.decided_files = self._files[name]
@@ -123,13 +121,8 @@ class GradeHistory:
         if change := self._describe_change(grade, old, new):
             concerns[Concern.CHANGED] = change
 
-        if decision and not _has_new_decision(old, new):
-            new.decided_files = old.decided_files
-        elif (
-            decision and (decision.total is not None or decision.add > 0) and old.files != new.files
-        ):
-            # Either may have come first. A deduction is taken to be for the late file.
-            new.decided_files = None
+        if decision:
+            new.decided_files = _find_decided_files(decision, old, new)
         if new.decided_files != new.files:
             verb = "has" if new.decided_files else "may have"
             earned = sum(grade.by_case.values())
@@ -188,6 +181,17 @@ class GradeHistory:
                 raise UsageError(f"cannot write {self._log}: {error.strerror}") from None
         self._previous.update(self._current)
         self.save()
+
+
+def _find_decided_files(decision: Decision, old: _Basis, new: _Basis) -> str | None:
+    """Return the hash of the files that a decision was made about, or None if that is unknown."""
+    if not _has_new_decision(old, new):
+        return old.decided_files
+    # If the files are new too, either may have come first. A deduction is taken to be for the
+    # late file.
+    if old.files != new.files and (decision.total is not None or decision.add > 0):
+        return None
+    return new.files
 
 
 def _list_reasons(old: _Basis, new: _Basis) -> list[str]:

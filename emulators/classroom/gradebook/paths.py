@@ -76,7 +76,7 @@ def _choose_free_path(
     option: str,
     requested_path: Path | None,
     default_path: Path,
-    find_other_lecture: Callable[[Path], str],
+    find_other_lecture: Callable[[Path], str | None],
 ) -> Path:
     """Return the path for an option. Raises `UsageError` if it has another lecture's grades.
 
@@ -99,31 +99,28 @@ def _choose_free_path(
     return path
 
 
-def _find_other_lecture_in_gradebook(lecture: int, cases: Sequence[Case], path: Path) -> str:
-    """Return a text such as ``lecture 42`` if a gradebook is another lecture's, or else ``""``."""
+def _find_other_lecture_in_gradebook(lecture: int, cases: Sequence[Case], path: Path) -> str | None:
+    """Return a text such as ``lecture 42`` if a gradebook is another lecture's."""
     rows = read_gradebook(path)
     if not rows:
-        return ""
+        return None
     for row in rows:
         if match := re.match(r"\d+", row.get("lecture", "")):
             number = match.group()
-            return "" if number == str(lecture) else f"lecture {number}"
+            return None if number == str(lecture) else f"lecture {number}"
 
     # Without a column that names the lecture, at least half of the cases must be this lecture's.
     case_columns = set(rows[0]).difference(LEADING_COLUMNS)
     shared_columns = case_columns.intersection(case.name.lower() for case in cases)
     if len(shared_columns) < min(len(case_columns), len(cases)) / 2:
         return "another lecture"
-    return ""
+    return None
 
 
-def _find_other_lecture_in_results(lecture: int, folder: Path) -> str:
-    """Return a text such as ``lecture 42`` if a folder has only other lectures' results.
-
-    The text is empty if the folder has a result for `lecture`, or no results at all.
-    """
+def _find_other_lecture_in_results(lecture: int, folder: Path) -> str | None:
+    """Return a text such as ``lecture 42`` if a folder has only other lectures' results."""
     if not folder.is_dir():
-        return ""
+        return None
     other_lectures = []
     for file in folder.glob("*.json"):
         try:
@@ -131,6 +128,6 @@ def _find_other_lecture_in_results(lecture: int, folder: Path) -> str:
         except (OSError, ValueError, LookupError, TypeError):
             continue  # the file is not a result
         if stored_lecture == lecture:
-            return ""
+            return None
         other_lectures.append(stored_lecture)
-    return f"lecture {other_lectures[0]}" if other_lectures else ""
+    return f"lecture {other_lectures[0]}" if other_lectures else None

@@ -1,6 +1,7 @@
 """Computes a student's row in the gradebook from their result and the instructor's decision.
 
-Besides the points, a row has a note for the instructor and a comment for the student.
+Besides the points, a row has a note for the instructor, the concerns for which they should check
+the grade, and a comment for the student.
 """
 
 from __future__ import annotations
@@ -8,11 +9,11 @@ from __future__ import annotations
 import textwrap
 from dataclasses import replace
 
+from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord
-from emulators.classroom.gradebook.concerns import find_concerns
 from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.grades import Concern, Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.reports.student_project import StudentProject
@@ -44,17 +45,25 @@ def compute_grade(
     if status is Status.NEEDS_A_LOOK and record.verdicts:
         grade = replace(grade, note=f"{grade.note}; as it is, it gets {format_total(report)}")
     if status is Status.GRADED:
-        project = StudentProject(record.lecture, record.file)
-        case_notes = [project.rewrite_text(note) for note in report.notes]
+        case_notes = [_use_student_paths(note, record) for note in report.notes]
         full_note = _join_notes([grade.note, *case_notes])
-        grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
+        grade = replace(grade, concerns=_find_concerns(record, report), note=full_note)
     if decision is not None:
         grade = _apply_decision(grade, decision)
     return grade
 
 
+def _determine_status(record: GradingRecord) -> Status:
+    if record.trouble:
+        return Status.NOT_GRADED
+    if record.needs_a_look:
+        return Status.NEEDS_A_LOOK
+    if record.file or record.verdicts:
+        return Status.GRADED
+    return Status.NO_PROGRAM
+
+
 def _apply_decision(grade: Grade, decision: Decision) -> Grade:
-    """Return a grade as the instructor's decision changes it."""
     if decision.total is not None:
         # A total that is set by hand settles whatever the grader has left open.
         note = grade.note.removeprefix(f"{grade.status}: ")
@@ -70,17 +79,21 @@ def _apply_decision(grade: Grade, decision: Decision) -> Grade:
     )
 
 
-def _determine_status(record: GradingRecord) -> Status:
-    if record.trouble:
-        return Status.NOT_GRADED
-    if record.needs_a_look:
-        return Status.NEEDS_A_LOOK
-    if record.file or record.verdicts:
-        return Status.GRADED
-    return Status.NO_PROGRAM
+def _join_notes(notes: list[str]) -> str:
+    return "; ".join(note for note in notes if note)
 
 
-# -- the note for the instructor
+def _use_student_paths(text: str, record: GradingRecord) -> str:
+    """Replace the grader's paths in a text with those that the student knows."""
+    return StudentProject(record.lecture, record.file).rewrite_text(text)
+
+
+def _shorten_reason(reason: str, record: GradingRecord) -> str:
+    first_line, _, _ = _use_student_paths(reason, record).partition("\n")
+    return first_line
+
+
+# -- the note and the concerns, for the instructor
 
 
 def compose_note(record: GradingRecord) -> str:
@@ -99,8 +112,7 @@ def compose_note(record: GradingRecord) -> str:
         reasons = [problem, *offences]
         if record.timed_out:
             reasons.append("a limit on real time was reached, so grading again may help")
-        project = StudentProject(record.lecture, record.file)
-        return f"{status}: {project.rewrite_text(_join_notes(reasons))}"
+        return f"{status}: {_use_student_paths(_join_notes(reasons), record)}"
 
     shortcuts = [str(verdict.get("shortcut", "")) for verdict in record.verdicts]
     distinct_shortcuts = dict.fromkeys(shortcuts)
@@ -110,8 +122,13 @@ def compose_note(record: GradingRecord) -> str:
     return _join_notes([*notes, *offences])
 
 
-def _join_notes(notes: list[str]) -> str:
-    return "; ".join(note for note in notes if note)
+def _find_common_error(record: GradingRecord) -> str:
+    """Return the one error that has kept all cases from running, or an empty string."""
+    outcomes = {verdict["outcome"] for verdict in record.verdicts}
+    reasons = {verdict["happened"] for verdict in record.verdicts}
+    if outcomes != {str(Outcome.COULD_NOT_RUN)} or len(reasons) != 1:
+        return ""
+    return _use_student_paths(str(reasons.pop()), record)
 
 
 def _describe_original_template(record: GradingRecord) -> str:
@@ -123,14 +140,46 @@ def _describe_original_template(record: GradingRecord) -> str:
     return note
 
 
-def _find_common_error(record: GradingRecord) -> str:
-    """Return the one error that has kept all cases from running, or an empty string."""
-    outcomes = {verdict["outcome"] for verdict in record.verdicts}
-    reasons = {verdict["happened"] for verdict in record.verdicts}
-    if outcomes != {str(Outcome.COULD_NOT_RUN)} or len(reasons) != 1:
-        return ""
-    project = StudentProject(record.lecture, record.file)
-    return project.rewrite_text(str(reasons.pop()))
+def _find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
+    """Return why the instructor should check a grade, although the grader has given it."""
+    concerns = {}
+    has_points_to_earn = report.max_points + report.max_bonus > 0
+    if report.points == 0 and has_points_to_earn:
+        reason = record.load_error or record.problem or _describe_first_cause(report)
+        concerns[Concern.ZERO] = _shorten_reason(reason, record)
+    if record.load_error:
+        concerns[Concern.DOES_NOT_LOAD] = _shorten_reason(record.load_error, record)
+    if record.ungraded_classes:
+        ungraded_classes = listed(record.ungraded_classes)
+        missing_classes = listed(record.missing_classes)
+        concerns[Concern.UNGRADED_CLASSES] = (
+            f"not graded: {ungraded_classes}; missing: {missing_classes}"
+        )
+    untested = [
+        _shorten_reason(verdict.happened, record)
+        for verdict in report.verdicts
+        if verdict.outcome is Outcome.COULD_NOT_RUN and verdict.case.points and not verdict.blocker
+    ]
+    if untested and Concern.ZERO not in concerns:
+        concerns[Concern.UNTESTED] = "; ".join(dict.fromkeys(untested))
+    reviews = [
+        verdict.case.review
+        for verdict in report.verdicts
+        if verdict.case.review and verdict.points and verdict.outcome is not Outcome.NOT_ASKED
+    ]
+    if reviews:
+        concerns[Concern.REVIEW] = " ".join(dict.fromkeys(reviews))
+    return concerns
+
+
+def _describe_first_cause(report: Report) -> str:
+    causes = group_by_cause(report.verdicts)
+    if not causes:
+        return "no case was tested"
+    verdict = causes[0].verdict
+    if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
+        return f"{verdict.outcome.label}: {verdict.happened}"
+    return verdict.happened
 
 
 # -- the comment for the student
@@ -146,14 +195,12 @@ def _compose_comment(record: GradingRecord, report: Report) -> str:
 
 
 def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
-    """Return one line for each cause of lost points, with the student's name for the file."""
-    project = StudentProject(record.lecture, record.file)
-    reasons = []
-    for cause in group_by_cause(report.verdicts):
-        verdict = cause.verdict
-        first_line, _, _ = project.rewrite_text(verdict.happened_with_names).partition("\n")
-        reasons.append(f"{verdict.outcome.label}: {first_line}")
-    return reasons
+    """Return one line for each cause of lost points."""
+    verdicts = [cause.verdict for cause in group_by_cause(report.verdicts)]
+    return [
+        f"{verdict.outcome.label}: {_shorten_reason(verdict.happened_with_names, record)}"
+        for verdict in verdicts
+    ]
 
 
 def _capitalize_first_word(line: str) -> str:

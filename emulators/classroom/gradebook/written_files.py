@@ -18,9 +18,6 @@ from emulators.base.file_copies import keep_copy
 
 SUPERSEDED = "was different"
 """Why a file is kept although nobody has edited it."""
-_HASH_LIST_NAME = ".written"
-_LEGACY_HASH_LIST_NAME = ".gradebooks"
-"""Earlier releases listed only gradebooks, in this file. They wrote it after all other files."""
 _HASH_LENGTH = 16
 
 
@@ -43,7 +40,7 @@ class WrittenFiles:
         """The copies that have been kept so far, by the path of the replaced file."""
         self._results = results
         self._page = page
-        self._hash_list = results / _HASH_LIST_NAME
+        self._hash_list = results / ".written"
         self._known_hashes = _read_hash_list(self._hash_list)
         self._needs_migration = not self._hash_list.exists()
 
@@ -98,7 +95,8 @@ class WrittenFiles:
 
     def _adopt_legacy_files(self) -> None:
         """Remember the files that an earlier release has written, unless they changed since."""
-        legacy_list = self._results / _LEGACY_HASH_LIST_NAME
+        # Those releases listed only gradebooks, and wrote this list after all other files.
+        legacy_list = self._results / ".gradebooks"
         if not legacy_list.is_file():
             return
         last_grading_time = legacy_list.stat().st_mtime

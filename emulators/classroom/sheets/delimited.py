@@ -28,8 +28,6 @@ _LINE_END = re.compile(rf"{_LINE_BREAK.pattern}|\Z")
 _LINE_WITHOUT_QUOTES = re.compile(rf'(?P<content>[^"\r\n]*)(?:{_LINE_END.pattern})')
 _MAX_BLANK_LENGTH = 20_000
 """How many characters of empty rows are matched in one step."""
-_OTHER_TEXT_SUFFIXES = (".xls", ".tsv", ".tab", ".dat")
-"""Suffixes that the filled copy may keep. Blackboard gives its tab-separated text ``.xls``."""
 _ENCODINGS_BY_BOM = {
     codecs.BOM_UTF32_LE: "utf-32-le",  # it comes first, because it begins like the next one
     codecs.BOM_UTF16_LE: "utf-16-le",
@@ -93,6 +91,19 @@ class DelimitedTable:
         self._load_rows()
 
     # -- reading
+
+    def _score_separator(self, separator: str) -> _SeparatorScore:
+        """Rate a separator by the first rows. A good one splits all of them, and evenly."""
+        sample_rows = list(islice(self._parse_rows(separator), _SEPARATOR_SAMPLE_ROWS))
+        width_counts = Counter(len(row.cells) for row in sample_rows if len(row.cells) > 1)
+        if not width_counts:
+            return _SeparatorScore(split_share=0, regular_share=0, cells_per_row=0)
+        [(common_width, regular_count)] = width_counts.most_common(1)
+        return _SeparatorScore(
+            split_share=width_counts.total() / len(sample_rows),
+            regular_share=regular_count / len(sample_rows),
+            cells_per_row=common_width,
+        )
 
     def _load_rows(self) -> None:
         cell_count = 0
@@ -161,22 +172,6 @@ class DelimitedTable:
             offset = match.end() + len(separator)
         return cells, offset
 
-    def _score_separator(self, separator: str) -> _SeparatorScore:
-        """Rate a separator by the first rows. A good one splits all of them, and evenly."""
-        sample_rows = list(islice(self._parse_rows(separator), _SEPARATOR_SAMPLE_ROWS))
-        width_counts: Counter[int] = Counter()
-        for row in sample_rows:
-            if len(row.cells) > 1:
-                width_counts[len(row.cells)] += 1
-        if not width_counts:
-            return _SeparatorScore(split_share=0, regular_share=0, cells_per_row=0)
-        [(common_width, regular_count)] = width_counts.most_common(1)
-        return _SeparatorScore(
-            split_share=width_counts.total() / len(sample_rows),
-            regular_share=regular_count / len(sample_rows),
-            cells_per_row=common_width,
-        )
-
     # -- writing
 
     def find_obstacle(self, row: int, column: int) -> str:
@@ -211,26 +206,12 @@ class DelimitedTable:
         sources.extend([""] * missing_count)
         for column, text in new_texts.items():
             was_quoted = column < len(old_cells) and old_cells[column].is_quoted
-            sources[column] = self._quote_if_needed(text, was_quoted)
+            if was_quoted or any(character in text for character in f'{self._separator}"\r\n'):
+                escaped_text = text.replace('"', '""')
+                sources[column] = f'"{escaped_text}"'
+            else:
+                sources[column] = text
         return self._separator.join(sources)
-
-    def _quote_if_needed(self, text: str, was_quoted: bool) -> str:
-        """Quote a cell's text if it has special characters, or if the old text was quoted."""
-        special_characters = f'{self._separator}"\r\n'
-        if was_quoted or any(character in text for character in special_characters):
-            escaped_text = text.replace('"', '""')
-            return f'"{escaped_text}"'
-        return text
-
-
-def _list_suffixes(path: Path, separator: str) -> list[str]:
-    """Return the suffixes that a copy of a delimited file may have, the usual one first."""
-    suffixes = [".csv", ".txt"]
-    if separator == "\t":
-        suffixes.append(".tsv")
-    if path.suffix.lower() in _OTHER_TEXT_SUFFIXES:
-        suffixes.append(path.suffix.lower())
-    return suffixes
 
 
 def _decode(content: bytes) -> tuple[str, str]:
@@ -251,3 +232,14 @@ def _guess_encoding(content: bytes) -> str:
     if b"\0" in content[:2]:
         return "utf-16-be" if content[0] == 0 else "utf-16-le"
     return "utf-8"
+
+
+def _list_suffixes(path: Path, separator: str) -> list[str]:
+    """Return the suffixes that a copy of a delimited file may have, the usual one first."""
+    suffixes = [".csv", ".txt"]
+    if separator == "\t":
+        suffixes.append(".tsv")
+    # The copy may keep these. Blackboard gives its tab-separated text the suffix .xls.
+    if path.suffix.lower() in (".xls", ".tsv", ".tab", ".dat"):
+        suffixes.append(path.suffix.lower())
+    return suffixes

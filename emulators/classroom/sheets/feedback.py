@@ -39,13 +39,11 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
         return [f"No student in the download has a report, so {path} was not written."]
 
     provided_folders = _read_provided_folders(path, system)
-    contents = _ArchiveContents(path, system, provided_folders)
-    for student, page in student_pages:
-        contents.add(student, page)
-    _write_archive(path, provided_folders, contents.pages_by_folder)
+    pages_by_folder, omissions = _assign_folders(student_pages, path, system, provided_folders)
+    _write_archive(path, provided_folders, pages_by_folder)
 
-    lines = [f"Feedback for {len(contents.pages_by_folder)} is in {path}, to upload to {system}."]
-    for reason, submissions in contents.omissions.items():
+    lines = [f"Feedback for {len(pages_by_folder)} is in {path}, to upload to {system}."]
+    for reason, submissions in omissions.items():
         lines.append(f"No feedback, because {reason}: {', '.join(submissions)}.")
     if system is System.ILIAS and not provided_folders:
         lines.append(
@@ -61,93 +59,6 @@ def _detect_system(students: Iterable[Student]) -> System | None:
         if student.system is not System.FOLDERS:
             return student.system
     return None
-
-
-class _ArchiveContents:
-    """Decides in which folder of the archive each student's page goes."""
-
-    def __init__(self, path: Path, system: System, provided_folders: Sequence[str]) -> None:
-        self.pages_by_folder: dict[str, Path] = {}
-        self.omissions: dict[str, list[str]] = defaultdict(list)
-        """The submissions that get no feedback, by the reason."""
-        self._path = path
-        self._system = system
-        self._has_provided_folders = bool(provided_folders)
-        self._folders_by_user = _index_by_user_id(provided_folders)
-
-    def add(self, student: Student, page: Path) -> None:
-        """Assign a student's page to their folder, or record why they get no feedback."""
-        if self._system is System.MOODLE:
-            folder = _name_moodle_folder(student)
-            reason_if_missing = "the download has no number for them"
-        elif self._has_provided_folders:
-            folder = self._folders_by_user.get(_get_user_id(student))
-            reason_if_missing = f"{self._path} has no folder for them"
-        else:
-            folder = _name_ilias_folder(student, self._path)
-            reason_if_missing = "the download has no user id for them"
-
-        if folder is None:
-            self.omissions[reason_if_missing].append(student.submission)
-        elif folder in self.pages_by_folder:
-            self.omissions["another submission has the same number"].append(student.submission)
-        elif not page.is_file():
-            self.omissions["they have no report"].append(student.submission)
-        else:
-            self.pages_by_folder[folder] = page
-
-
-def _write_archive(
-    path: Path, provided_folders: Sequence[str], pages_by_folder: Mapping[str, Path]
-) -> None:
-    with (
-        open_for_replacing(path) as file,
-        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
-    ):
-        for folder in provided_folders:
-            archive.writestr(folder, b"")
-        for folder, page in pages_by_folder.items():
-            archive.write(page, folder + _PAGE_NAME)
-
-
-def _name_moodle_folder(student: Student) -> str | None:
-    """Return the folder for a student in Moodle's archive, or None if they have no number."""
-    if not student.number.isdigit():
-        return None
-    # Moodle splits the folder's name at underscores, and skips a folder that looks hidden.
-    name = re.sub(r"[\s_/\\]+", " ", replace_unprintable(student.name)).strip(" .~")
-    if not name:
-        name = "Participant"
-    return f"{name}_{student.number}{_MOODLE_FOLDER_SUFFIX}/"
-
-
-def _name_ilias_folder(student: Student, archive_path: Path) -> str | None:
-    """Return the folder for a student in a new ILIAS archive, or None without a user id."""
-    if not student.submission.endswith(f"_{_get_user_id(student)}"):
-        return None
-    return f"{archive_path.stem}/{student.submission}/"
-
-
-def _get_user_id(student: Student) -> str:
-    """Return a student's id in ILIAS, or an empty string if the download does not show it."""
-    if student.number:
-        return student.number
-    match = _TRAILING_USER_ID.search(student.submission)
-    return match["id"] if match else ""
-
-
-def _index_by_user_id(folders: Sequence[str]) -> dict[str, str]:
-    """Return the students' folders of an ILIAS archive by the user id that ends their name."""
-    # The folder around them ends in a number too, so only the innermost ones count.
-    outer_folders: set[str] = set()
-    for folder in folders:
-        outer_folders.update(f"{parent}/" for parent in PurePosixPath(folder).parents)
-    folders_by_user = {}
-    for folder in folders:
-        match = _TRAILING_USER_ID.search(folder)
-        if match and folder not in outer_folders:
-            folders_by_user[match["id"]] = folder
-    return folders_by_user
 
 
 def _read_provided_folders(path: Path, system: System) -> list[str]:
@@ -183,3 +94,89 @@ def _is_feedback_entry(name: str, system: System) -> bool:
     if system is System.MOODLE:
         return name.endswith(f"{_MOODLE_FOLDER_SUFFIX}/{_PAGE_NAME}")
     return name.endswith(("/", f"/{_PAGE_NAME}"))
+
+
+def _write_archive(
+    path: Path, provided_folders: Sequence[str], pages_by_folder: Mapping[str, Path]
+) -> None:
+    with (
+        open_for_replacing(path) as file,
+        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
+    ):
+        for folder in provided_folders:
+            archive.writestr(folder, b"")
+        for folder, page in pages_by_folder.items():
+            archive.write(page, folder + _PAGE_NAME)
+
+
+# -- the folder of each student
+
+
+def _assign_folders(
+    pages: Iterable[tuple[Student, Path]],
+    path: Path,
+    system: System,
+    provided_folders: Sequence[str],
+) -> tuple[dict[str, Path], dict[str, list[str]]]:
+    """Return the pages by their folder, and the submissions that get no feedback by the reason."""
+    folders_by_user = _index_by_user_id(provided_folders)
+    pages_by_folder: dict[str, Path] = {}
+    omissions = defaultdict(list)
+    for student, page in pages:
+        if system is System.MOODLE:
+            folder = _name_moodle_folder(student)
+            reason_if_missing = "the download has no number for them"
+        elif provided_folders:
+            folder = folders_by_user.get(_get_user_id(student))
+            reason_if_missing = f"{path} has no folder for them"
+        else:
+            folder = _name_ilias_folder(student, path)
+            reason_if_missing = "the download has no user id for them"
+
+        if folder is None:
+            omissions[reason_if_missing].append(student.submission)
+        elif folder in pages_by_folder:
+            omissions["another submission has the same number"].append(student.submission)
+        elif not page.is_file():
+            omissions["they have no report"].append(student.submission)
+        else:
+            pages_by_folder[folder] = page
+    return pages_by_folder, omissions
+
+
+def _name_moodle_folder(student: Student) -> str | None:
+    """Return the folder for a student in Moodle's archive, or None if they have no number."""
+    if not student.number.isdigit():
+        return None
+    # Moodle splits the folder's name at underscores, and skips a folder that looks hidden.
+    name = re.sub(r"[\s_/\\]+", " ", replace_unprintable(student.name)).strip(" .~")
+    return f"{name or 'Participant'}_{student.number}{_MOODLE_FOLDER_SUFFIX}/"
+
+
+def _name_ilias_folder(student: Student, archive_path: Path) -> str | None:
+    """Return the folder for a student in a new ILIAS archive, or None without a user id."""
+    if not student.submission.endswith(f"_{_get_user_id(student)}"):
+        return None
+    return f"{archive_path.stem}/{student.submission}/"
+
+
+def _get_user_id(student: Student) -> str:
+    """Return a student's id in ILIAS, or an empty string if the download does not show it."""
+    if student.number:
+        return student.number
+    match = _TRAILING_USER_ID.search(student.submission)
+    return match["id"] if match else ""
+
+
+def _index_by_user_id(folders: Sequence[str]) -> dict[str, str]:
+    """Return the students' folders of an ILIAS archive by the user id that ends their name."""
+    # The folder around them ends in a number too, so only the innermost ones count.
+    outer_folders: set[str] = set()
+    for folder in folders:
+        outer_folders.update(f"{parent}/" for parent in PurePosixPath(folder).parents)
+    folders_by_user = {}
+    for folder in folders:
+        match = _TRAILING_USER_ID.search(folder)
+        if match and folder not in outer_folders:
+            folders_by_user[match["id"]] = folder
+    return folders_by_user

@@ -1,4 +1,8 @@
-"""Fills grades and comments into a sheet, and words the summary of what was and was not filled."""
+"""Fills grades and comments into a sheet, and words the summary of what was and was not filled.
+
+A `GradeSheet` is a sheet as it was read. Filling it gives a `FilledSheet`, which holds the new
+cells and the summary. No file is touched until that is written.
+"""
 
 from __future__ import annotations
 
@@ -31,17 +35,9 @@ from emulators.grading.grades import Grade, Student, System
 
 _EXCUSED_TEXTS = ("ex", "n/a", "exempt", "excused")
 _UNGRADED_TEXTS = ("", "-", "needs grading", "in progress")
-_SYSTEMS_WITH_HTML_COMMENTS = (System.MOODLE, System.BLACKBOARD)
 _DECIMAL_NUMBER = re.compile(r"[\d.,]*\d(?P<sign>[.,])\d{1,5}")
 _CONVERTED_DECIMALS = 2
 """Points that are converted to the sheet's maximum are rounded to this many decimals."""
-_MOODLE_OVERRIDE_ADVICE = (
-    'Moodle keeps a grade or comment that it considers newer, unless you tick "Allow updating '
-    'records that have been modified more recently in Moodle than in the spreadsheet".'
-)
-_POSSIBLE_GROUP_WARNING = (
-    "Possibly groups, for which the download names only one member; fill in the others"
-)
 
 
 @dataclass(frozen=True)
@@ -106,7 +102,7 @@ def _find_decimal_sign(columns: Iterable[SheetColumn]) -> str:
 
 
 def _check_scaling(sheet: GradeSheet, scale: bool) -> None:
-    if scale and _find_maximum(sheet.assignment) is None:
+    if scale and sheet.assignment.highest_grade is None:
         raise UsageError(f"{sheet.path} has no maximum to scale to: leave out --scale")
 
 
@@ -115,34 +111,39 @@ def _check_target(sheet: GradeSheet, target: Path) -> None:
     check_suffix(target, sheet.table.suffixes, "--to", reason)
 
 
-def _find_maximum(assignment: Assignment) -> float | None:
-    """Return the highest step of an assignment's scale, or else the maximum that it states."""
-    return max(_parse_scale(assignment), default=assignment.maximum)
-
-
-def _parse_scale(assignment: Assignment) -> dict[float, str]:
-    """Return how the numeric steps of an assignment's scale are spelled, by their value."""
-    spellings = {}
-    for step in assignment.scale_steps:
-        points = parse_number(step)
-        if points is not None:
-            spellings[points] = step.strip()
-    return spellings
-
-
 class FilledSheet:
     """A sheet with grades and comments in it, which has not been written yet."""
 
     def __init__(self, sheet: GradeSheet, grades: Sequence[Grade], scale: bool) -> None:
         self._sheet = sheet
-        filler = _SheetFiller(sheet, grades, scale)
-        filler.fill()
-        self._new_cells = filler.new_cells
-        self.changes = [sanitize_message(line) for line in filler.describe_changes()]
+        self._grades = grades
+        self._is_scaled = scale
+        self._scale_steps = sheet.assignment.numeric_steps
+        self._sheet_maximum = sheet.assignment.highest_grade
+        self._maximum = self._sheet_maximum
+        """The limit on the points that are written."""
+        if self._maximum is None and sheet.layout.system is System.MOODLE:
+            # Moodle drops a grade above its maximum, and the lecture's is our best guess at that.
+            self._maximum = max((grade.most for grade in grades), default=None)
+        self._label_counts = Counter(row.label for row in sheet.layout.rows)
+
+        # What filling finds out
+        self._new_cells: dict[tuple[int, int], str | float] = {}
+        self._filled_count = 0
+        self._matched_rows: set[int] = set()
+        self._grades_without_row: list[Grade] = []
+        self._grade_changes: list[str] = []
+        self._labels_with_replaced_comment: list[str] = []
+        self._unfilled_by_reason: dict[str, list[str]] = defaultdict(list)
+        self._labels_by_warning: dict[str, list[str]] = defaultdict(list)
+        self._fill()
+
+        self.changes = [sanitize_message(line) for line in self._describe_changes()]
         """Lines about the grades and comments that the sheet had, and that are replaced."""
-        self.lines = [sanitize_message(line) for line in filler.summarize()]
+        self.lines = [sanitize_message(line) for line in self._summarize()]
         """Lines that tell the user how filling went."""
-        self.is_complete = filler.is_complete
+        has_lost_grade = any(grade.total is not None for grade in self._grades_without_row)
+        self.is_complete = not self._unfilled_by_reason and not has_lost_grade
         """Whether every grade has found its place in the sheet."""
 
     def write(self, path: Path) -> None:
@@ -153,35 +154,9 @@ class FilledSheet:
         with open_for_replacing(path) as file:
             file.write(content)
 
-
-class _SheetFiller:
-    """Works out the new value of each cell, and records what the user has to be told."""
-
-    def __init__(self, sheet: GradeSheet, grades: Sequence[Grade], is_scaled: bool) -> None:
-        self.new_cells: dict[tuple[int, int], str | float] = {}
-        self._sheet = sheet
-        self._grades = grades
-        self._is_scaled = is_scaled
-        self._scale_steps = _parse_scale(sheet.assignment)
-        self._sheet_maximum = _find_maximum(sheet.assignment)
-        self._maximum = self._sheet_maximum
-        """The limit on the points that are written."""
-        if self._maximum is None and sheet.layout.system is System.MOODLE:
-            # Moodle drops a grade above its maximum, and the lecture's is our best guess at that.
-            self._maximum = max((grade.most for grade in grades), default=None)
-        self._label_counts = Counter(row.label for row in sheet.layout.rows)
-
-        self._filled_count = 0
-        self._matched_rows: set[int] = set()
-        self._grades_without_row: list[Grade] = []
-        self._grade_changes: list[str] = []
-        self._labels_with_replaced_comment: list[str] = []
-        self._unfilled_by_reason: dict[str, list[str]] = defaultdict(list)
-        self._labels_by_warning: dict[str, list[str]] = defaultdict(list)
-
     # -- filling
 
-    def fill(self) -> None:
+    def _fill(self) -> None:
         """Match the students to their rows, and enter each grade whose match is certain."""
         students = [grade.student for grade in self._grades]
         matches = match_students(students, self._sheet.layout)
@@ -212,8 +187,11 @@ class _SheetFiller:
             if match.is_by_name:
                 self._labels_by_warning["Matched by name only"].append(label)
             if match.is_perhaps_group:
-                group_label = f"{grade.student.name} ({label})"
-                self._labels_by_warning[_POSSIBLE_GROUP_WARNING].append(group_label)
+                warning = (
+                    "Possibly groups, for which the download names only one member; fill in the "
+                    "others"
+                )
+                self._labels_by_warning[warning].append(f"{grade.student.name} ({label})")
 
     def _convert(self, grade: Grade, total: float) -> float:
         """Convert a student's total to the sheet's points, scaling it if that was asked for."""
@@ -236,7 +214,6 @@ class _SheetFiller:
         return points if self._maximum is None else min(points, self._maximum)
 
     def _warn_of_clamping(self, label: str, total: float, points: float) -> None:
-        """Record that a row gets `points` instead of the student's `total`."""
         if points > total:
             warning = f"Raised to {format_number(points)}"
         else:
@@ -244,8 +221,8 @@ class _SheetFiller:
             warning = f"Capped at the {source}'s maximum of {format_number(points)}"
         self._labels_by_warning[warning].append(f"{label} from {format_number(total)}")
 
-    def _find_obstacle(self, row: StudentRow, points: float) -> str:
-        """Return why a row cannot take these points, or an empty string if it can."""
+    def _find_obstacle(self, row: StudentRow, points: float) -> str | None:
+        """Return why a row cannot take these points, if it cannot."""
         column = self._sheet.assignment.column
         old_text = column.cells[row.index]
         # A cell that cannot be changed is no obstacle if it has the right points already.
@@ -258,7 +235,7 @@ class _SheetFiller:
             return f"the sheet says {old_text}"
         if self._scale_steps and points not in self._scale_steps:
             return f"the scale has no step {format_number(points)}"
-        return ""
+        return None
 
     def _enter_points(self, row: StudentRow, points: float) -> None:
         """Put points into a row's grade cell, and record it if they replace another grade."""
@@ -267,7 +244,7 @@ class _SheetFiller:
         old_points = parse_number(old_text)
         if old_points == points:
             return
-        self.new_cells[row.index, column.index] = self._scale_steps.get(points, points)
+        self._new_cells[row.index, column.index] = self._scale_steps.get(points, points)
         if fold_text(old_text) not in _UNGRADED_TEXTS:
             old_grade = old_text if old_points is None else format_number(old_points)
             change = f"{self._format_label(row)}: {old_grade} → {format_number(points)}"
@@ -285,7 +262,7 @@ class _SheetFiller:
         column = sheet.comment_column
         if column is None or row.is_locked or not comment.strip():
             return
-        if sheet.layout.system in _SYSTEMS_WITH_HTML_COMMENTS:
+        if sheet.layout.system in (System.MOODLE, System.BLACKBOARD):
             new_text = _escape_html_comment(comment, sheet.table.encoding)
         else:
             new_text = _escape_plain_comment(comment, sheet.table.encoding)
@@ -298,7 +275,7 @@ class _SheetFiller:
         if obstacle := sheet.table.find_obstacle(row.index, column.index):
             self._labels_by_warning[f"No comment, because {obstacle}"].append(label)
             return
-        self.new_cells[row.index, column.index] = new_text
+        self._new_cells[row.index, column.index] = new_text
         if old_text:
             self._labels_with_replaced_comment.append(label)
 
@@ -310,22 +287,12 @@ class _SheetFiller:
 
     # -- the summary
 
-    @property
-    def is_complete(self) -> bool:
-        """Whether every grade has found its place in the sheet."""
-        has_lost_grade = any(grade.total is not None for grade in self._grades_without_row)
-        return not self._unfilled_by_reason and not has_lost_grade
-
-    def describe_changes(self) -> list[str]:
-        """Return a line for each grade that is replaced, and one for all replaced comments."""
-        lines = list(self._grade_changes)
+    def _describe_changes(self) -> Iterator[str]:
+        yield from self._grade_changes
         if self._labels_with_replaced_comment:
-            labels = listed(self._labels_with_replaced_comment)
-            lines.append(f"The comment is replaced for {labels}")
-        return lines
+            yield f"The comment is replaced for {listed(self._labels_with_replaced_comment)}"
 
-    def summarize(self) -> Iterator[str]:
-        """Yield the lines that tell the user what was filled, and what is left to do."""
+    def _summarize(self) -> Iterator[str]:
         sheet = self._sheet
         system = sheet.layout.system
         yield self._describe_counts()
@@ -336,8 +303,12 @@ class _SheetFiller:
             yield f"{warning}: {listed(labels)}."
         yield from self._describe_maximum()
         yield from sheet.notes
-        if system is System.MOODLE and self.describe_changes():
-            yield _MOODLE_OVERRIDE_ADVICE
+        if system is System.MOODLE and self.changes:
+            yield (
+                'Moodle keeps a grade or comment that it considers newer, unless you tick "Allow '
+                "updating records that have been modified more recently in Moodle than in the "
+                'spreadsheet".'
+            )
         if system is not None and isinstance(sheet.table, WorkbookTable):
             yield f"Save the workbook as CSV before you upload it to {system}."
 
@@ -431,12 +402,6 @@ def _remove_spaces(text: str) -> str:
     return "".join(text.split())
 
 
-def _clean_comment(comment: str) -> str:
-    """Strip a comment, unify its line breaks, and replace its control characters."""
-    lines = comment.strip().splitlines()
-    return replace_unprintable("\n".join(lines))
-
-
 def _escape_plain_comment(comment: str, encoding: str) -> str:
     """Return a comment as a cell in the given encoding that no spreadsheet takes for a formula."""
     text = _clean_comment(comment)
@@ -453,3 +418,9 @@ def _escape_html_comment(comment: str, encoding: str) -> str:
     if text.startswith(FORMULA_SIGNS):
         text = f"&#{ord(text[0])};{text[1:]}"
     return text.encode(encoding, "xmlcharrefreplace").decode(encoding)
+
+
+def _clean_comment(comment: str) -> str:
+    """Strip a comment, unify its line breaks, and replace its control characters."""
+    lines = comment.strip().splitlines()
+    return replace_unprintable("\n".join(lines))

@@ -35,8 +35,8 @@ def find_stale_formulas(
 ) -> set[CellAddress]:
     """Return the formulas whose stored results may be outdated after some cells have changed.
 
-    Dependencies are tracked by whole columns. A formula is stale if it may read a column with a
-    changed cell. Its own column then counts as changed too, until no further formula is affected.
+    A formula is stale if it may read a column with a changed cell. Its own column then counts as
+    changed too, until no further formula is affected.
     """
     changed_columns = _collect_columns(changed_cells)
     if not changed_columns:

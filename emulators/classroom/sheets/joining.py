@@ -2,6 +2,9 @@
 
 A grade in the wrong row is worse than no grade. So if a row fits two students equally well, or two
 rows fit one student, nothing is filled in, and the match says why.
+
+Moodle, Canvas and Blackboard each put the same identifiers into their downloads and their sheets.
+Any other pair is matched by email address, login or student number, and failing that by name.
 """
 
 from __future__ import annotations
@@ -23,13 +26,14 @@ from emulators.classroom.sheets.names import (
 from emulators.grading.grades import Student, System
 
 _SEVERAL_ROWS = "several rows match"
-_SEVERAL_SUBMISSIONS = "several submissions match one row"
 _DIFFERENT_NAME = "the row with their number has a different name"
-_ANONYMOUS = "an anonymous download does not identify the student (download again with names shown)"
 
 _WHOLE_NUMBER = re.compile(r"0*(?P<digits>[1-9]\d*)(?:[.,]0+)?")
 _SYSTEMS_WITH_STUDENT_NUMBERS = (System.GRADESCOPE, System.BRIGHTSPACE, System.FOLDERS)
 """Systems whose number for a student may also be known to other systems."""
+
+_RowIndex = defaultdict[str, list[StudentRow]]
+"""Rows by a text that they have. Any other text gives an empty list."""
 
 
 @dataclass(frozen=True)
@@ -61,7 +65,7 @@ def match_students(students: Sequence[Student], layout: SheetLayout) -> list[Row
         # A match by name cannot contest a match by an identifier, which is more reliable.
         claims = all_claims if match.is_by_name else identifier_claims
         if not match.doubt and any(claims[row.index] > 1 for row in match.rows):
-            checked_matches.append(RowMatch(match.rows, doubt=_SEVERAL_SUBMISSIONS))
+            checked_matches.append(RowMatch(match.rows, doubt="several submissions match one row"))
         else:
             checked_matches.append(match)
     return checked_matches
@@ -76,33 +80,16 @@ def _count_claims(matches: Iterable[RowMatch]) -> Counter[int]:
     return claims
 
 
-class _RowIndex:
-    """Looks up rows by a text. `list_texts` gives the texts under which a row is found."""
-
-    def __init__(
-        self, rows: Iterable[StudentRow], list_texts: Callable[[StudentRow], Iterable[str]]
-    ) -> None:
-        self._rows_by_text: dict[str, list[StudentRow]] = defaultdict(list)
-        for row in rows:
-            for text in set(list_texts(row)):
-                if text:
-                    self._rows_by_text[text].append(row)
-
-    def find(self, text: str) -> list[StudentRow]:
-        """Return the rows that have this text."""
-        return self._rows_by_text.get(text, [])
-
-
 class _RowFinder:
     """Finds the rows of one student at a time, regardless of who else claims them."""
 
     def __init__(self, students: Sequence[Student], layout: SheetLayout) -> None:
         rows = layout.rows
         self._system = layout.system
-        self._by_system_id = _RowIndex(rows, lambda row: [_normalize_key(row.system_id)])
-        self._by_key = _RowIndex(rows, lambda row: [_normalize_key(key) for key in row.keys])
-        self._by_login_tail = _RowIndex(rows, _list_login_tails)
-        self._by_name = _RowIndex(rows, _spell_row_names)
+        self._by_system_id = _index_rows(rows, lambda row: [_normalize_key(row.system_id)])
+        self._by_key = _index_rows(rows, lambda row: [_normalize_key(key) for key in row.keys])
+        self._by_login_tail = _index_rows(rows, _list_login_tails)
+        self._by_name = _index_rows(rows, _spell_row_names)
         download_names = [_get_download_name(student) for student in students]
         self._anonymous_names = _collect_anonymous_names(download_names, layout)
         self._group_indices = _index_group_columns(rows, download_names)
@@ -110,7 +97,10 @@ class _RowFinder:
     def match(self, student: Student) -> RowMatch:
         """Return the rows of a student."""
         if student.system is System.CANVAS and not student.number:
-            return RowMatch(doubt=_ANONYMOUS)
+            return RowMatch(
+                doubt="an anonymous download does not identify the student (download again with "
+                "names shown)"
+            )
         if student.system is self._system:
             if student.system is System.MOODLE:
                 return self._match_in_moodle(student)
@@ -129,16 +119,16 @@ class _RowFinder:
         group.
         """
         name = _get_download_name(student)
-        numbered_rows = self._by_system_id.find(_normalize_key(student.number))
+        numbered_rows = self._by_system_id[_normalize_key(student.number)]
         participant_rows = [row for row in numbered_rows if self._is_participant(name, row)]
-        columns = [column for column, index in self._group_indices.items() if index.find(name)]
+        columns = [column for column, index in self._group_indices.items() if index[name]]
         if not columns:  # no group has this name
             if numbered_rows and not participant_rows:
                 return RowMatch(doubt=_DIFFERENT_NAME)
             return _match_single_row(participant_rows)
 
         group_column = columns[0]
-        member_rows = self._group_indices[group_column].find(name)
+        member_rows = self._group_indices[group_column][name]
         group_names = {row.groups[group_column] for row in member_rows}
         is_one_group = len(columns) == 1 and len(group_names) == 1
         fits_outsider = any(row not in member_rows for row in participant_rows)
@@ -160,32 +150,30 @@ class _RowFinder:
         return any(_is_same_person(download_name, full_name) for full_name in row.names)
 
     def _match_in_blackboard(self, student: Student) -> RowMatch:
-        """Match by the user name."""
         login = _normalize_key(student.login)
-        rows = self._by_system_id.find(login) or self._by_key.find(login)
+        rows = self._by_system_id[login] or self._by_key[login]
         if rows and not student.name:
             # Without Blackboard's receipt, the login comes from a file name. Its beginning may have
             # been taken for a part of the title, so any login that ends like this one fits too.
-            rows = rows + self._by_login_tail.find(login)
+            rows = rows + self._by_login_tail[login]
         return _match_single_row(rows)
 
     def _match_in_canvas(self, student: Student) -> RowMatch:
         """Match by the user id. A group's submission has its own name, but one member's id."""
-        rows = self._by_system_id.find(_normalize_key(student.number))
+        rows = self._by_system_id[_normalize_key(student.number)]
         name = "".join(split_name(student.name))
-        if len(rows) == 1 and name and rows[0] not in self._by_name.find(name):
+        if len(rows) == 1 and name and rows[0] not in self._by_name[name]:
             return RowMatch(rows, is_perhaps_group=True)
         return _match_single_row(rows)
 
     def _match_in_any_table(self, student: Student) -> RowMatch:
-        """Match by email address, login or student number, and failing that by name."""
         folder_name = student.submission if student.system is System.FOLDERS else ""
         number = student.number if student.system in _SYSTEMS_WITH_STUDENT_NUMBERS else ""
         keyed_rows: dict[int, StudentRow] = {}
         has_name_conflict = False
         for identifier in (student.email, student.login, number, folder_name):
             key = _normalize_key(identifier)
-            for row in self._by_key.find(key):
+            for row in self._by_key[key]:
                 # Two systems may number people differently, so a number needs a name that fits.
                 if key.isdigit() and _has_different_name(student, row):
                     has_name_conflict = True
@@ -195,7 +183,7 @@ class _RowFinder:
             return _match_single_row(list(keyed_rows.values()))
 
         name = " ".join(split_name(student.name or folder_name))
-        named_rows = self._by_name.find(name)
+        named_rows = self._by_name[name]
         if has_name_conflict and not named_rows:
             return RowMatch(doubt=_DIFFERENT_NAME)
         return _match_single_row(named_rows, is_by_name=True)
@@ -205,6 +193,36 @@ def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> R
     """Return the match for a student who should have one row. It is doubtful with several."""
     doubt = _SEVERAL_ROWS if len(rows) > 1 else ""
     return RowMatch(rows, doubt, is_by_name)
+
+
+def _is_same_person(download_name: str, full_name: str) -> bool:
+    """Return whether a name from a download is a person's name, and not just one word of it."""
+    full_word_count = len(split_name(full_name))
+    if full_word_count == 0 or not are_names_compatible(download_name, full_name):
+        return False
+    # A single word may be the name of a group as well as a part of a person's name.
+    return len(split_name(download_name)) >= min(2, full_word_count)
+
+
+def _has_different_name(student: Student, row: StudentRow) -> bool:
+    """Return whether a row has names, and none of them can be the student's."""
+    if not row.names:
+        return False
+    return not any(are_names_compatible(student.name, name) for name in row.names)
+
+
+# -- the texts by which rows are found
+
+
+def _index_rows(
+    rows: Iterable[StudentRow], list_texts: Callable[[StudentRow], Iterable[str]]
+) -> _RowIndex:
+    index: _RowIndex = defaultdict(list)
+    for row in rows:
+        for text in set(list_texts(row)):
+            if text:
+                index[text].append(row)
+    return index
 
 
 def _normalize_key(text: str) -> str:
@@ -225,11 +243,8 @@ def _list_login_tails(row: StudentRow) -> list[str]:
     return [login[underscore.end() :] for underscore in re.finditer("_", login)]
 
 
-def _spell_row_names(row: StudentRow) -> set[str]:
-    spellings: set[str] = set()
-    for name in row.names:
-        spellings |= spell_name(name)
-    return spellings
+def _spell_row_names(row: StudentRow) -> list[str]:
+    return [spelling for name in row.names for spelling in spell_name(name)]
 
 
 def _collect_anonymous_names(download_names: Sequence[str], layout: SheetLayout) -> set[str]:
@@ -248,30 +263,11 @@ def _index_group_columns(
 
     The keys of the result are positions in `StudentRow.groups`.
     """
-    indices = [_index_by_group(rows, column) for column in range(len(rows[0].groups))]
-    hit_counts = []
-    for index in indices:
-        found_names = [name for name in download_names if index.find(name)]
-        hit_counts.append(len(found_names))
+
+    def index_column(column: int) -> _RowIndex:
+        return _index_rows(rows, lambda row: spell_group_name(row.groups[column]))
+
+    indices = [index_column(column) for column in range(len(rows[0].groups))]
+    hit_counts = [sum(1 for name in download_names if index[name]) for index in indices]
     max_hits = max(hit_counts, default=0)
     return {column: index for column, index in enumerate(indices) if hit_counts[column] == max_hits}
-
-
-def _index_by_group(rows: Sequence[StudentRow], group_column: int) -> _RowIndex:
-    return _RowIndex(rows, lambda row: spell_group_name(row.groups[group_column]))
-
-
-def _is_same_person(download_name: str, full_name: str) -> bool:
-    """Return whether a name from a download is a person's name, and not just one word of it."""
-    full_word_count = len(split_name(full_name))
-    if full_word_count == 0 or not are_names_compatible(download_name, full_name):
-        return False
-    # A single word may be the name of a group as well as a part of a person's name.
-    return len(split_name(download_name)) >= min(2, full_word_count)
-
-
-def _has_different_name(student: Student, row: StudentRow) -> bool:
-    """Return whether a row has names, and none of them can be the student's."""
-    if not row.names:
-        return False
-    return not any(are_names_compatible(student.name, name) for name in row.names)

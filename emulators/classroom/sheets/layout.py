@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from emulators.classroom.sheets.names import fold_text
+from emulators.classroom.sheets.table import parse_number
 from emulators.grading.grades import System
 
 
@@ -55,6 +56,12 @@ def find_columns(columns: Iterable[SheetColumn], *headers: str) -> list[SheetCol
     return [column for column in columns if fold_text(column.header) in headers]
 
 
+def find_column(columns: Iterable[SheetColumn], *headers: str) -> SheetColumn | None:
+    """Return the first result of `find_columns`, or None."""
+    matches = find_columns(columns, *headers)
+    return matches[0] if matches else None
+
+
 @dataclass(frozen=True)
 class Assignment:
     """A column that can take grades."""
@@ -64,6 +71,21 @@ class Assignment:
     maximum: float | None = None
     scale_steps: Sequence[str] = ()
     """The only values that the column accepts, if it is graded on a scale."""
+
+    @property
+    def numeric_steps(self) -> dict[float, str]:
+        """How the numeric steps of the scale are spelled, by their value."""
+        spellings = {}
+        for step in self.scale_steps:
+            points = parse_number(step)
+            if points is not None:
+                spellings[points] = step.strip()
+        return spellings
+
+    @property
+    def highest_grade(self) -> float | None:
+        """The highest step of the scale, or else the `maximum`."""
+        return max(self.numeric_steps, default=self.maximum)
 
 
 @dataclass(frozen=True)

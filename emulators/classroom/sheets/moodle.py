@@ -22,6 +22,7 @@ from emulators.classroom.sheets.layout import (
     SheetColumn,
     SheetLayout,
     StudentRow,
+    find_column,
     find_columns,
 )
 from emulators.classroom.sheets.names import fold_text
@@ -37,8 +38,6 @@ _TIME_OF_DAY = re.compile(r"\d[:.h]\d\d")
 _TIMESTAMP_LENGTH_LIMIT = 70
 _COLUMNS_AFTER_LIMIT = re.compile(r"[at]?ad[atn]?d[at]{0,2}")
 """The sequence of columns after the limit, each written as its letter from `_classify_column`."""
-_MIN_LIMIT_DISTANCE = 3
-"""At least the status and the grade lie between the identifier and the limit."""
 
 _GRADED_AT_HEADERS = ("last modified (grade)", "zuletzt geändert (bewertung)")
 _CHANGEABLE_HEADERS = ("grade can be changed", "bewertung kann geändert werden")
@@ -57,40 +56,27 @@ def detect_moodle_layout(
     `fits_download` tells whether the table's participant numbers can be those of the download. It
     decides when the headers are in an unknown language.
     """
-    candidates = find_columns(columns, "identifier", "id")
-    identifier = candidates[0] if candidates else columns[0]
+    identifier = find_column(columns, "identifier", "id") or columns[0]
     if not identifier.is_mostly(_IDENTIFIER.fullmatch):
         return None
-    identifiers = _parse_identifiers(identifier)
-    participant_columns = [column.select_rows(identifiers) for column in columns]
-    worksheet = _Worksheet(participant_columns, identifier.index, identifiers)
+    worksheet = _Worksheet(columns, identifier)
     if not worksheet.is_from_moodle(fits_download):
         return None
     return worksheet.build_layout()
 
 
-def _parse_identifiers(column: SheetColumn) -> dict[int, re.Match[str]]:
-    """Return the match of `_IDENTIFIER` for each cell that has one, by the index of its row."""
-    identifiers = {}
-    for row_index, cell in column.cells.items():
-        if match := _IDENTIFIER.fullmatch(cell):
-            identifiers[row_index] = match
-    return identifiers
-
-
 class _Worksheet:
     """A table that may be a Moodle worksheet. Its columns have only the participants' rows."""
 
-    def __init__(
-        self,
-        columns: Sequence[SheetColumn],
-        identifier_index: int,
-        identifiers: dict[int, re.Match[str]],
-    ) -> None:
-        self._columns = columns
-        self._identifier = columns[identifier_index]
-        self._identifiers = identifiers
-        self._limit = _find_limit_column(columns)
+    def __init__(self, columns: Sequence[SheetColumn], identifier: SheetColumn) -> None:
+        self._identifiers: dict[int, re.Match[str]] = {}
+        """The participants' identifiers, by the index of their row."""
+        for row_index, cell in identifier.cells.items():
+            if match := _IDENTIFIER.fullmatch(cell):
+                self._identifiers[row_index] = match
+        self._columns = [column.select_rows(self._identifiers) for column in columns]
+        self._identifier = self._columns[identifier.index]
+        self._limit = _find_limit_column(self._columns)
 
     def is_from_moodle(self, fits_download: Callable[[set[str]], bool]) -> bool:
         """Return whether there is firm evidence that the table is a Moodle worksheet.
@@ -114,27 +100,19 @@ class _Worksheet:
         return fits_download({match["number"] for match in self._identifiers.values()})
 
     def _has_moodle_column_order(self) -> bool:
-        """Return whether the columns are arranged as in a Moodle worksheet.
-
-        The limit column, which holds the maximum grade or the scale, must be filled in every row.
-        Each later column is classified by a letter, and these letters must match Moodle's pattern.
-        """
+        """Return whether the columns are in Moodle's order, with a limit in every row."""
         limit = self._limit
-        if limit is None or limit.index < self._identifier.index + _MIN_LIMIT_DISTANCE:
+        if limit is None or not all(limit.cells.values()):
             return False
-        if not all(limit.cells.values()):
+        # At least the status and the grade lie between the identifier and the limit.
+        if limit.index < self._identifier.index + 3:
             return False
         later_columns = self._columns[limit.index + 1 :]
         letters = "".join(_classify_column(column) for column in later_columns if column.header)
         return bool(_COLUMNS_AFTER_LIMIT.fullmatch(letters))
 
     def build_layout(self) -> SheetLayout:
-        """Work out what each column is for.
-
-        A worksheet has, from left to right: the identifier, the user fields such as the name, the
-        grade, its limit (a maximum or a scale), whether the grade can be changed, dates, and
-        comments. The reserved columns are those that must never be filled.
-        """
+        """Work out what each column is for."""
         maximum, scale_steps = self._read_limit()
         grade_columns = self._find_grade_columns()
         last_known_column = self._limit or self._identifier
@@ -169,10 +147,7 @@ class _Worksheet:
         )
 
     def _read_limit(self) -> tuple[float | None, list[str]]:
-        """Return the maximum grade and the steps of the grading scale.
-
-        A worksheet has either a maximum or a scale. The missing part is None or an empty list.
-        """
+        """Return the maximum grade and the steps of the scale. A worksheet has only one of them."""
         if self._limit is None:
             return None, []
         text = self._limit.most_common_value
@@ -181,7 +156,6 @@ class _Worksheet:
         return None, text.splitlines()
 
     def _find_grade_columns(self) -> list[SheetColumn]:
-        """Return the columns whose header says "grade", or else the one before the limit."""
         grade_columns = find_columns(self._columns, "grade", "bewertung")
         if not grade_columns and self._limit:
             return [self._columns[self._limit.index - 1]]
@@ -200,8 +174,8 @@ class _Worksheet:
 
         Without a known header, it is the one just before the dates, if that is in `later_columns`.
         """
-        if known_columns := find_columns(self._columns, *_CHANGEABLE_HEADERS):
-            return known_columns[0]
+        if known_column := find_column(self._columns, *_CHANGEABLE_HEADERS):
+            return known_column
         if not date_columns:
             return None
         before_dates = [column for column in later_columns if column.index < date_columns[0].index]
@@ -234,17 +208,6 @@ class _Worksheet:
         is_sure = len(candidates) == 1 and not graded_at_columns and len(date_columns) > 1
         return candidates, is_sure
 
-    def _find_name_columns(self, user_fields: Sequence[SheetColumn]) -> list[SheetColumn]:
-        """Return the columns whose header says "full name", or else the first of the user fields.
-
-        In an anonymous worksheet, that may be the status instead, which matches nobody's name.
-        """
-        if known_columns := find_columns(self._columns, "full name", "vollständiger name"):
-            return known_columns
-        if len(user_fields) > 1 and fold_text(user_fields[0].header) != "status":
-            return [user_fields[0]]
-        return []
-
     def _build_rows(
         self, user_fields: Sequence[SheetColumn], locked_rows: set[int]
     ) -> list[StudentRow]:
@@ -271,29 +234,19 @@ class _Worksheet:
             rows.append(row)
         return rows
 
+    def _find_name_columns(self, user_fields: Sequence[SheetColumn]) -> list[SheetColumn]:
+        """Return the columns whose header says "full name", or else the first of the user fields.
 
-def _classify_column(column: SheetColumn) -> str:
-    """Return ``d`` for dates, ``n`` for numbers, ``a`` for answers like yes and no, else ``t``."""
-    if _has_timestamps(column):
-        return "d"
-    if column.is_mostly(is_number):
-        return "n"
-    if len(set(column.values)) <= 2 and all(column.cells.values()):
-        return "a"
-    return "t"
-
-
-def _has_timestamps(column: SheetColumn) -> bool:
-    return column.is_mostly(_is_timestamp)
+        In an anonymous worksheet, that may be the status instead, which matches nobody's name.
+        """
+        if known_columns := find_columns(self._columns, "full name", "vollständiger name"):
+            return known_columns
+        if len(user_fields) > 1 and fold_text(user_fields[0].header) != "status":
+            return [user_fields[0]]
+        return []
 
 
-def _is_timestamp(cell: str) -> bool:
-    """Return whether a cell has a date with a time, or the dash that Moodle writes for none."""
-    if cell == "-":
-        return True
-    if len(cell) >= _TIMESTAMP_LENGTH_LIMIT:
-        return False
-    return bool(_DATE.search(cell) and _TIME_OF_DAY.search(cell))
+# -- recognizing a column by its content
 
 
 def _find_limit_column(columns: Sequence[SheetColumn]) -> SheetColumn | None:
@@ -317,6 +270,30 @@ def _is_limit_for(limit: SheetColumn, grades: SheetColumn) -> bool:
         return set(grades.values) <= {step.strip() for step in scale_steps}
     has_numeric_grades = not grades.values or grades.is_mostly(is_number)
     return has_numeric_grades and is_number(text)
+
+
+def _classify_column(column: SheetColumn) -> str:
+    """Return ``d`` for dates, ``n`` for numbers, ``a`` for answers like yes and no, else ``t``."""
+    if _has_timestamps(column):
+        return "d"
+    if column.is_mostly(is_number):
+        return "n"
+    if len(set(column.values)) <= 2 and all(column.cells.values()):
+        return "a"
+    return "t"
+
+
+def _has_timestamps(column: SheetColumn) -> bool:
+    return column.is_mostly(_is_timestamp)
+
+
+def _is_timestamp(cell: str) -> bool:
+    """Return whether a cell has a date with a time, or the dash that Moodle writes for none."""
+    if cell == "-":
+        return True
+    if len(cell) >= _TIMESTAMP_LENGTH_LIMIT:
+        return False
+    return bool(_DATE.search(cell) and _TIME_OF_DAY.search(cell))
 
 
 def _read_locks(column: SheetColumn | None) -> tuple[set[int], list[str]]:

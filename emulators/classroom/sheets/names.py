@@ -34,15 +34,12 @@ def spell_group_name(name: str) -> set[str]:
 
 def split_name(name: str) -> list[str]:
     """Fold a name, and split it into words at spaces and punctuation."""
+    # Unicode's categories of punctuation begin with P, and those of separators with Z.
     characters = [
-        " " if _is_word_boundary(character) else character for character in fold_as_file_name(name)
+        " " if unicodedata.category(character).startswith(("P", "Z")) else character
+        for character in fold_as_file_name(name)
     ]
     return "".join(characters).split()
-
-
-def _is_word_boundary(character: str) -> bool:
-    # Unicode's categories of punctuation begin with P, and those of separators with Z.
-    return unicodedata.category(character).startswith(("P", "Z"))
 
 
 def spell_name(name: str) -> set[str]:

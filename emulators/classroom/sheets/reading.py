@@ -33,11 +33,8 @@ from emulators.classroom.sheets.table import (
 from emulators.classroom.sheets.workbook import WorkbookTable
 from emulators.grading.grades import Student, System
 
-_ZIP_SIGNATURE = b"PK\3\4"
-_SPECIAL_IN_DOUBLE_QUOTES = re.compile(r'["$`!\\]')
 _NO_COLUMN = "none"
 """The value of ``--comment-column`` that turns comments off."""
-_NO_STUDENTS_MESSAGE = "no column has names, logins or addresses: add one"
 _HEADER_SAMPLE_ROWS = 20
 
 
@@ -70,7 +67,8 @@ def read_sheet(
     if assignment and assignment.column == comments:
         problems.append("grade and comment need a column each")
     if not layout.rows:
-        problems.append(NO_VALUES_MESSAGE if table.lacks_values else _NO_STUDENTS_MESSAGE)
+        no_students = "no column has names, logins or addresses: add one"
+        problems.append(NO_VALUES_MESSAGE if table.lacks_values else no_students)
     if problems or assignment is None:
         raise UsageError(sanitize_message(f"{table.label}: {'. Also, '.join(problems)}"))
     return GradeSheet(path, table, columns, layout, assignment, comments, chooser.notes)
@@ -79,7 +77,7 @@ def read_sheet(
 def _read_table(path: Path) -> Table:
     """Read a workbook or a text file. The content decides, because a suffix may mislead."""
     content = read_bytes(path, "sheet", MAX_SHEET_BYTES)
-    if content.startswith(_ZIP_SIGNATURE):
+    if content.startswith(b"PK\3\4"):  # A workbook is a zip archive.
         return WorkbookTable(path, content)
     return DelimitedTable(path, content)
 
@@ -153,10 +151,7 @@ def _trim_rows(rows: Sequence[Sequence[str]]) -> dict[int, list[str]]:
     """Return the rows that are not empty by their index, stripped and cut to the used columns."""
     used_rows = {index: row for index, row in enumerate(rows) if "".join(row).strip()}
     width = max((_measure_used_width(row) for row in used_rows.values()), default=0)
-    trimmed_rows = {}
-    for index, row in used_rows.items():
-        trimmed_rows[index] = [cell.strip() for cell in row[:width]]
-    return trimmed_rows
+    return {index: [cell.strip() for cell in row[:width]] for index, row in used_rows.items()}
 
 
 def _measure_used_width(row: Sequence[str]) -> int:
@@ -205,21 +200,6 @@ class _ColumnChooser:
             self._check_takes_points(assignment)
         return assignment
 
-    def _check_takes_points(self, assignment: Assignment) -> None:
-        """Record a problem if an assignment has a scale of words, or no positive maximum."""
-        header = _quote_header(assignment.column)
-        if not all(is_number(step) for step in assignment.scale_steps):
-            steps = ", ".join(assignment.scale_steps)
-            self.problems.append(
-                f"{header} takes the values of a scale ({steps}), not points: set the assignment's "
-                "grade type to points, and download the sheet again"
-            )
-        elif assignment.maximum is not None and assignment.maximum <= 0:
-            self.problems.append(
-                f"{header} does not take points: give the assignment a maximum, and download the "
-                "sheet again"
-            )
-
     def _find_named_assignment(self, name: str) -> Assignment | None:
         """Return the assignment whose header or title the user gave with ``--grade-column``."""
         layout = self._layout
@@ -263,6 +243,20 @@ class _ColumnChooser:
         else:
             problem = "no column can take the grade: add one, and name it with --grade-column"
         self.problems.append(problem)
+
+    def _check_takes_points(self, assignment: Assignment) -> None:
+        header = _quote_header(assignment.column)
+        if not all(is_number(step) for step in assignment.scale_steps):
+            steps = ", ".join(assignment.scale_steps)
+            self.problems.append(
+                f"{header} takes the values of a scale ({steps}), not points: set the assignment's "
+                "grade type to points, and download the sheet again"
+            )
+        elif assignment.maximum is not None and assignment.maximum <= 0:
+            self.problems.append(
+                f"{header} does not take points: give the assignment a maximum, and download the "
+                "sheet again"
+            )
 
     def choose_comment_column(self, requested_name: str) -> SheetColumn | None:
         """Return the column that gets the comments, or None if there is none or it is unclear."""
@@ -321,7 +315,7 @@ def _has_words(text: str, phrase: str) -> bool:
 def _quote_header(column: SheetColumn) -> str:
     """Return a column's header in quotes, so that the user can paste it into a shell."""
     header = " ".join(column.header.split())
-    if _SPECIAL_IN_DOUBLE_QUOTES.search(header):
+    if re.search(r'["$`!\\]', header):  # A shell interprets these even in double quotes.
         return format_command_line([header])
     return f'"{header}"'
 

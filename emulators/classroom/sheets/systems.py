@@ -15,44 +15,22 @@ from emulators.classroom.sheets.layout import (
     SheetColumn,
     SheetLayout,
     StudentRow,
+    find_column,
     find_columns,
 )
 from emulators.classroom.sheets.names import fold_text
 from emulators.classroom.sheets.table import parse_number
 from emulators.grading.grades import System
 
-_CANVAS_ASSIGNMENT = re.compile(r"(?P<title>.*)\(\d+\)", re.DOTALL)
-"""A header such as ``Routing (4021)``."""
-_CANVAS_USER_HEADERS = ("student", "id", "section")
-
-_BLACKBOARD_GRADE = re.compile(r"(?P<title>.*?)(?:\[(?P<details>[^][]*)\] ?)?\| ?\d+", re.DOTALL)
-"""A header such as ``Routing [Total Pts: 10 Score] |4021``."""
-_BLACKBOARD_POINTS = re.compile(r"[:：]\s*(?P<qualifier>\D*)(?P<points>\d+(?:[.,]\d+)*)")
-"""The maximum in such a header. That of a computed total has a qualifier, as in ``up to 30``."""
-_THOUSANDS_SEPARATOR = re.compile(r"[.,](?=\d{3}(?!\d))")
-_BLACKBOARD_FEEDBACK_HEADERS = ("feedback to learner", "feedback to user")
-_BLACKBOARD_HEADERS = ("last access", "availability", *_BLACKBOARD_FEEDBACK_HEADERS)
-_BLACKBOARD_COMMENT_COLUMN_COUNT = 4
-"""The columns after a single assignment: notes, their format, feedback, and its format."""
-
-_BRIGHTSPACE_ASSIGNMENT = re.compile(
-    r"(?P<title>.*) Points Grade(?: ?<.*>)?|(?P<translated_title>.*)<.*MaxPoints:.*>", re.IGNORECASE
-)
-"""A header such as ``Routing Points Grade <Numeric MaxPoints:10>``."""
-_BRIGHTSPACE_POINTS = re.compile(r"MaxPoints: ?(?P<points>[\d.,]+)", re.IGNORECASE)
-
-_FULL_NAME_HEADERS = ("full name", "vollständiger name", "student name", "name", "student")
-_FIRST_NAME_HEADERS = ("first name", "firstname", "first_name", "given name", "vorname")
-_LAST_NAME_HEADERS = ("last name", "lastname", "last_name", "surname", "family name", "nachname")
-_KEY_HEADER = re.compile(
-    r"(student|sis user|sis login|user|login|org ?defined)?[ _]?id([ _]?number)?|sid|login"
-    r"|user([ _]?name)?|benutzername|student[ _]?(number|no\.?)|matrikel.*|e-?mail.*"
-)
 _MIN_STUDENT_NUMBER_DIGITS = 5
 _MIN_TRAITS = 2
 
 
 # -- Canvas
+
+_CANVAS_ASSIGNMENT = re.compile(r"(?P<title>.*)\(\d+\)", re.DOTALL)
+"""A header such as ``Routing (4021)``."""
+_CANVAS_USER_HEADERS = ("student", "id", "section")
 
 
 def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
@@ -81,9 +59,7 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
     if not key_columns:  # the SIS user id and the SIS login follow the id
         key_columns = [column for column in user_fields[:2] if column.is_distinctive()]
     name_columns = _find_name_columns(columns) or columns[: id_column.index]
-    read_only_columns = [
-        columns[column.index] for column in preamble if _has_parenthesized_cell(column)
-    ]
+    read_only_columns = [columns[column.index] for column in preamble if _has_remark(column)]
     rows = _build_rows(name_columns, key_columns, id_column)
     return SheetLayout(
         System.CANVAS,
@@ -131,21 +107,13 @@ def _read_canvas_titles(columns: Sequence[SheetColumn]) -> dict[int, str]:
     return titles
 
 
-def _has_parenthesized_cell(column: SheetColumn) -> bool:
-    """Return whether a column has a cell in parentheses, such as ``(read only)``."""
+def _has_remark(column: SheetColumn) -> bool:
     return any(cell.startswith("(") for cell in column.values)
 
 
 def _has_canvas_traits(preamble: Sequence[SheetColumn], has_titles: bool, has_maxima: bool) -> bool:
-    """Return whether a table has enough of the traits of Canvas's gradebook to count as one.
-
-    `preamble` has each column's header and its cells above the first student. `has_titles` says
-    whether any header names an assignment as Canvas does, and `has_maxima` whether the preamble
-    contains maximum points.
-    """
-    preamble_cells: list[str] = []
-    for column in preamble:
-        preamble_cells.extend(fold_text(cell) for cell in column.values)
+    """Return whether a table has enough of the traits of Canvas's gradebook to count as one."""
+    preamble_cells = [fold_text(cell) for column in preamble for cell in column.values]
     has_preamble = any(cell == "points possible" or cell.startswith("(") for cell in preamble_cells)
     has_sis_headers = bool(find_columns(preamble, "sis user id", "sis login id"))
     user_columns = find_columns(preamble, *_CANVAS_USER_HEADERS)
@@ -158,6 +126,14 @@ def _has_canvas_traits(preamble: Sequence[SheetColumn], has_titles: bool, has_ma
 
 
 # -- Blackboard
+
+_BLACKBOARD_GRADE = re.compile(r"(?P<title>.*?)(?:\[(?P<details>[^][]*)\] ?)?\| ?\d+", re.DOTALL)
+"""A header such as ``Routing [Total Pts: 10 Score] |4021``."""
+_BLACKBOARD_POINTS = re.compile(r"[:：]\s*(?P<qualifier>\D*)(?P<points>\d+(?:[.,]\d+)*)")
+"""The maximum in such a header. That of a computed total has a qualifier, as in ``up to 30``."""
+_THOUSANDS_SEPARATOR = re.compile(r"[.,](?=\d{3}(?!\d))")
+_BLACKBOARD_FEEDBACK_HEADERS = ("feedback to learner", "feedback to user")
+_BLACKBOARD_HEADERS = ("last access", "availability", *_BLACKBOARD_FEEDBACK_HEADERS)
 
 
 def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
@@ -182,9 +158,10 @@ def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | No
     # Only the download of a single assignment has columns for comments.
     later_columns = columns[first_grade_index + 1 :] if len(grade_headers) == 1 else []
     comment_columns = find_columns(later_columns, *_BLACKBOARD_FEEDBACK_HEADERS)
-    # If no header is known, but there are enough columns for comments, the user has to choose.
+    # Those columns are notes, their format, feedback, and its format. If there are enough, but no
+    # header is known, the user has to choose.
     is_sure_of_comments = True
-    if not comment_columns and len(later_columns) >= _BLACKBOARD_COMMENT_COLUMN_COUNT:
+    if not comment_columns and len(later_columns) >= 4:
         comment_columns = [column for column in later_columns if column.header]
         is_sure_of_comments = not comment_columns
     return SheetLayout(
@@ -203,14 +180,9 @@ def _has_blackboard_traits(
     """Return whether a table has Blackboard's grade headers, with points or its other headers."""
     if not grade_headers:
         return False
-    if any(_search_blackboard_points(header) for header in grade_headers.values()):
+    if any(_BLACKBOARD_POINTS.search(header["details"] or "") for header in grade_headers.values()):
         return True
     return bool(find_columns(columns, "username") and find_columns(columns, *_BLACKBOARD_HEADERS))
-
-
-def _search_blackboard_points(header: re.Match[str]) -> re.Match[str] | None:
-    """Find the maximum in a header that has matched `_BLACKBOARD_GRADE`."""
-    return _BLACKBOARD_POINTS.search(header["details"] or "")
 
 
 def _parse_blackboard_assignment(column: SheetColumn, header: re.Match[str]) -> Assignment | None:
@@ -218,7 +190,7 @@ def _parse_blackboard_assignment(column: SheetColumn, header: re.Match[str]) -> 
     title = header["title"]
     if fold_text(title) in ("total", "weighted total"):
         return None
-    match = _search_blackboard_points(header)
+    match = _BLACKBOARD_POINTS.search(header["details"] or "")
     if match is None:
         return Assignment(column, title)
     if match["qualifier"]:
@@ -252,6 +224,12 @@ def _read_blackboard_users(
 
 
 # -- Brightspace
+
+_BRIGHTSPACE_ASSIGNMENT = re.compile(
+    r"(?P<title>.*) Points Grade(?: ?<.*>)?|(?P<translated_title>.*)<.*MaxPoints:.*>", re.IGNORECASE
+)
+"""A header such as ``Routing Points Grade <Numeric MaxPoints:10>``."""
+_BRIGHTSPACE_POINTS = re.compile(r"MaxPoints: ?(?P<points>[\d.,]+)", re.IGNORECASE)
 
 
 def detect_brightspace_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
@@ -347,37 +325,35 @@ def _is_student_number(cell: str) -> bool:
     return cell.isdigit() and len(cell) >= _MIN_STUDENT_NUMBER_DIGITS
 
 
+# -- the columns that identify a student, in every kind of sheet
+
+_FULL_NAME_HEADERS = ("full name", "vollständiger name", "student name", "name", "student")
+_FIRST_NAME_HEADERS = ("first name", "firstname", "first_name", "given name", "vorname")
+_LAST_NAME_HEADERS = ("last name", "lastname", "last_name", "surname", "family name", "nachname")
+_KEY_HEADER = re.compile(
+    r"(student|sis user|sis login|user|login|org ?defined)?[ _]?id([ _]?number)?|sid|login"
+    r"|user([ _]?name)?|benutzername|student[ _]?(number|no\.?)|matrikel.*|e-?mail.*"
+)
+
+
 def _find_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
     """Return the columns that together make up a student's name, going by their headers."""
-    first_name = _find_first_column(columns, _FIRST_NAME_HEADERS)
-    last_name = _find_first_column(columns, _LAST_NAME_HEADERS)
+    first_name = find_column(columns, *_FIRST_NAME_HEADERS)
+    last_name = find_column(columns, *_LAST_NAME_HEADERS)
     if first_name and last_name:
         return [first_name, last_name]
 
     name_columns = [first_name] if first_name else []
     # Beside a first name, a header such as "Name" stands for the last name.
     for header in _FULL_NAME_HEADERS:
-        if column := _find_first_column(columns, [header]):
-            name_columns.append(column)
-            break
+        if column := find_column(columns, header):
+            return [*name_columns, column]
     return name_columns
-
-
-def _find_first_column(
-    columns: Sequence[SheetColumn], headers: Sequence[str]
-) -> SheetColumn | None:
-    matches = find_columns(columns, *headers)
-    return matches[0] if matches else None
 
 
 def _guess_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
     """Return the first two columns whose cells mostly begin with a letter."""
-    text_columns = [column for column in columns if column.is_mostly(_starts_with_letter)]
-    return text_columns[:2]
-
-
-def _starts_with_letter(cell: str) -> bool:
-    return cell[0].isalpha()
+    return [column for column in columns if column.is_mostly(lambda cell: cell[0].isalpha())][:2]
 
 
 def _find_key_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:

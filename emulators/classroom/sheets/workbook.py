@@ -39,8 +39,7 @@ if TYPE_CHECKING:
 
 _MAX_UNPACKED_BYTES = 10 * MAX_SHEET_BYTES
 _WIDTH_SAMPLE_ROWS = 200
-_MIN_TEXT_WIDTH = 6
-_COLUMN_PADDING = 2
+_MIN_COLUMN_WIDTH = 8
 _MAX_COLUMN_WIDTH = 60
 _SUFFIXES_BY_CONTENT_TYPE = {
     "sheet.macroEnabled.main": ".xlsm",
@@ -49,6 +48,15 @@ _SUFFIXES_BY_CONTENT_TYPE = {
 }
 _FORMULA_TAG = re.compile(r"<(?:\w+:)?f[ >]")
 _MERGED_RANGE = re.compile(r"""<(?:\w+:)?mergeCell ref=["']([\w:]+)""")
+
+
+def read_workbook(path: Path) -> list[list[str]]:
+    """Return the cells of a workbook as texts, in rows of equal length. Raises `UsageError`."""
+    content = read_bytes(path, "workbook", MAX_SHEET_BYTES)
+    rows = WorkbookTable(path, content).rows
+    width = max((len(row) for row in rows), default=0)
+    check_limit(width * len(rows), MAX_CELLS, f"cells in {path}")
+    return [row + [""] * (width - len(row)) for row in rows]
 
 
 class WorkbookTable:
@@ -73,69 +81,13 @@ class WorkbookTable:
             self._title: str = active_sheet.title
             self._xml_paths: dict[str, str] = {sheet.title: sheet._worksheet_path for sheet in book}
             """The path of each sheet's XML file in the archive, by its title."""
-            self.rows: list[list[str]] = []
-            for values in self._read_rows(active_sheet, values_only=True):
-                self.rows.append([_format_value(value) for value in values])
+            rows = self._read_rows(active_sheet, values_only=True)
+            self.rows = [[_format_value(value) for value in row] for row in rows]
 
         self.label = str(path)
         if len(book.sheetnames) > 1:
             title = replace_unprintable(self._title)
             self.label += f' (its sheet "{title}", which was shown when it was saved)'
-
-    def _load(self, with_formulas: bool) -> Any:
-        """Open the workbook in openpyxl, with either its formulas or their stored results."""
-        import openpyxl
-
-        stream = io.BytesIO(self._trimmed_content)
-        return openpyxl.load_workbook(stream, read_only=True, data_only=not with_formulas)
-
-    def _read_rows(self, sheet: Any, values_only: bool) -> Iterator[Sequence[Any]]:
-        """Yield the rows of an openpyxl sheet, as values or as cells, up to the limit on cells."""
-        sheet.reset_dimensions()  # some programs write wrong ones
-        cell_count = 0
-        for row in sheet.iter_rows(values_only=values_only):
-            cell_count += max(len(row), 1)
-            check_limit(cell_count, MAX_CELLS, f"cells in {self._path}")
-            yield row
-
-    def _read_sheet_xml(self, title: str) -> str:
-        with zipfile.ZipFile(io.BytesIO(self._trimmed_content)) as archive:
-            return archive.read(self._xml_paths[title]).decode()
-
-    @cached_property
-    def _formulas(self) -> dict[CellAddress, str]:
-        """The formulas of all sheets, by their cells."""
-        formulas: dict[CellAddress, str] = {}
-        with _translate_workbook_errors(self._path):
-            for title in self._xml_paths:
-                # Searching the XML is much faster than loading a sheet.
-                if _FORMULA_TAG.search(self._read_sheet_xml(title)):
-                    formulas.update(self._read_formulas(title))
-        return formulas
-
-    def _read_formulas(self, title: str) -> dict[CellAddress, str]:
-        """Return the formulas of one sheet. An array formula belongs to each cell that it fills."""
-        sheet = self._load(with_formulas=True)[title]
-        formulas = {}
-        for cell in chain.from_iterable(self._read_rows(sheet, values_only=False)):
-            if cell.data_type != "f":
-                continue
-            # An ordinary formula is a string, and an array formula has a `text` and a `ref`.
-            formula = str(getattr(cell.value, "text", cell.value))
-            cell_range = getattr(cell.value, "ref", cell.coordinate)
-            for row, column in _expand_range(cell_range):
-                formulas[CellAddress(title, row, column)] = formula
-        return formulas
-
-    @cached_property
-    def _covered_cells(self) -> set[tuple[int, int]]:
-        """The row and column of each cell that is merged into another."""
-        covered_cells: set[tuple[int, int]] = set()
-        with _translate_workbook_errors(self._path):
-            for cell_range in _MERGED_RANGE.findall(self._read_sheet_xml(self._title)):
-                # The first cell of a merged range holds its value.
-                covered_cells.update(_expand_range(cell_range)[1:])
-        return covered_cells
 
     @property
     def lacks_values(self) -> bool:
@@ -186,6 +138,62 @@ class WorkbookTable:
                     content = request_recalculation(content.decode()).encode()
                 new_archive.writestr(entry, content)
         return buffer.getvalue()
+
+    # -- reading the archive
+
+    @cached_property
+    def _formulas(self) -> dict[CellAddress, str]:
+        formulas: dict[CellAddress, str] = {}
+        with _translate_workbook_errors(self._path):
+            for title in self._xml_paths:
+                # Searching the XML is much faster than loading a sheet.
+                if _FORMULA_TAG.search(self._read_sheet_xml(title)):
+                    formulas.update(self._read_formulas(title))
+        return formulas
+
+    def _read_formulas(self, title: str) -> dict[CellAddress, str]:
+        """Return the formulas of one sheet. An array formula belongs to each cell that it fills."""
+        sheet = self._load(with_formulas=True)[title]
+        formulas = {}
+        for cell in chain.from_iterable(self._read_rows(sheet, values_only=False)):
+            if cell.data_type != "f":
+                continue
+            # An ordinary formula is a string, and an array formula has a `text` and a `ref`.
+            formula = str(getattr(cell.value, "text", cell.value))
+            cell_range = getattr(cell.value, "ref", cell.coordinate)
+            for row, column in _expand_range(cell_range):
+                formulas[CellAddress(title, row, column)] = formula
+        return formulas
+
+    @cached_property
+    def _covered_cells(self) -> set[tuple[int, int]]:
+        """The row and column of each cell that is merged into another."""
+        covered_cells: set[tuple[int, int]] = set()
+        with _translate_workbook_errors(self._path):
+            for cell_range in _MERGED_RANGE.findall(self._read_sheet_xml(self._title)):
+                # The first cell of a merged range holds its value.
+                covered_cells.update(_expand_range(cell_range)[1:])
+        return covered_cells
+
+    def _load(self, with_formulas: bool) -> Any:
+        """Open the workbook in openpyxl, with either its formulas or their stored results."""
+        import openpyxl
+
+        stream = io.BytesIO(self._trimmed_content)
+        return openpyxl.load_workbook(stream, read_only=True, data_only=not with_formulas)
+
+    def _read_rows(self, sheet: Any, values_only: bool) -> Iterator[Sequence[Any]]:
+        """Yield the rows of an openpyxl sheet, as values or as cells, up to the limit on cells."""
+        sheet.reset_dimensions()  # some programs write wrong ones
+        cell_count = 0
+        for row in sheet.iter_rows(values_only=values_only):
+            cell_count += max(len(row), 1)
+            check_limit(cell_count, MAX_CELLS, f"cells in {self._path}")
+            yield row
+
+    def _read_sheet_xml(self, title: str) -> str:
+        with zipfile.ZipFile(io.BytesIO(self._trimmed_content)) as archive:
+            return archive.read(self._xml_paths[title]).decode()
 
 
 def _detect_suffix(archive: zipfile.ZipFile) -> str:
@@ -241,13 +249,7 @@ def _format_value(value: object) -> str:
     return str(value)
 
 
-def read_workbook(path: Path) -> list[list[str]]:
-    """Return the cells of a workbook as texts, in rows of equal length. Raises `UsageError`."""
-    content = read_bytes(path, "workbook", MAX_SHEET_BYTES)
-    rows = WorkbookTable(path, content).rows
-    width = max((len(row) for row in rows), default=0)
-    check_limit(width * len(rows), MAX_CELLS, f"cells in {path}")
-    return [row + [""] * (width - len(row)) for row in rows]
+# -- a new workbook
 
 
 def write_workbook(path: Path, rows: Iterable[Sequence[str | float | None]]) -> None:
@@ -278,7 +280,7 @@ def _fit_column_widths(sheet: Any, rows: Sequence[Sequence[object]]) -> None:
 
     for number, column_values in enumerate(zip_longest(*rows), start=1):
         longest_text = max(len(_format_value(value)) for value in column_values)
-        width = max(longest_text, _MIN_TEXT_WIDTH) + _COLUMN_PADDING
+        width = max(longest_text + 2, _MIN_COLUMN_WIDTH)  # with some padding
         sheet.column_dimensions[get_column_letter(number)].width = min(width, _MAX_COLUMN_WIDTH)
 
 
