@@ -31,6 +31,8 @@ if TYPE_CHECKING:
 
     from emulators.course.settings import CourseSettings
 
+_cached_realpath = cache(os.path.realpath)
+
 
 class Course(Mapping[int, Lecture]):
     """A mapping from numbers to lectures, which also locates each lecture's files.
@@ -122,15 +124,15 @@ class Course(Mapping[int, Lecture]):
 
     def template_path(self, number: int) -> Path:
         """Return the path of a lecture's exercise file."""
-        return self._locate_path(number, "exercises", f"{self[number].file}.py")
+        return _path(self.locate(number, "exercises", f"{self[number].file}.py"))
 
     def text_path(self, number: int) -> Path:
         """Return the path of a lecture's text."""
-        return self._locate_path(number, "docs", "lectures", f"{number:02}.md")
+        return _path(self.locate(number, "docs", "lectures", f"{number:02}.md"))
 
     def suite_path(self, number: int) -> Path:
         """Return the path of a lecture's suite."""
-        return self._locate_path(number, folders.SUITES_FOLDER, f"test_lecture{number}.py")
+        return _path(self.locate(number, folders.SUITES_FOLDER, f"test_lecture{number}.py"))
 
     def has_provided_suite(self, number: int) -> bool:
         """Return whether a lecture's suite came with the framework or the handout."""
@@ -139,11 +141,13 @@ class Course(Mapping[int, Lecture]):
 
     def solution_path(self, number: int) -> Path:
         """Return the path of a lecture's reference solution."""
-        return self._locate_path(number, "tests", "solutions", f"{self[number].file}.py")
+        return _path(self.locate(number, "tests", "solutions", f"{self[number].file}.py"))
 
     def mutants_folder(self, number: int) -> Path:
         """Return the path of the folder with a lecture's mutants."""
-        return self._locate_path(number, "tests", "mutants", f"lecture{number}")
+        return _path(self.locate(number, "tests", "mutants", f"lecture{number}"))
+
+    # -- the declaration and the files beside it
 
     def declaration_path(self, number: int) -> Path | None:
         """Return the path of a lecture's declaration, a file or a folder; None if it has none."""
@@ -209,6 +213,8 @@ class Course(Mapping[int, Lecture]):
                     return root
         return _path(self.folder)
 
+    # -- the course's folder or the framework's
+
     def roots_of(self, number: int) -> tuple[str, ...]:
         """Return the folders in which to look for a lecture's files, the course's own first.
 
@@ -228,7 +234,7 @@ class Course(Mapping[int, Lecture]):
         if number in course_declarations:
             return True
         course_template, framework_template = (
-            os.path.join(root, _relative_template_path(number)) for root in self.roots
+            os.path.join(root, "exercises", f"exercise{number}.py") for root in self.roots
         )
         if number not in framework_declarations and not os.path.isfile(framework_template):
             return True
@@ -253,10 +259,7 @@ class Course(Mapping[int, Lecture]):
                 return path
         return paths[0]
 
-    def _locate_path(self, number: int, *parts: str) -> Path:
-        return _path(self.locate(number, *parts))
-
-    # -- finding and reading
+    # -- finding and reading the declarations
 
     @cached_property
     def _settings(self) -> CourseSettings | None:
@@ -311,14 +314,6 @@ class Course(Mapping[int, Lecture]):
             raise UsageError(f"lecture {number} is declared twice: {' and '.join(files)}")
         return files[0] if files else ""
 
-    def _find_template(self, number: int) -> str:
-        """Return the path of a lecture's ``exerciseN.py``, or an empty string if there is none."""
-        for root in self.roots_of(number):
-            path = os.path.join(root, _relative_template_path(number))
-            if os.path.isfile(path):
-                return path
-        return ""
-
     def _read_lecture(self, number: int) -> Lecture:
         """Load a lecture's declaration, if any, and fill in its number, file, title and limits."""
         declaration = self._declaration_file(number)
@@ -337,23 +332,13 @@ class Course(Mapping[int, Lecture]):
         title = lecture.title or docstring_title(template) or f"{file}.py"
         return lecture._replace(number=number, file=file, title=title, limits=limits)
 
-
-def _relative_template_path(number: int) -> str:
-    return os.path.join("exercises", f"exercise{number}.py")
-
-
-def _contains_any(folder: Path | str, names: tuple[str, ...]) -> bool:
-    return any(os.path.exists(os.path.join(folder, name)) for name in names)
-
-
-def _path(*parts: str) -> Path:
-    """Build a `Path`. The import is lazy because ``--list`` starts faster without `pathlib`."""
-    from pathlib import Path
-
-    return Path(*parts)
-
-
-_cached_realpath = cache(os.path.realpath)
+    def _find_template(self, number: int) -> str:
+        """Return the path of a lecture's ``exerciseN.py``, or an empty string if there is none."""
+        for root in self.roots_of(number):
+            path = os.path.join(root, "exercises", f"exercise{number}.py")
+            if os.path.isfile(path):
+                return path
+        return ""
 
 
 def _load_declaration(file: str) -> Lecture:
@@ -393,10 +378,21 @@ def _invalid_field_error(file: str, field: str, expected: str) -> UsageError:
     return UsageError(format_course_error("declaration", file, first_line, message))
 
 
+def _contains_any(folder: Path | str, names: tuple[str, ...]) -> bool:
+    return any(os.path.exists(os.path.join(folder, name)) for name in names)
+
+
+def _path(*parts: str) -> Path:
+    """Build a `Path`. The import is lazy because ``--list`` starts faster without `pathlib`."""
+    from pathlib import Path
+
+    return Path(*parts)
+
+
+# -- the current course
+
 BUILTIN_COURSE = Course(PROVIDED_COURSE_DIR)
 """The lectures that come with the framework."""
-
-
 _current = Course(*folders.course_roots())
 
 

@@ -28,8 +28,6 @@ line-length = 100
 known-first-party = ["emulators", "exercises", "lectures"]
 """
 """Without these settings, an editor that applies ruff's fixes on saving would delete imports."""
-_MYPY_INI = b"[mypy]\n\n[mypy-lectures.*]\nignore_missing_imports = True\n"
-"""mypy refuses a search path inside an installed package, so it is told to ignore the imports."""
 
 
 def editor_settings_files(folder: Path) -> dict[str, bytes]:
@@ -39,4 +37,8 @@ def editor_settings_files(folder: Path) -> dict[str, bytes]:
     if search_path.is_relative_to(folder):
         search_path = search_path.relative_to(folder)
     pyright_config = json.dumps({"extraPaths": [search_path.as_posix()]})
-    return {"pyrightconfig.json": f"{pyright_config}\n".encode(), "mypy.ini": _MYPY_INI}
+    return {
+        "pyrightconfig.json": f"{pyright_config}\n".encode(),
+        # mypy refuses a search path inside an installed package, so it has to ignore the imports.
+        "mypy.ini": b"[mypy]\n\n[mypy-lectures.*]\nignore_missing_imports = True\n",
+    }

@@ -1,6 +1,8 @@
 """Imports a course's code as the packages `lectures` and `tests.lectures`, wherever it is stored.
 
-Importing this module installs the import hooks.
+Importing this module installs two import hooks: one finds the packages in the course's folders,
+and one has the `assert` statements of their modules rewritten. A process may switch courses or see
+a file edited, so this module also unloads the modules that are out of date.
 """
 
 from __future__ import annotations
@@ -41,21 +43,6 @@ class LectureFinder:
         return None
 
 
-class CourseCodeLoader(SourceFileLoader):
-    """Loads a module of a declaration or a suite, with its `assert` statements rewritten."""
-
-    def get_code(self, fullname: str) -> CodeType | None:
-        """Compile the file, unless it has nothing to rewrite and Python's bytecode will do."""
-        source = self.get_data(self.path)
-        if b"assert" not in source.lower():
-            if sys.flags.optimize:  # Reports quote the docstrings, which ``-OO`` would remove.
-                return compile(source, self.path, "exec", dont_inherit=True, optimize=0)
-            return super().get_code(fullname)
-        from emulators.properties.assert_rewriting import compile_with_assertions
-
-        return compile_with_assertions(source, self.path)
-
-
 class CourseCodeFinder:
     """An import hook that gives the modules in the two packages a `CourseCodeLoader`."""
 
@@ -69,6 +56,21 @@ class CourseCodeFinder:
         if spec is not None and isinstance(spec.loader, SourceFileLoader):
             spec.loader = CourseCodeLoader(name, spec.loader.path)
         return spec
+
+
+class CourseCodeLoader(SourceFileLoader):
+    """Loads a module of a declaration or a suite, with its `assert` statements rewritten."""
+
+    def get_code(self, fullname: str) -> CodeType | None:
+        """Compile the file, unless it has nothing to rewrite and Python's bytecode will do."""
+        source = self.get_data(self.path)
+        if b"assert" not in source.lower():
+            if sys.flags.optimize:  # Reports quote the docstrings, which ``-OO`` would remove.
+                return compile(source, self.path, "exec", dont_inherit=True, optimize=0)
+            return super().get_code(fullname)
+        from emulators.properties.assert_rewriting import compile_with_assertions
+
+        return compile_with_assertions(source, self.path)
 
 
 sys.meta_path.insert(sys.meta_path.index(PathFinder), CourseCodeFinder())
@@ -120,20 +122,17 @@ def prepare_suite_imports(suite: str) -> None:
     suite_folder = os.path.dirname(os.path.abspath(suite))
     if os.path.realpath(suite_folder) not in map(os.path.realpath, folders):
         folders.insert(0, suite_folder)
-    package = _import_suites_package()
+
+    try:
+        package = import_module(_SUITES_PACKAGE)
+    except ImportError:  # `tests` is an unrelated module, which the helpers can do without.
+        package = sys.modules.setdefault(_SUITES_PACKAGE, ModuleType(_SUITES_PACKAGE))
     package.__path__ = folders
 
     versions = [version for folder in folders for version in _iter_helper_versions(folder)]
     if versions != _helper_versions:
         _helper_versions = versions
         _forget_helpers(package)
-
-
-def _import_suites_package() -> ModuleType:
-    try:
-        return import_module(_SUITES_PACKAGE)
-    except ImportError:  # `tests` is an unrelated module, which the helpers can do without.
-        return sys.modules.setdefault(_SUITES_PACKAGE, ModuleType(_SUITES_PACKAGE))
 
 
 def _iter_helper_versions(folder: str) -> Iterator[tuple[str, int, int]]:

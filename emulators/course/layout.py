@@ -1,7 +1,7 @@
 """Lays out the picture of a network: the roles, positions and channels of its devices.
 
 A lecture controls the layout through the functions in its `Picture`. Positions are in a unit
-square, with y pointing down.
+square, with y pointing down. `LectureLayout` calls those functions, and the rest is geometry.
 """
 
 from __future__ import annotations
@@ -43,7 +43,6 @@ _MIN_BOTTOM_ARC = 3.4
 _MAX_TOP_ARC = 2.4
 _MAX_TOTAL_ARC = 6  # a little less than the full circle
 
-_CAMEL_CASE_WORD = r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+"
 _Result = TypeVar("_Result")
 
 
@@ -132,7 +131,7 @@ class LectureLayout:
             return _place_at_ring_fractions(fractions, len(devices))
         if ring := self._ring(devices):
             return _place_evenly_on_ring(ring, len(devices))
-        return self._place_by_role(devices)
+        return _place_by_role(self.roles(devices), len(devices))
 
     def ring_fractions(self, devices: Sequence[Device]) -> dict[int, float]:
         """Return how far around the ring each addressed device is, from 0 to 1, by device index.
@@ -194,27 +193,6 @@ class LectureLayout:
 
         return self.call_or_warn("score", read_score)
 
-    def _place_by_role(self, devices: Sequence[Device]) -> Positions:
-        """Put the majority role on an arc at the bottom, and the rest on an arc at the top.
-
-        The result is empty unless more than half of the devices have the same role.
-        """
-        labels = self.roles(devices)
-        if not labels:
-            return ()
-        roles = [labels.get(index, "") for index in range(len(devices))]
-        commonest = max(roles, key=roles.count)
-        majority = [index for index, role in enumerate(roles) if role == commonest]
-        others = [index for index, role in enumerate(roles) if role != commonest]
-        if len(majority) <= len(others):
-            return ()
-        angle_per_device = min(_MAX_ANGLE_PER_DEVICE, _ARC_FOR_ALL_DEVICES / len(devices))
-        bottom_arc = max(_MIN_BOTTOM_ARC, len(majority) * angle_per_device)
-        top_arc = min(_MAX_TOP_ARC, _MAX_TOTAL_ARC - bottom_arc)
-        positions = _place_on_arc(majority, bottom_arc, y_radius=0.5)
-        positions |= _place_on_arc(others, top_arc, y_radius=-0.5)
-        return tuple(positions[index] for index in range(len(devices)))
-
     def _addresses(self, devices: Sequence[Device]) -> dict[int, int]:
         """Return the ring address of each device that has one, by device index.
 
@@ -266,13 +244,16 @@ def _distinguishing_words(class_names: Sequence[str]) -> list[list[str]]:
     GfsMaster and GfsChunkServer become ["Master"] and ["Chunk", "Server"]. No name loses its last
     word.
     """
-    split_names = [re.findall(_CAMEL_CASE_WORD, name) for name in class_names]
+    split_names = [re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", name) for name in class_names]
     while all(len(words) > 1 for words in split_names):
         first_words = {words[0] for words in split_names}
         if len(first_words) != 1:
             break
         split_names = [words[1:] for words in split_names]
     return split_names
+
+
+# -- placements that a lecture can declare
 
 
 def row(devices: Sized) -> Positions:
@@ -283,6 +264,64 @@ def row(devices: Sized) -> Positions:
 def column(devices: Sized) -> Positions:
     """Place the devices one below the other. Their annotations then form a table beside them."""
     return tuple((y, x) for x, y in row(devices))
+
+
+def matrix(
+    devices: Sequence[Device], partners: Callable[[Device], Iterable[int] | None]
+) -> Positions:
+    """Place the devices in a grid, column by column.
+
+    This applies only if there are 4 to 64 devices, and the `partners` of each device are exactly
+    the devices in its row and column, including the device itself. Otherwise no positions are
+    returned.
+    """
+    count = len(devices)
+    if not _MIN_GRID_DEVICES <= count <= MAX_DETAILED_DEVICES:
+        return ()
+    try:
+        partner_sets = [set(partners(device) or ()) for device in devices]
+    except TypeError:  # A student's partners may be something other than a collection of indices.
+        return ()
+    # If the count is not a square, a solution may have rounded its root either way.
+    root_rounded_down = math.isqrt(count)
+    root_rounded_up = math.isqrt(count - 1) + 1
+    for height in {root_rounded_down, root_rounded_up}:
+        cells = [divmod(index, height) for index in range(count)]
+        if partner_sets == [_in_same_row_or_column(cell, cells) for cell in cells]:
+            max_x = max(1, (count - 1) // height)
+            max_y = max(1, height - 1)
+            return tuple((x / max_x, y / max_y) for x, y in cells)
+    return ()
+
+
+def _in_same_row_or_column(cell: tuple[int, int], cells: Sequence[tuple[int, int]]) -> set[int]:
+    """Return the indices of the grid cells that share a coordinate with `cell`."""
+    cell_x, cell_y = cell
+    return {index for index, (x, y) in enumerate(cells) if x == cell_x or y == cell_y}
+
+
+# -- default placements: on arcs by role, or on a ring by address
+
+
+def _place_by_role(labels: Mapping[int, str], device_count: int) -> Positions:
+    """Put the majority role on an arc at the bottom, and the rest on an arc at the top.
+
+    The result is empty unless more than half of the devices have the same role.
+    """
+    if not labels:
+        return ()
+    roles = [labels.get(index, "") for index in range(device_count)]
+    commonest = max(roles, key=roles.count)
+    majority = [index for index, role in enumerate(roles) if role == commonest]
+    others = [index for index, role in enumerate(roles) if role != commonest]
+    if len(majority) <= len(others):
+        return ()
+    angle_per_device = min(_MAX_ANGLE_PER_DEVICE, _ARC_FOR_ALL_DEVICES / device_count)
+    bottom_arc = max(_MIN_BOTTOM_ARC, len(majority) * angle_per_device)
+    top_arc = min(_MAX_TOP_ARC, _MAX_TOTAL_ARC - bottom_arc)
+    positions = _place_on_arc(majority, bottom_arc, y_radius=0.5)
+    positions |= _place_on_arc(others, top_arc, y_radius=-0.5)
+    return tuple(positions[index] for index in range(device_count))
 
 
 def _place_on_arc(
@@ -355,37 +394,3 @@ def _spread_apart(fractions: Sequence[float], gap: float) -> list[float]:
     wrapped_count = fractions.index(clusters[0][0])
     split = len(fractions) - wrapped_count
     return spread[split:] + spread[:split]
-
-
-def matrix(
-    devices: Sequence[Device], partners: Callable[[Device], Iterable[int] | None]
-) -> Positions:
-    """Place the devices in a grid, column by column.
-
-    This applies only if there are 4 to 64 devices, and the `partners` of each device are exactly
-    the devices in its row and column, including the device itself. Otherwise no positions are
-    returned.
-    """
-    count = len(devices)
-    if not _MIN_GRID_DEVICES <= count <= MAX_DETAILED_DEVICES:
-        return ()
-    try:
-        partner_sets = [set(partners(device) or ()) for device in devices]
-    except TypeError:  # A student's partners may be something other than a collection of indices.
-        return ()
-    # If the count is not a square, a solution may have rounded its root either way.
-    root_rounded_down = math.isqrt(count)
-    root_rounded_up = math.isqrt(count - 1) + 1
-    for height in {root_rounded_down, root_rounded_up}:
-        cells = [divmod(index, height) for index in range(count)]
-        if partner_sets == [_in_same_row_or_column(cell, cells) for cell in cells]:
-            max_x = max(1, (count - 1) // height)
-            max_y = max(1, height - 1)
-            return tuple((x / max_x, y / max_y) for x, y in cells)
-    return ()
-
-
-def _in_same_row_or_column(cell: tuple[int, int], cells: Sequence[tuple[int, int]]) -> set[int]:
-    """Return the indices of the grid cells that share a coordinate with `cell`."""
-    cell_x, cell_y = cell
-    return {index for index, (x, y) in enumerate(cells) if x == cell_x or y == cell_y}

@@ -81,6 +81,9 @@ def _parse_version(version: str) -> list[int]:
     return [int(digits) for digits in re.findall(r"\d{1,9}", version)]
 
 
+# -- the entry for a file
+
+
 def is_text(content: bytes) -> bool:
     """Return whether a file's content is text, judging by the absence of null bytes."""
     return b"\0" not in content
@@ -106,6 +109,20 @@ def make_manifest_entry(name: str, content: bytes) -> ProvidedFile:
         return ProvidedFile(digest)
     compressed = zlib.compress(normalize_text(content), level=9)
     return ProvidedFile(digest, packed=base64.b64encode(compressed).decode())
+
+
+# -- writing and reading
+
+
+def write_manifest(folder: Path, files: Mapping[str, bytes]) -> None:
+    """Write a handout's manifest, given the content of each file by path. Raises `OSError`."""
+    entries = {
+        name: make_manifest_entry(name, content)
+        for name, content in files.items()
+        if name != MANIFEST_NAME
+    }
+    now = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())
+    write_atomically(folder / MANIFEST_NAME, encode_manifest(Manifest(entries, handed_out=now)))
 
 
 def encode_manifest(given: Manifest) -> bytes:
@@ -159,18 +176,6 @@ def _decode_entry(name: str, fields: Mapping[str, object]) -> ProvidedFile:
 
 
 def _require_printable(value: object) -> str:
-    """Return the value if it is a printable string, and raise `TypeError` otherwise."""
     if not isinstance(value, str) or not value.isprintable():
         raise TypeError(value)
     return value
-
-
-def write_manifest(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Write a handout's manifest, given the content of each file by path. Raises `OSError`."""
-    entries = {
-        name: make_manifest_entry(name, content)
-        for name, content in files.items()
-        if name != MANIFEST_NAME
-    }
-    now = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())
-    write_atomically(folder / MANIFEST_NAME, encode_manifest(Manifest(entries, handed_out=now)))

@@ -36,11 +36,6 @@ _NAME_WIDTH = 21
 """The width of the column of names in a list of properties."""
 
 
-def _lecture_or_default(number: int | None) -> Lecture:
-    """Return a lecture of the current course, or an empty declaration for an unknown number."""
-    return current_course().get(NO_LECTURE if number is None else number, Lecture())
-
-
 @cached_while_files_unchanged
 def algorithm_declaration(
     lecture: int | None, algorithm: str, file: ExerciseFileSource = None
@@ -64,23 +59,14 @@ def algorithm_declaration(
     return declaration.algorithm(lineage_names(path, algorithm))
 
 
+def _lecture_or_default(number: int | None) -> Lecture:
+    """Return a lecture of the current course, or an empty declaration for an unknown number."""
+    return current_course().get(NO_LECTURE if number is None else number, Lecture())
+
+
 def promised(lecture: int, algorithm: str, file: ExerciseFileSource = None) -> tuple[str, ...]:
     """Return the names of the properties that an algorithm must satisfy."""
     return algorithm_declaration(lecture, algorithm, file).promises or ()
-
-
-def load_declared_properties(properties: DeclaredProperties) -> dict[str, PropertyFactory]:
-    """Return the declared properties by name. Raises `UsageError` for a mistake in them."""
-    try:
-        declared = properties() if callable(properties) else properties
-        return factories_by_name(*declared)
-    except UsageError:
-        raise
-    except Exception as error:
-        from emulators.course.course_errors import describe_course_error
-
-        fallback = f"your declaration: its properties cannot be used: {error}"
-        raise UsageError(describe_course_error(error) or fallback) from None
 
 
 @cached_while_files_unchanged
@@ -118,6 +104,23 @@ def _original_template_properties(
         path = file() if callable(file) else file
         template = detect_template(lecture, path)
     return properties if template == ORIGINAL else ()
+
+
+def load_declared_properties(properties: DeclaredProperties) -> dict[str, PropertyFactory]:
+    """Return the declared properties by name. Raises `UsageError` for a mistake in them."""
+    try:
+        declared = properties() if callable(properties) else properties
+        return factories_by_name(*declared)
+    except UsageError:
+        raise
+    except Exception as error:
+        from emulators.course.course_errors import describe_course_error
+
+        fallback = f"your declaration: its properties cannot be used: {error}"
+        raise UsageError(describe_course_error(error) or fallback) from None
+
+
+# -- the option --check
 
 
 def choose_properties(
@@ -165,14 +168,6 @@ def _require_promises(lecture: int, algorithm: str, file: ExerciseFileSource) ->
     raise UsageError(f"--check all: {problem}; {command} shows the ones that you can check")
 
 
-def _properties_by_lecture() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
-    """Yield the number and the properties of each lecture that declares any."""
-    for lecture in current_course().valid_lectures():
-        with contextlib.suppress(UsageError):  # It is reported when that lecture is used.
-            if properties := load_declared_properties(lecture.properties):
-                yield lecture.number, properties
-
-
 def _describe_unknown_property(name: str, available: dict[str, PropertyFactory]) -> str:
     """Return an error message that names the lectures with this property, or a similar name."""
     lectures = [
@@ -185,6 +180,14 @@ def _describe_unknown_property(name: str, available: dict[str, PropertyFactory])
         if suggestion := closest_match(name, available):
             problem += f"; did you mean {suggestion}?"
     return f"--check: {problem}; choose from {', '.join(available)}"
+
+
+def _properties_by_lecture() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
+    """Yield the number and the properties of each lecture that declares any."""
+    for lecture in current_course().valid_lectures():
+        with contextlib.suppress(UsageError):  # It is reported when that lecture is used.
+            if properties := load_declared_properties(lecture.properties):
+                yield lecture.number, properties
 
 
 def print_properties(
@@ -202,7 +205,6 @@ def print_properties(
 
 
 def _print_all_properties() -> None:
-    """Print the general properties, followed by those of each lecture."""
     from emulators.properties.linearizability.sequential_objects import SPECIFICATIONS
 
     print("For any program:")
@@ -218,11 +220,6 @@ def _print_all_properties() -> None:
 def _print_property_table(
     properties: dict[str, PropertyFactory], starred: tuple[str, ...] = ()
 ) -> None:
-    """Print a line with the name and the description of each property.
-
-    The names in `starred` are marked with a star. A property that accepts a number is shown as
-    ``name=N``.
-    """
     for name, factory in properties.items():
         marker = "*" if name in starred else " "
         usage = f"{name}=N" if factory.numbered else name

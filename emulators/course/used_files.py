@@ -32,10 +32,6 @@ FileUse = tuple[str, str]
 _FILE_EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
 _WRITE_FLAGS = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
 _SYSTEM_FOLDERS = ("/dev", "/etc", "/proc", "/sys", "/usr/lib", "/usr/share")
-_EXISTENCE_TESTS = (
-    (os.path, ("exists", "isfile", "isdir")),
-    (Path, ("exists", "is_file", "is_dir")),
-)
 _BLOCK_SIZE = 2**20
 
 
@@ -69,20 +65,6 @@ def changed_paths(
     return sorted({path for path, fingerprint in uses if now(path) != fingerprint})
 
 
-def _is_searching_for_modules(caller: FrameType) -> bool:
-    """Return whether the code that lists a folder does so for an import.
-
-    Python lists every folder on the search path, and the module `importing` lists all folders
-    beside the suites. These listings are no dependencies of a result: only the modules that are
-    then read are.
-    """
-    for frame, _ in walk_stack(caller):
-        module = str(frame.f_globals.get("__name__"))
-        if module != "os":  # `os.walk` lists folders on behalf of its caller.
-            return "importlib" in module or module == "emulators.course.importing"
-    return False
-
-
 class FileUseTracker:
     """Records the files that this process uses from now on, including missing ones that it tries.
 
@@ -92,11 +74,6 @@ class FileUseTracker:
     """
 
     def __init__(self, ignored: Sequence[str] = (), submission: str = "") -> None:
-        """Install the audit hook, which stays for the rest of the process.
-
-        Files in the `ignored` folders are not recorded. If a `submission` folder is given, neither
-        are the files that code in that folder opens.
-        """
         # A folder can be reached both with and without resolving symbolic links.
         self._ignored_prefixes = tuple(
             os.path.join(spelling, "")
@@ -118,11 +95,16 @@ class FileUseTracker:
         snapshot = list(self._fingerprints.items())  # The hook may add entries at any time.
         return [(path, fingerprint) for path, fingerprint in snapshot if fingerprint is not None]
 
+    def reset(self) -> None:
+        """Forget all files that have been recorded so far."""
+        self._fingerprints.clear()
+
     def watch_existence(self) -> None:
         """Patch `os.path` and `pathlib` to also record the paths that they find to be missing."""
-        for owner, names in _EXISTENCE_TESTS:
-            for name in names:
-                setattr(owner, name, self._wrap_existence_test(getattr(owner, name)))
+        for name in ("exists", "isfile", "isdir"):
+            setattr(os.path, name, self._wrap_existence_test(getattr(os.path, name)))
+        for name in ("exists", "is_file", "is_dir"):
+            setattr(Path, name, self._wrap_existence_test(getattr(Path, name)))
 
     def _wrap_existence_test(self, test: Callable[..., bool]) -> Callable[..., bool]:
         """Wrap a function like `os.path.exists`, so that a missing path counts as a failed read."""
@@ -137,15 +119,10 @@ class FileUseTracker:
 
         return recording_test
 
-    def reset(self) -> None:
-        """Forget all files that have been recorded so far."""
-        self._fingerprints.clear()
-
     def _record_event(self, event: str, arguments: tuple[Any, ...]) -> None:
         """Record the path of an audit event that opens a file or lists a folder.
 
-        The first of the `arguments` is the path. For "open", the mode and the flags follow. A
-        fingerprint of None excludes a path from the result.
+        The first of the `arguments` is the path. For "open", the mode and the flags follow.
         """
         caller = sys._getframe(2)  # Frame 1 is the audit hook or the wrapped existence test.
         is_listing = event != "open"
@@ -184,3 +161,17 @@ class FileUseTracker:
         is_ignored = is_library_file(path) or (path + os.sep).startswith(self._ignored_prefixes)
         if not is_ignored:
             self._fingerprints[path] = path_fingerprint(path)
+
+
+def _is_searching_for_modules(caller: FrameType) -> bool:
+    """Return whether the code that lists a folder does so for an import.
+
+    Python lists every folder on the search path, and the module `importing` lists all folders
+    beside the suites. These listings are no dependencies of a result: only the modules that are
+    then read are.
+    """
+    for frame, _ in walk_stack(caller):
+        module = str(frame.f_globals.get("__name__"))
+        if module != "os":  # `os.walk` lists folders on behalf of its caller.
+            return "importlib" in module or module == "emulators.course.importing"
+    return False

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from inspect import signature
 from string import Formatter
 from typing import Any
@@ -24,8 +24,7 @@ def load_workload(algorithm: Algorithm) -> Workload:
     except Exception as error:
         fallback = f"your declaration: its workload cannot be used: {error}"
         raise UsageError(describe_course_error(error) or fallback) from None
-    mistake = next(_find_workload_mistakes(workload), None)
-    if mistake is not None:
+    if mistake := _find_workload_mistake(workload):
         raise UsageError(f"your declaration: {mistake}")
 
     # These functions run inside a device, so they need the stand-ins for `time` and the like.
@@ -35,52 +34,48 @@ def load_workload(algorithm: Algorithm) -> Workload:
     return workload
 
 
-def _find_workload_mistakes(workload: object) -> Iterator[str]:
-    """Yield a message for what is wrong with a declared workload, if anything."""
+def _find_workload_mistake(workload: object) -> str | None:
     if not isinstance(workload, Workload):
-        yield "workload must be a Workload(…), or a function that returns one"
-    elif not _is_device_selector(workload.clients):
-        yield f"the clients of a workload must be {_DEVICE_SELECTOR_FORMS}"
-    elif not _is_mapping(workload.requests):
-        yield 'requests must be a dictionary, such as {"submit": ClientRequest(…)}'
-    elif not _is_mapping(workload.constants) or not _are_names(workload.waives):
-        yield 'constants must be a dictionary, and waives a tuple of names, such as ("fairness",)'
-    elif workload.quiet_after and type(workload.quiet_after) not in (int, float):
-        yield "quiet_after must be a number of virtual seconds"
-    else:
-        for field in ("stop", "idle", "finish", "run"):
-            if not _accepts_arguments(getattr(workload, field), count=1):
-                yield f"{field} of a workload must be a function that takes a device"
-        for name, request in workload.requests.items():
-            for mistake in _find_request_mistakes(name, request):
-                yield f"request {name!r}: {mistake}"
+        return "workload must be a Workload(…), or a function that returns one"
+    if not _is_device_selector(workload.clients):
+        return f"the clients of a workload must be {_DEVICE_SELECTOR_FORMS}"
+    if not _is_mapping(workload.requests):
+        return 'requests must be a dictionary, such as {"submit": ClientRequest(…)}'
+    if not _is_mapping(workload.constants) or not _are_names(workload.waives):
+        return 'constants must be a dictionary, and waives a tuple of names, such as ("fairness",)'
+    if workload.quiet_after and type(workload.quiet_after) not in (int, float):
+        return "quiet_after must be a number of virtual seconds"
+    for field in ("stop", "idle", "finish", "run"):
+        if not _accepts_arguments(getattr(workload, field), count=1):
+            return f"{field} of a workload must be a function that takes a device"
+    for name, request in workload.requests.items():
+        if mistake := _find_request_mistake(name, request):
+            return f"request {name!r}: {mistake}"
+    return None
 
 
-def _find_request_mistakes(name: object, request: object) -> Iterator[str]:
-    """Yield a message for what is wrong with one entry of `Workload.requests`, if anything."""
+def _find_request_mistake(name: object, request: object) -> str | None:
     if not isinstance(name, str) or not name.isidentifier():
-        yield "its name must be one word, since it is typed"
+        return "its name must be one word, since it is typed"
     if not isinstance(request, ClientRequest) or not callable(request.do):
-        yield "it must be a ClientRequest(function), whose function takes the device and the values"
-    elif request.to is not None and not _is_device_selector(request.to):
-        yield f"to must be {_DEVICE_SELECTOR_FORMS}"
-    elif not _is_mapping(request.values) or not all(map(_are_suggestions, request.values.values())):
-        yield 'values must have suggestions for each name, such as {"key": ("x", "y")}'
-    elif not _has_valid_placeholders(request.words, request.values):
-        yield "words must be a string with only the names of its values in braces"
-    else:
-        parameters = ["device", *map(str, request.values)]
-        for field in ("do", "refuses"):
-            if not _accepts_arguments(getattr(request, field), count=len(parameters)):
-                yield f"{field} must be a function that takes ({', '.join(parameters)})"
+        return (
+            "it must be a ClientRequest(function), whose function takes the device and the values"
+        )
+    if request.to is not None and not _is_device_selector(request.to):
+        return f"to must be {_DEVICE_SELECTOR_FORMS}"
+    if not _is_mapping(request.values) or not all(map(_are_suggestions, request.values.values())):
+        return 'values must have suggestions for each name, such as {"key": ("x", "y")}'
+    if not _has_valid_placeholders(request.words, request.values):
+        return "words must be a string with only the names of its values in braces"
+    parameters = ["device", *map(str, request.values)]
+    for field in ("do", "refuses"):
+        if not _accepts_arguments(getattr(request, field), count=len(parameters)):
+            return f"{field} must be a function that takes ({', '.join(parameters)})"
+    return None
 
 
 def _accepts_arguments(function: Any, count: int) -> bool:
-    """Return whether a function can be called with `count` positional arguments.
-
-    None is accepted too, because it stands for an optional function that was left out.
-    """
-    if function is None:
+    if function is None:  # An optional function was left out.
         return True
     placeholders = [None] * count
     try:
@@ -97,11 +92,8 @@ def _are_names(value: object) -> bool:
 
 
 def _is_mapping(value: object) -> bool:
-    """Return whether a value is a mapping.
-
-    The fields of a workload are annotated as mappings, so mypy would reject an inline check as
-    redundant. But a declaration may put anything there.
-    """
+    # A declaration may put anything into a field that is annotated as a mapping, but mypy would
+    # reject an inline check as redundant.
     return isinstance(value, Mapping)
 
 
