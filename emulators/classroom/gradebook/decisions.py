@@ -106,7 +106,6 @@ def read_decisions(
 def _find_unknown_keys(
     table: Mapping[str, Any], known_keys: Sequence[str], noun: str
 ) -> Iterator[str]:
-    """Yield a message for each key of a table that is unknown. `noun` says what a key names."""
     for key in table:
         if key not in known_keys:
             suggestion = closest_match(key, known_keys)
@@ -122,7 +121,6 @@ def _find_weight_mistakes(weights: Mapping[str, Any], cases: Sequence[Case]) -> 
 
 
 def _find_name_mistakes(names: Iterable[str], students: Sequence[Student]) -> Iterator[str]:
-    """Yield a message for each name that is not one student's, and each student named twice."""
     mention_counts: Counter[str] = Counter()
     for name in names:
         matches = find_students(name, students)

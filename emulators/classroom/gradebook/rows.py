@@ -132,7 +132,6 @@ def _find_common_error(record: GradingRecord) -> str:
 
 
 def _describe_original_template(record: GradingRecord) -> str:
-    """Return the note that a file was graded by the tasks of the original course."""
     note = "based on the original course's template"
     outcomes = [verdict["outcome"] for verdict in record.verdicts]
     if not_asked_count := outcomes.count(str(Outcome.NOT_ASKED)):

@@ -69,12 +69,7 @@ class WrittenFiles:
     def _record_changes(
         self, old_hashes: dict[Path, str], new_hashes: dict[Path, str], copies: dict[Path, Path]
     ) -> None:
-        """Keep the copies of files whose hash has changed, and delete the other copies.
-
-        `copies` maps each file to the copy that was made before writing. The hashes of the new
-        contents and of the file names are stored, so that a later run recognizes them as the
-        grader's own.
-        """
+        """Keep the copies of files whose hash has changed, and delete the other copies."""
         for file, copy in copies.items():
             if new_hashes.get(file) == old_hashes[file]:
                 copy.unlink(missing_ok=True)
@@ -85,6 +80,7 @@ class WrittenFiles:
             else:
                 self.copies[file] = FileCopy(copy, "already existed")
 
+        # A later run has to recognize what was written as the grader's own.
         copy_paths = set(copies.values())
         written_hashes = set()
         for file, digest in new_hashes.items():
@@ -107,7 +103,6 @@ class WrittenFiles:
         self._remember(hashes)
 
     def _remember(self, hashes: set[str]) -> None:
-        """Add hashes to the known ones, in memory and on disk."""
         new_hashes = hashes - self._known_hashes
         if not new_hashes:
             return

@@ -91,7 +91,6 @@ def list_default_targets(sheet: Path) -> list[Path]:
 
 
 def _find_decimal_sign(columns: Iterable[SheetColumn]) -> str:
-    """Return the most frequent decimal sign in some columns, or an empty string."""
     sign_counts: Counter[str] = Counter()
     for column in columns:
         for cell in column.values:
@@ -238,7 +237,6 @@ class FilledSheet:
         return None
 
     def _enter_points(self, row: StudentRow, points: float) -> None:
-        """Put points into a row's grade cell, and record it if they replace another grade."""
         column = self._sheet.assignment.column
         old_text = column.cells[row.index]
         old_points = parse_number(old_text)
@@ -364,7 +362,6 @@ class FilledSheet:
             yield f"Enter by hand: {', '.join(manual_entries)}."
 
     def _describe_maximum(self) -> Iterator[str]:
-        """Yield a line if the sheet's maximum is unknown, or differs from the lecture's."""
         if self._sheet_maximum is None:
             if self._sheet.layout.system is not None:
                 yield (
@@ -421,6 +418,5 @@ def _escape_html_comment(comment: str, encoding: str) -> str:
 
 
 def _clean_comment(comment: str) -> str:
-    """Strip a comment, unify its line breaks, and replace its control characters."""
     lines = comment.strip().splitlines()
     return replace_unprintable("\n".join(lines))

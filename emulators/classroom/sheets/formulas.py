@@ -64,7 +64,6 @@ def _collect_columns(cells: Iterable[CellAddress]) -> set[tuple[str, int]]:
 
 
 def _overlaps(ranges: list[_ColumnRange], columns: set[tuple[str, int]]) -> bool:
-    """Return whether any of the columns, given by sheet and index, lies in one of the ranges."""
     for sheet, column in columns:
         if any(sheet == span.sheet and column in span.columns for span in ranges):
             return True

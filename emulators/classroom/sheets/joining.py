@@ -190,7 +190,6 @@ class _RowFinder:
 
 
 def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> RowMatch:
-    """Return the match for a student who should have one row. It is doubtful with several."""
     doubt = _SEVERAL_ROWS if len(rows) > 1 else ""
     return RowMatch(rows, doubt, is_by_name)
 

@@ -88,7 +88,6 @@ def _detect_layout(
     comment_column: str,
     students: Sequence[Student] | None,
 ) -> SheetLayout:
-    """Return the layout of the first system that recognizes the table, or else a guess."""
     fits_download = partial(_fits_moodle_download, students=students, grade_column=grade_column)
     detectors = (
         detect_blackboard_layout,
@@ -275,7 +274,6 @@ class _ColumnChooser:
         return None
 
     def _find_by_header(self, name: str) -> list[SheetColumn]:
-        """Return the columns with exactly this header, or else with it in any case."""
         exact_matches = [column for column in self._columns if column.header == name]
         return exact_matches or find_columns(self._columns, fold_text(name))
 

@@ -176,7 +176,6 @@ class WorkbookTable:
         return covered_cells
 
     def _load(self, with_formulas: bool) -> Any:
-        """Open the workbook in openpyxl, with either its formulas or their stored results."""
         import openpyxl
 
         stream = io.BytesIO(self._trimmed_content)
@@ -275,7 +274,6 @@ def write_workbook(path: Path, rows: Iterable[Sequence[str | float | None]]) -> 
 
 
 def _fit_column_widths(sheet: Any, rows: Sequence[Sequence[object]]) -> None:
-    """Make each column of an openpyxl sheet wide enough for its values in `rows`, within limits."""
     from openpyxl.utils import get_column_letter
 
     for number, column_values in enumerate(zip_longest(*rows), start=1):
