@@ -142,75 +142,71 @@ class LectureLayout:
         get_ring_size = self.picture.addresses
         if get_ring_size is None or len(devices) > MAX_DETAILED_DEVICES:
             return {}
-
-        def compute_fractions() -> dict[int, float]:
+        try:
             return {
                 index: (address / get_ring_size(devices[index])) % 1
                 for index, address in addresses.items()
             }
-
-        return self.call_or_warn("addresses", compute_fractions) or {}
+        except Exception as error:
+            self._warn_once("addresses", error)
+            return {}
 
     def declared_positions(self, devices: Sequence[Device]) -> Positions:
         """Return the positions that the lecture declares, or an empty tuple."""
-        get_positions = self.picture.places
-        if get_positions is None:
+        if self.picture.places is None:
             return ()
-
-        def read_positions() -> Positions:
-            positions = tuple((float(x), float(y)) for x, y in get_positions(devices))
+        try:
+            positions = tuple((float(x), float(y)) for x, y in self.picture.places(devices))
             are_inside = all(0 <= x <= 1 and 0 <= y <= 1 for x, y in positions)
             if len(positions) not in (0, len(devices)) or not are_inside:
                 raise ValueError("every device needs one place, with x and y from 0 to 1")
             return positions
-
-        return self.call_or_warn("places", read_positions) or ()
+        except Exception as error:
+            self._warn_once("places", error)
+            return ()
 
     def chain(self, holder: object) -> list[tuple[str, str]]:
         """Return the blockchain blocks that a device or a message holds, as (name, parent)."""
-        get_blocks = self.picture.chain
-        if get_blocks is None:
+        if self.picture.chain is None:
             return []
-
-        def read_blocks() -> list[tuple[str, str]]:
-            return [(str(name), str(parent)) for name, parent in get_blocks(holder)]
-
-        return self.call_or_warn("chain", read_blocks) or []
+        try:
+            return [(str(name), str(parent)) for name, parent in self.picture.chain(holder)]
+        except Exception as error:
+            self._warn_once("chain", error)
+            return []
 
     def score(self, devices: Sequence[Device]) -> Score | None:
         """Return the score of a run so far, if the lecture keeps one."""
-        get_score = self.picture.score
-        if get_score is None:
+        if self.picture.score is None:
             return None
-
-        def read_score() -> Score | None:
-            score: object = get_score(devices)
+        try:
+            score: object = self.picture.score(devices)
             if score is None:
                 return None
             if not isinstance(score, Score) or score.tone not in (GOOD, OPEN, BAD):
                 raise ValueError("it must be a Score(…), whose tone is good, open or bad")
             return Score(round(score.points), round(score.most), str(score.reason), score.tone)
-
-        return self.call_or_warn("score", read_score)
+        except Exception as error:
+            self._warn_once("score", error)
+            return None
 
     def _addresses(self, devices: Sequence[Device]) -> dict[int, int]:
         """Return the ring address of each device that has one, by device index.
 
         To bound the work in a large network, only the first devices are asked.
         """
-        get_address = self.picture.address
-        if get_address is None:
+        if self.picture.address is None:
             return {}
-
-        def read_addresses() -> dict[int, int]:
+        try:
             addresses = {}
             for index, device in enumerate(devices[: MAX_DETAILED_DEVICES + 1]):
-                address = get_address(device)
+                address = self.picture.address(device)
                 if address is not None:
                     addresses[index] = int(address)
             return addresses
-
-        return self.call_or_warn("address", read_addresses) or {}
+        except Exception as error:
+            self._warn_once("address", error)
+            return {}
 
     def _ring(self, devices: Sequence[Device]) -> list[int]:
         """Return the indices of the devices with a ring address, sorted by that address.
@@ -231,11 +227,14 @@ class LectureLayout:
         try:
             return question()
         except Exception as error:
-            if name not in self._warned:
-                self._warned.add(name)
-                mistake = describe_course_error(error) or f"your declaration: {describe(error)}"
-                warn(f"the picture is drawn without its {name}: {mistake}")
+            self._warn_once(name, error)
             return None
+
+    def _warn_once(self, field: str, error: Exception) -> None:
+        if field not in self._warned:
+            self._warned.add(field)
+            mistake = describe_course_error(error) or f"your declaration: {describe(error)}"
+            warn(f"the picture is drawn without its {field}: {mistake}")
 
 
 def _distinguishing_words(class_names: Sequence[str]) -> list[list[str]]:
