@@ -5,10 +5,9 @@ The student's program never runs in the window's own process. Start reading at `
 start_window    handles the user's actions
 window_layout   arranges the parts of the window
 key_table       the keys of the window
-workspace       knows which folder or file holds the program of each lecture
-student_work    a lecture's tasks, with the results of one program
+student_work    the program of each lecture, with its tasks and results
 checker         checks a program in a process that was started in advance
-locator         searches for a faulty line in another process; locate_row has its button
+locator         searches for a faulty line in another process, and has the button for that
 job_process     a process for one job, which is ended together with its children
 lecture_list    the lectures with their points
 task_bar        the tasks of a lecture with their status

@@ -29,19 +29,28 @@ class CaseSummary:
         self._name = name
         self._checker = checker
         self._locator = locator
-
-    @property
-    def is_settled(self) -> bool:
+        self._progress = self._describe_progress()
+        self.is_settled = not self._progress and not work.is_stale(name)
         """Whether the case is up to date: no check is pending, and its result is not stale."""
-        return not self._describe_progress() and not self._work.is_stale(self._name)
+
+    def _describe_progress(self) -> str:
+        """Return how far the running check is with the case, or "" if it will not test it."""
+        checker = self._checker
+        is_being_tested = self._name == checker.current_case
+        is_pending = self._name in checker.pending_cases
+        if checker.work is not self._work or not (is_being_tested or is_pending):
+            return ""
+        if self._name in checker.provisional_passes:
+            return "passes so far"
+        return "grading …" if is_being_tested else "waiting"
 
     def build_card_content(self) -> CardContent:
         """Return the card for the case. An old failure stays readable until it is replaced."""
         title = self._format_title()
         result = self._work.get_result(self._name)
         if result is None:
-            if progress := self._describe_progress():
-                return CardContent(title, aside=progress)
+            if self._progress:
+                return CardContent(title, aside=self._progress)
             return CardContent(title, aside=_NOT_GRADED, footnote="Save your file, or press Grade.")
 
         explanation = self._find_explanation()
@@ -68,21 +77,10 @@ class CaseSummary:
             return f"Task {task.label}: {title}"
         return title
 
-    def _describe_progress(self) -> str:
-        """Return how far the running check is with the case, or "" if it will not test it."""
-        checker = self._checker
-        is_being_tested = self._name == checker.current_case
-        is_pending = self._name in checker.pending_cases
-        if checker.work is not self._work or not (is_being_tested or is_pending):
-            return ""
-        if self._name in checker.provisional_passes:
-            return "passes so far"
-        return "grading …" if is_being_tested else "waiting"
-
     def _describe_status(self, result: CaseResult) -> str:
         """Return the text beside the title: the progress, the points, or the state in words."""
-        if progress := self._describe_progress():
-            return progress
+        if self._progress:
+            return self._progress
         was_tested = result.state in ("passed", "failed")
         if self._work.is_stale(self._name):
             return f"{result.state} before your edit" if was_tested else _NOT_GRADED
@@ -93,10 +91,7 @@ class CaseSummary:
         return _LABELS_BY_STATE.get(result.state, result.state)
 
     def _find_explanation(self) -> Explanation | None:
-        """Return the explanation of why the case fails, or None if there is none.
-
-        If a search has found the faulty line, the explanation highlights that line.
-        """
+        """Return why the case fails, with the faulty line marked if a search has found it."""
         explanation = self._work.explanations.get(self._name)
         if explanation is None or not explanation.why:
             return explanation
@@ -110,17 +105,13 @@ class CaseSummary:
     def _format_footnote(self, result: CaseResult) -> str:
         """Return what was checked, and for a failure, why its run cannot be opened."""
         footnote = f"Checked: {result.looked_at}. " if result.looked_at else ""
-        if result.state == "failed":
-            footnote += self._explain_missing_run()
-        return footnote
-
-    def _explain_missing_run(self) -> str:
-        """Return why a failed case has no run to open, or "" if there is nothing to say."""
-        if self._name not in self._work.origins:  # it was checked before the window was opened
-            return "Press Grade to see why."
+        if result.state != "failed":
+            return footnote
         explanation = self._work.explanations.get(self._name)
-        if explanation is None:
-            return "Finding out why …" if self._checker.traced_case == self._name else ""
-        if not explanation.recording:
-            return "This run cannot be repeated in a window."
-        return ""
+        if self._name not in self._work.origins:  # it was checked before the window was opened
+            footnote += "Press Grade to see why."
+        elif explanation is None and self._checker.traced_case == self._name:
+            footnote += "Finding out why …"
+        elif explanation is not None and not explanation.recording:
+            footnote += "This run cannot be repeated in a window."
+        return footnote

@@ -70,11 +70,6 @@ class Checker(QObject):
         """Whether a check is in progress."""
         return self._process is not None
 
-    def prepare(self, work: StudentWork) -> None:
-        """Let a spare process import the lecture of `work`, after a short delay."""
-        self._work_to_preload = work
-        self._spare_timer.start(_SPARE_DELAY_MS)
-
     def check(
         self, work: StudentWork, cases: Sequence[str], follow_up_cases: Sequence[str] = ()
     ) -> None:
@@ -133,6 +128,18 @@ class Checker(QObject):
 
     # -- the spare process
 
+    def prepare(self, work: StudentWork) -> None:
+        """Let a spare process import the lecture of `work`, after a short delay."""
+        self._work_to_preload = work
+        self._spare_timer.start(_SPARE_DELAY_MS)
+
+    def _preload_lecture(self) -> None:
+        work = self._work_to_preload
+        assert work is not None
+        spare = self._ensure_spare()
+        self._preloaded_digests[work] = compute_lecture_digest(work.lecture, work.file)
+        spare.write_line(str(work.lecture.number))
+
     def _ensure_spare(self) -> JobProcess:
         """Return the spare process. Start a new one if it is missing, dead or out of date."""
         if self._spare is None or not self._spare.is_running or self._is_spare_outdated():
@@ -149,14 +156,6 @@ class Checker(QObject):
             for work, digest in self._preloaded_digests.items()
         )
 
-    def _preload_lecture(self) -> None:
-        """Tell the spare process to import the lecture that `prepare` was last called for."""
-        work = self._work_to_preload
-        assert work is not None
-        spare = self._ensure_spare()
-        self._preloaded_digests[work] = compute_lecture_digest(work.lecture, work.file)
-        spare.write_line(str(work.lecture.number))
-
     def _discard_spare(self) -> None:
         if self._spare is not None:
             self._spare.discard()
@@ -171,8 +170,9 @@ class Checker(QObject):
             # The program was saved during the check, so the result could be of either version.
             self._end_check()
         elif isinstance(update, CaseUpdate):
-            if update.result is None:
-                self._on_case_started(update.name)
+            if update.result is None:  # the case has started
+                self.current_case = update.name
+                self.traced_case = ""
             else:
                 self._on_case_finished(work, update.name, update.result)
         elif isinstance(update, PassedAhead):
@@ -183,12 +183,7 @@ class Checker(QObject):
             work.problem = update.verdict
         self.changed.emit()
 
-    def _on_case_started(self, name: str) -> None:
-        self.current_case = name
-        self.traced_case = ""
-
     def _on_case_finished(self, work: StudentWork, name: str, result: CaseResult) -> None:
-        """Record the result of a case. After the last one, move on to the follow-up cases."""
         has_failed = result.state == "failed"
         self.current_case = ""
         self.traced_case = name if has_failed else ""
@@ -198,22 +193,19 @@ class Checker(QObject):
             self._have_all_passed = False
         self.pending_cases.discard(name)
         self.provisional_passes.discard(name)
-        if not self.pending_cases and self._have_all_passed:
-            self._queue_follow_up_cases(work)
 
-    def _queue_follow_up_cases(self, work: StudentWork) -> None:
-        """Mark the follow-up cases as pending, except those that this check has tested already."""
-        self.pending_cases = {
-            name for name in self._follow_up_cases if work.origins.get(name) is not self._origin
-        }
-        self._follow_up_cases = ()
-        self.case_count += len(self.pending_cases)
+        if not self.pending_cases and self._have_all_passed:
+            # The follow-up cases are next, except those that this check has tested already.
+            self.pending_cases = {
+                name for name in self._follow_up_cases if work.origins.get(name) is not self._origin
+            }
+            self._follow_up_cases = ()
+            self.case_count += len(self.pending_cases)
 
     def _on_output(self, text: str, is_stderr: bool) -> None:
         """Keep the end of the standard error stream, in case the process crashes."""
         if is_stderr:
-            self._stderr += text
-            self._stderr = self._stderr[-_MAX_STDERR_LENGTH:]
+            self._stderr = (self._stderr + text)[-_MAX_STDERR_LENGTH:]
 
     def _on_ended(self, status: int) -> None:
         """Finish the check. If the process ended too early, record that as the problem."""

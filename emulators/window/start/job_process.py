@@ -87,6 +87,11 @@ class JobProcess(QObject):
         process.errorOccurred.connect(self._on_error)
         return process
 
+    @property
+    def is_running(self) -> bool:
+        """Whether the process is running."""
+        return self._process.state() != QProcess.ProcessState.NotRunning
+
     def start(self, arguments: Sequence[str]) -> None:
         """Start the Python interpreter with these command-line arguments."""
         self._process.start(sys.executable, arguments)
@@ -109,10 +114,7 @@ class JobProcess(QObject):
         if self.is_running:
             self._poll_timer.start(_POLL_INTERVAL_MS)
 
-    @property
-    def is_running(self) -> bool:
-        """Whether the process is running."""
-        return self._process.state() != QProcess.ProcessState.NotRunning
+    # -- ending the process
 
     def stop(self) -> None:
         """Ask the process to end. After a timeout, kill whatever is left of it and its children."""
@@ -141,8 +143,9 @@ class JobProcess(QObject):
             self._process_tree.kill(cleanup_seconds)
         self._process.kill()
 
+    # -- reports from the process
+
     def _read_output(self) -> None:
-        """Emit whatever the process has printed since the last call."""
         stdout = self._stdout_decoder.decode(self._process.readAllStandardOutput().data())
         stderr = self._stderr_decoder.decode(self._process.readAllStandardError().data())
         if stdout:

@@ -76,6 +76,18 @@ def render_markdown(markdown: str, unfolded: Collection[int] = (), is_task: bool
     return html.replace("<table>", "<table class='data' cellpadding='4'>")
 
 
+def strip_markdown(markdown: str) -> str:
+    """Return one line of Markdown as plain text."""
+    pieces: list[str] = []
+    for token in _get_parser().parseInline(markdown):
+        if token.children:
+            pieces.extend(child.content for child in token.children)
+    return "".join(pieces)
+
+
+# -- details that fold
+
+
 def _fold_details(html: str, unfolded: Collection[int]) -> str:
     """Turn each `<details>` element into a link, followed by its content if it is unfolded."""
     parts = []
@@ -117,13 +129,7 @@ def wrap_in_details(summary: str, markdown: str) -> str:
     return f"\n\n<details><summary>{summary}</summary>\n\n{markdown}\n\n</details>\n"
 
 
-def strip_markdown(markdown: str) -> str:
-    """Return one line of Markdown as plain text."""
-    pieces: list[str] = []
-    for token in _get_parser().parseInline(markdown):
-        if token.children:
-            pieces.extend(child.content for child in token.children)
-    return "".join(pieces)
+# -- commands that can be clicked
 
 
 def parse_command(line: str) -> list[str]:
@@ -160,7 +166,20 @@ def _format_command_link(line: str) -> str:
     return f"<a href='{COMMAND_SCHEME}:{quote(line, safe='')}'><b>▶&nbsp;{label}</b></a>&nbsp; "
 
 
-# -- rules for markdown-it, which prescribes their parameters
+# -- the parser and its rules, whose parameters markdown-it prescribes
+
+
+@cache
+def _get_parser() -> MarkdownIt:
+    parser = MarkdownIt("commonmark").enable("table")
+    interruptible_blocks = ["paragraph", "reference", "blockquote"]
+    parser.block.ruler.at("html_block", _parse_html_block, {"alt": interruptible_blocks})
+    parser.add_render_rule("fence", _render_code_block)
+    parser.add_render_rule("code_block", _render_code_block)
+    parser.add_render_rule("code_inline", _render_inline_code)
+    parser.add_render_rule("html_inline", _render_inline_html)
+    parser.add_render_rule("html_block", _render_html_block)
+    return parser
 
 
 def _render_code_block(
@@ -182,7 +201,6 @@ def _render_code_block(
 def _render_inline_code(
     renderer: Any, tokens: Sequence[Token], index: int, options: Any, context: Any
 ) -> str:
-    """Render code within a paragraph, preceded by a link if it is a command."""
     code = tokens[index].content
     return f"{_format_command_link(code)}<code>{escape(code)}</code>"
 
@@ -226,17 +244,3 @@ def _parse_html_block(state: StateBlock, start_line: int, end_line: int, is_sile
     if not _ALLOWED_HTML.match(state.src, line_offset + indentation):
         return False
     return rules_block.html_block(state, start_line, end_line, is_silent)
-
-
-@cache
-def _get_parser() -> MarkdownIt:
-    """Return the Markdown parser, with tables and with our rules for code and HTML."""
-    parser = MarkdownIt("commonmark").enable("table")
-    interruptible_blocks = ["paragraph", "reference", "blockquote"]
-    parser.block.ruler.at("html_block", _parse_html_block, {"alt": interruptible_blocks})
-    parser.add_render_rule("fence", _render_code_block)
-    parser.add_render_rule("code_block", _render_code_block)
-    parser.add_render_rule("code_inline", _render_inline_code)
-    parser.add_render_rule("html_inline", _render_inline_html)
-    parser.add_render_rule("html_block", _render_html_block)
-    return parser

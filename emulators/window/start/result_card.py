@@ -24,7 +24,7 @@ from emulators.window.start.text_view import TextView
 from emulators.window.views.rich_text import format_paragraph
 from emulators.window.views.why_html import WhyHtml
 from emulators.window.widgets.keyboard import ENTER_KEYS
-from emulators.window.widgets.paint_tools import make_pen
+from emulators.window.widgets.paint_tools import make_pen, shrink_rect
 from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
 
@@ -32,11 +32,8 @@ _SIDE_MARGIN = 14
 _FOLDED_MARGINS = QMargins(_SIDE_MARGIN, 4, _SIDE_MARGIN, 4)
 _UNFOLDED_MARGINS = QMargins(_SIDE_MARGIN, 10, _SIDE_MARGIN, 10)
 _TITLE_CLICK_TOLERANCE = 4
-_BORDER_INSET = 1.5
 _BORDER_RADIUS = 9
 _FOCUS_RING_RADIUS = 4
-_BOLD_WEIGHT = 700
-_NORMAL_WEIGHT = 400
 _LINK_TAG = re.compile(r"<(/?)a\b(?: href='[^']*')?")
 _UNDERLINE_TAG = re.compile(r"</?u>")
 _CODE_SPAN = re.compile(r"`([^`]+)`")
@@ -148,7 +145,7 @@ class ResultCard(QWidget):
         self.title.setText(f"{SIGNS[content.tone]}  {content.title}")
         tooltip_lines = [f"<nobr>{escape(line)}</nobr>" for line in content.tooltip.splitlines()]
         self.title.setToolTip("<br>".join(tooltip_lines))
-        font_weight = _BOLD_WEIGHT if self.is_unfolded else _NORMAL_WEIGHT
+        font_weight = 700 if self.is_unfolded else 400
         style = f"color: {self._theme.get_tone_color(content.tone)}; font-weight: {font_weight}"
         if style != self.title.styleSheet():  # setting a style sheet is slow
             self.title.setStyleSheet(style)
@@ -161,14 +158,6 @@ class ResultCard(QWidget):
             html = _disable_links(html)
         self.body.show_html(html, self._theme)
         self.body.setVisible(bool(html))
-
-    def _update_open_button(self) -> None:
-        label = "Open the run"
-        if self.content.decisive_step is not None:
-            label += " at this step"
-        self.open_button.setText(label)
-        self.open_button.setAccessibleName(label)
-        self.open_button.setVisible(self.is_unfolded and self.content.has_recording)
 
     def _format_body(self) -> str:
         """Return the HTML of the body: description, slip, hint, steps and footnote."""
@@ -185,6 +174,16 @@ class ResultCard(QWidget):
             style = f"color:{self._theme.muted}; margin-top:6px"
             html += format_paragraph(escape(content.footnote), style=style)
         return html
+
+    def _update_open_button(self) -> None:
+        label = "Open the run"
+        if self.content.decisive_step is not None:
+            label += " at this step"
+        self.open_button.setText(label)
+        self.open_button.setAccessibleName(label)
+        self.open_button.setVisible(self.is_unfolded and self.content.has_recording)
+
+    # -- events
 
     def _on_link_clicked(self, target: QUrl) -> None:
         """Open the run at the step that a link names after its slash."""
@@ -221,26 +220,19 @@ class ResultCard(QWidget):
         """Paint the background of an unfolded or focused card, and the focus ring."""
         if not self.is_unfolded and not self.hasFocus():
             return
-        with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            self._paint_background(painter)
-            if self.hasFocus():
-                self._paint_focus_ring(painter)
-
-    def _paint_background(self, painter: QPainter) -> None:
         theme = self._theme
         tone = self.content.tone
         border_color = theme.lane if tone == NEUTRAL else theme.get_tone_color(tone)
-        painter.setPen(make_pen(QColor(border_color), width=1))
-        painter.setBrush(QColor(theme.surface))
-        inset = _BORDER_INSET
-        area = QRectF(self.rect()).adjusted(inset, inset, -inset, -inset)
-        painter.drawRoundedRect(area, _BORDER_RADIUS, _BORDER_RADIUS)
-
-    def _paint_focus_ring(self, painter: QPainter) -> None:
-        padded_title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
-        painter.setPen(make_pen(QColor(self._theme.inside), width=2))
-        painter.drawRoundedRect(padded_title, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.setPen(make_pen(QColor(border_color), width=1))
+            painter.setBrush(QColor(theme.surface))
+            area = shrink_rect(QRectF(self.rect()), inset=1.5)
+            painter.drawRoundedRect(area, _BORDER_RADIUS, _BORDER_RADIUS)
+            if self.hasFocus():
+                padded_title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
+                painter.setPen(make_pen(QColor(theme.inside), width=2))
+                painter.drawRoundedRect(padded_title, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
 
 
 def _format_hint(hint: str) -> str:

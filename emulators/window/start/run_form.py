@@ -31,10 +31,6 @@ NETWORK_TYPES = (
 _AS_MANY_AS_NEEDED = 1
 """Stands for the default number of devices. The window never loads the program that defines it."""
 _MAX_DEVICES = 100_000
-_MIN_FIELD_WIDTH = 120
-_SEED_BITS = 32
-_NOT_FOUND = -1
-"""The index that Qt returns for an item that is not in a combo box."""
 
 
 class _DeviceCountBox(QSpinBox):
@@ -118,7 +114,7 @@ class RunForm(QWidget):
             shortcut = f"Alt+{initial}"
             self.fields_by_shortcut[shortcut] = field
             set_name_and_tooltip(field, title, f"{tip} ({format_keys(shortcut)})")
-            field.setMinimumWidth(_MIN_FIELD_WIDTH)
+            field.setMinimumWidth(120)
             grid.addWidget(QLabel(f"<u>{initial}</u>{title[1:]}"), row, column)
             grid.addWidget(field, row, column + 1, 1, span)
 
@@ -196,7 +192,7 @@ class RunForm(QWidget):
         self.changed.emit()
 
     def _pick_random_seed(self) -> None:
-        self.seed.setText(str(random.getrandbits(_SEED_BITS)))
+        self.seed.setText(str(random.getrandbits(32)))
 
     # -- the selected options
 
@@ -306,7 +302,7 @@ class RunForm(QWidget):
         self.quiet.setChecked(parse_int(settings.value("quiet"), default=0) != 0)
 
         algorithm_index = self.algorithm.findText(str(settings.value("algorithm", "")))
-        has_algorithm = algorithm_index != _NOT_FOUND
+        has_algorithm = algorithm_index >= 0
         if has_algorithm and algorithm_index != self.algorithm.currentIndex():
             self.algorithm.setCurrentIndex(algorithm_index)
             self._on_algorithm_chosen()
@@ -314,7 +310,7 @@ class RunForm(QWidget):
         stored_type = settings.value("type")
         type_index = self.type.findData(stored_type)
         # "sync" may have been merely the default of an algorithm that is no longer listed.
-        if type_index != _NOT_FOUND and (has_algorithm or stored_type != "sync"):
+        if type_index >= 0 and (has_algorithm or stored_type != "sync"):
             self.type.setCurrentIndex(type_index)
 
         if has_algorithm:

@@ -106,7 +106,10 @@ class RunTabs(QTabWidget):
         view.run_requested.connect(self.open_run)
         view.ended.connect(lambda status: self._on_ended(view))
 
-        self._close_old_tabs()
+        finished_tabs = [tab for tab in self.views if tab.status is not None]
+        for old_tab in finished_tabs[:-_MAX_FINISHED_TABS]:
+            self.close_tab(self.indexOf(old_tab))
+
         index = self.addTab(view, "")
         self.update_titles()
         if view.opens_window:
@@ -115,21 +118,6 @@ class RunTabs(QTabWidget):
             self.setCurrentIndex(index)
         view.start()
         self.changed.emit()
-
-    def _close_old_tabs(self) -> None:
-        """Close the tabs of finished commands, except for the most recent ones."""
-        finished_views = [view for view in self.views if view.status is not None]
-        for view in finished_views[:-_MAX_FINISHED_TABS]:
-            self.close_tab(self.indexOf(view))
-
-    def update_titles(self) -> None:
-        """Label each tab with the sign of its verdict, in parentheses if it is out of date."""
-        for index, view in enumerate(self.views):
-            view.update_outdated_notice()
-            sign = "…" if view.status is None else SIGNS[view.tone]
-            text = f"{view.title} ({sign})" if view.is_outdated else f"{view.title} {sign}"
-            self.setTabText(index, escape_ampersands(text))
-            self.setTabToolTip(index, to_tooltip_html(text))
 
     def _on_ended(self, view: RunView) -> None:
         """Update the tab of a finished command, and report it if its window did not work."""
@@ -140,6 +128,15 @@ class RunTabs(QTabWidget):
             parts = [text for text in (content.title, content.description) if text]
             self.error_occurred.emit(": ".join(parts))
         self.changed.emit()
+
+    def update_titles(self) -> None:
+        """Label each tab with the sign of its verdict, in parentheses if it is out of date."""
+        for index, view in enumerate(self.views):
+            view.update_outdated_notice()
+            sign = "…" if view.status is None else SIGNS[view.tone]
+            text = f"{view.title} ({sign})" if view.is_outdated else f"{view.title} {sign}"
+            self.setTabText(index, escape_ampersands(text))
+            self.setTabToolTip(index, to_tooltip_html(text))
 
     def close_tab(self, index: int) -> None:
         """Remove a tab, and kill its command."""

@@ -41,7 +41,6 @@ STATUS_TITLES = {
 _MAX_CARD_FRACTION = 0.75
 """The largest part of the height that the card may take while the output is shown below it."""
 _MAX_TITLE_LENGTH = 110
-_OUTDATED_NOTICE = "This result is out of date: you have edited your program since."
 
 
 class RunView(QWidget):
@@ -93,7 +92,9 @@ class RunView(QWidget):
 
     def _create_widgets(self) -> None:
         self.outdated_notice = create_label("heading", wraps=True)
-        self.outdated_notice.setText(_OUTDATED_NOTICE)
+        self.outdated_notice.setText(
+            "This result is out of date: you have edited your program since."
+        )
         self.outdated_notice.hide()
         self.card = ResultCard(self.theme, is_foldable=True)
         self.card.run_requested.connect(self.run_requested)
@@ -121,35 +122,7 @@ class RunView(QWidget):
         self.installEventFilter(self)
         self.card.installEventFilter(self)
 
-    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
-        """Divide the height again whenever this view or its card changes in size."""
-        if event is not None and event.type() in (QEvent.Type.LayoutRequest, QEvent.Type.Resize):
-            self._divide_height()
-        return False
-
-    def _divide_height(self) -> None:
-        """Give the card the height that it needs, up to a limit.
-
-        A card that explains a failure may exceed the limit, and then hides the output.
-        """
-        needed_height = max(0, self.card.heightForWidth(self.card.width()))
-        available_height = self.height() - self._card_area.y()
-        limit = round(_MAX_CARD_FRACTION * available_height)
-        hides_output = needed_height > limit and not self._is_folded and self._has_code_lines
-        if hides_output:
-            limit = available_height
-        self.output.setHidden(hides_output)
-        self._card_area.setFixedHeight(max(0, min(needed_height, limit)))
-
-    @property
-    def _has_code_lines(self) -> bool:
-        """Whether the card has lines of the program to explain its verdict."""
-        return bool(self.card.content.why.lines)
-
-    def update_outdated_notice(self) -> None:
-        """Show a notice if the program has been edited since the command started."""
-        self.is_outdated = self.origin is not None and self.origin.is_outdated()
-        self.outdated_notice.setVisible(self.is_outdated)
+    # -- the process
 
     def start(self) -> None:
         """Start the process of the command."""
@@ -168,11 +141,6 @@ class RunView(QWidget):
         """Whether the process is running."""
         return self.process.is_running
 
-    @property
-    def tone(self) -> str:
-        """The tone of the verdict, such as `GOOD` or `BAD`. It is `NEUTRAL` until there is one."""
-        return self.card.content.tone
-
     def stop(self) -> None:
         """Ask the command to end. A search then reports how far it got."""
         self.process.stop()
@@ -182,13 +150,46 @@ class RunView(QWidget):
         """Kill the command's processes. Call this before the view is destroyed."""
         self.process.kill()
 
+    def _on_job_update(self, update: JobUpdate) -> None:
+        if isinstance(update, ProgressUpdate):
+            self._progress_text = update.text
+            self._progress_bar.show_fraction(update.share)
+        elif isinstance(update, Concluded):
+            self.verdict = update.verdict
+            self._verdict_details = update.details
+        elif isinstance(update, Explanation):
+            self._explanation = update
+        elif isinstance(update, Finished):
+            self._has_finished_normally = True
+        self._update_card()
+
+    def _on_output(self, text: str, is_stderr: bool) -> None:
+        self.output.add(text, color=self.theme.bad if is_stderr else "")
+
+    def _on_ended(self, status: int) -> None:
+        self.status = status
+        self.output.flush()
+        self._update_card()
+        self.ended.emit(status)
+
+    # -- the card
+
+    @property
+    def tone(self) -> str:
+        """The tone of the verdict, such as `GOOD` or `BAD`. It is `NEUTRAL` until there is one."""
+        return self.card.content.tone
+
     def apply_theme(self, theme: Theme) -> None:
         """Use the colors of a theme."""
         self.theme = theme
         self._update_card()
 
+    def update_outdated_notice(self) -> None:
+        """Show a notice if the program has been edited since the command started."""
+        self.is_outdated = self.origin is not None and self.origin.is_outdated()
+        self.outdated_notice.setVisible(self.is_outdated)
+
     def _update_card(self) -> None:
-        """Show the current state of the command on the card."""
         has_ended = self.status is not None
         self._progress_bar.setVisible(not has_ended and not self.opens_window)
         self.stop_button.setVisible(not has_ended)
@@ -201,14 +202,6 @@ class RunView(QWidget):
         elif content.why.lines:
             content = content._replace(aside="▾ show output")
         self.card.show_content(content, self.theme, is_unfolded=not self._is_folded)
-
-    def _toggle_folding(self) -> None:
-        """Fold the explanation to leave more space for the output, or unfold it again."""
-        if self._is_folded:
-            self._is_folded = False
-        elif self._has_code_lines:
-            self._is_folded = True
-        self._update_card()
 
     def _build_card_content(self) -> CardContent:
         """Describe the command's progress, its verdict, or how it ended without a verdict."""
@@ -250,27 +243,34 @@ class RunView(QWidget):
             tooltip=self._verdict_details,
         )
 
-    def _on_job_update(self, update: JobUpdate) -> None:
-        if isinstance(update, ProgressUpdate):
-            self._progress_text = update.text
-            self._progress_bar.show_fraction(update.share)
-        elif isinstance(update, Concluded):
-            self.verdict = update.verdict
-            self._verdict_details = update.details
-        elif isinstance(update, Explanation):
-            self._explanation = update
-        elif isinstance(update, Finished):
-            self._has_finished_normally = True
+    # -- sharing the height between the card and the output
+
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Divide the height again whenever this view or its card changes in size."""
+        if event is not None and event.type() in (QEvent.Type.LayoutRequest, QEvent.Type.Resize):
+            self._divide_height()
+        return False
+
+    def _divide_height(self) -> None:
+        """Give the card the height that it needs, up to a limit.
+
+        A card that explains a failure may exceed the limit, and then hides the output.
+        """
+        needed_height = max(0, self.card.heightForWidth(self.card.width()))
+        available_height = self.height() - self._card_area.y()
+        limit = round(_MAX_CARD_FRACTION * available_height)
+        hides_output = needed_height > limit and not self._is_folded and self._has_code_lines
+        if hides_output:
+            limit = available_height
+        self.output.setHidden(hides_output)
+        self._card_area.setFixedHeight(max(0, min(needed_height, limit)))
+
+    def _toggle_folding(self) -> None:
+        """Fold the explanation to leave more space for the output, or unfold it again."""
+        self._is_folded = self._has_code_lines and not self._is_folded
         self._update_card()
 
-    def _on_output(self, text: str, is_stderr: bool) -> None:
-        if is_stderr:
-            self.output.add(text, color=self.theme.bad)
-        else:
-            self.output.add(text)
-
-    def _on_ended(self, status: int) -> None:
-        self.status = status
-        self.output.flush()
-        self._update_card()
-        self.ended.emit(status)
+    @property
+    def _has_code_lines(self) -> bool:
+        """Whether the card has lines of the program to explain its verdict."""
+        return bool(self.card.content.why.lines)

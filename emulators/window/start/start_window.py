@@ -1,6 +1,8 @@
 """The start window, which a student keeps beside the editor to read tasks, grade and run.
 
 `WindowLayout` creates and fills the widgets. This module handles what the user does with them.
+A check goes to the `Checker`, and any other command to `RunTabs`. Both run it in another process.
+Whenever something has changed, `_update_display` shows the whole state again.
 """
 
 from __future__ import annotations
@@ -28,18 +30,20 @@ from emulators.window.start.editor import EditorLauncher, set_preferred_editor
 from emulators.window.start.key_table import START_KEYS, describe_keys
 from emulators.window.start.run_form import omit_default_folder, parse_int
 from emulators.window.start.run_view import RunView
-from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
+from emulators.window.start.student_work import (
+    ResultOrigin,
+    StudentWork,
+    Workspace,
+    list_case_names,
+)
 from emulators.window.start.style import connect_click
 from emulators.window.start.window_layout import WindowLayout
-from emulators.window.start.workspace import Workspace
 from emulators.window.widgets.buttons import Button
 from emulators.window.widgets.keyboard import ENTER_KEYS, accepts_tab_focus
 from emulators.window.widgets.qt_helpers import fit_to_screen
 from emulators.window.widgets.theme import THEME_NAMES, apply_theme, get_theme
 from emulators.window.widgets.user_settings import open_settings
 
-_DEFAULT_WIDTH = 1180
-_DEFAULT_HEIGHT = 760
 _RECORDING_FILTERS = "Runs (*.jsonl);;All files (*)"
 _LECTURE_POLL_MS = 1_000
 """How often to check whether the files of the selected lecture have changed."""
@@ -62,9 +66,12 @@ class StartWindow(WindowLayout):
         self._add_shortcuts()
         self.menu_button.setMenu(self._create_menu())
         self.apply_theme(self.theme)
-        fit_to_screen(self, _DEFAULT_WIDTH, _DEFAULT_HEIGHT)
+        fit_to_screen(self, width=1180, height=760)
         self._restore_settings()
-        self._report_broken_lectures()
+        try:
+            dict(self.course)  # this loads every lecture
+        except UsageError as error:
+            self.show_error(str(error))  # a broken lecture is missing from the list, so say why
 
     def _connect_buttons(self) -> None:
         connect_click(self.check_button, self.check)
@@ -121,22 +128,8 @@ class StartWindow(WindowLayout):
             "&Watch a saved run…",
             lambda: self._ask_for_path("Watch a run", self.watch_file, _RECORDING_FILTERS),
         )
-        menu.addSeparator()
-        self._add_workspace_actions(menu)
-        menu.addSeparator()
-        menu.addAction(
-            "&Choose your editor…",
-            lambda: self._ask_for_path("Your editor", set_preferred_editor, "*"),
-        )
-        menu.addAction("Use the &system's editor", lambda: set_preferred_editor(""))
-        theme_menu = QMenu("Co&lors", menu)
-        for name in THEME_NAMES:
-            theme_menu.addAction(get_theme(name).title, partial(self.set_theme, name))
-        menu.addMenu(theme_menu)
-        return menu
 
-    def _add_workspace_actions(self, menu: QMenu) -> None:
-        """Add the menu items that choose which folder or file to work in."""
+        menu.addSeparator()
         menu.addAction(
             "Work in another &file…", lambda: self._ask_for_path("Work in", self.set_file, "*.py")
         )
@@ -149,6 +142,18 @@ class StartWindow(WindowLayout):
         solutions_folder = self._find_solutions_folder()
         if solutions_folder is not None:
             menu.addAction("Work in the s&olutions", partial(self.set_folder, solutions_folder))
+
+        menu.addSeparator()
+        menu.addAction(
+            "&Choose your editor…",
+            lambda: self._ask_for_path("Your editor", set_preferred_editor, "*"),
+        )
+        menu.addAction("Use the &system's editor", lambda: set_preferred_editor(""))
+        theme_menu = QMenu("Co&lors", menu)
+        for name in THEME_NAMES:
+            theme_menu.addAction(get_theme(name).title, partial(self.set_theme, name))
+        menu.addMenu(theme_menu)
+        return menu
 
     def _find_solutions_folder(self) -> Path | None:
         """Return the folder of the reference solutions, or None in a student's handout."""
@@ -165,20 +170,6 @@ class StartWindow(WindowLayout):
         """The selected lecture, or a placeholder if the course has none."""
         return self.work.lecture if self.work else Lecture("no lecture", file="")
 
-    def build_config(self) -> RunConfig:
-        """Return the configuration of the selected run. Raises `UsageError` if it is invalid.
-
-        This may load the student's program, so the window itself never calls it.
-        """
-        return build_run_config(self.form.build_request())
-
-    def build_arguments(self) -> list[str]:
-        """Return the command-line arguments that would start the selected run."""
-        arguments = list(self.form.build_request().to_arguments())
-        if self.form.is_quiet:
-            arguments.append("--quiet")
-        return arguments + self.form.parse_extra_options()
-
     def set_folder(self, folder: str | Path) -> None:
         """Work on the exercise files in a folder."""
         self._workspace.use_folder(Path(folder).resolve())
@@ -194,15 +185,9 @@ class StartWindow(WindowLayout):
         self._workspace.use_file(self.lecture.number, path)
         self._on_workspace_changed()
 
-    def set_theme(self, name: str) -> None:
-        """Choose the color theme of this window and of those that it opens."""
-        open_settings().setValue("theme", name)
-        theme = get_theme(name)
-        application = QApplication.instance()
-        if isinstance(application, QApplication):
-            apply_theme(application, theme)
-        self.apply_theme(theme)
-        self._update_display()
+    def _on_workspace_changed(self) -> None:
+        self._load_selected_lecture()
+        self._refresh_scores()
 
     def choose_task(self, index: int) -> None:
         """Make a task of the lecture the current one. An index out of range is ignored."""
@@ -224,10 +209,6 @@ class StartWindow(WindowLayout):
 
     def _choose_next_lecture(self) -> None:
         self.lectures.setCurrentRow(self.lectures.currentRow() + 1)
-
-    def _on_workspace_changed(self) -> None:
-        self._load_selected_lecture()
-        self._refresh_scores()
 
     def _load_selected_lecture(self) -> None:
         """Show the lecture that is selected in the list, and start watching its program."""
@@ -260,7 +241,6 @@ class StartWindow(WindowLayout):
             self.show_score(row, self._workspace.get_work(lecture))
 
     def _poll_lecture(self) -> None:
-        """Reload the selected lecture if its files have changed."""
         if self.work is not None and self.work.refresh_lecture():
             self.checker.prepare(self.work)
             self._refresh_scores()  # other lectures may use the same file
@@ -374,6 +354,20 @@ class StartWindow(WindowLayout):
         request = RunRequest(replay=path, exercises=omit_default_folder(program))
         return self.tabs.start_request(path.name, request, ["--gui"])
 
+    def build_config(self) -> RunConfig:
+        """Return the configuration of the selected run. Raises `UsageError` if it is invalid.
+
+        This may load the student's program, so the window itself never calls it.
+        """
+        return build_run_config(self.form.build_request())
+
+    def build_arguments(self) -> list[str]:
+        """Return the command-line arguments that would start the selected run."""
+        arguments = list(self.form.build_request().to_arguments())
+        if self.form.is_quiet:
+            arguments.append("--quiet")
+        return arguments + self.form.parse_extra_options()
+
     def _start_from_form(
         self, label: str, build_request: Callable[[], ProgramRequest], arguments: Sequence[str] = ()
     ) -> RunView | None:
@@ -484,20 +478,16 @@ class StartWindow(WindowLayout):
 
     def _toggle_lecture_text(self) -> None:
         """Show the lecture's text, or return to the task if that text is shown already."""
-        has_lecture_text = self.work is not None and self.text.file == self._lecture_text_file
-        if self.is_showing(self.text) and has_lecture_text:
+        text_file = self.course.text_path(self.lecture.number)
+        if self.work is not None and self.is_showing(self.text) and self.text.file == text_file:
             self.show_page(self.page)
         else:
             self._show_lecture_text()
             self.text.setFocus()
 
-    @property
-    def _lecture_text_file(self) -> Path:
-        return self.course.text_path(self.lecture.number)
-
     def _show_lecture_text(self) -> None:
         if self.work is not None:
-            self.text.show_text(self.work.outline.text, self._lecture_text_file)
+            self.text.show_text(self.work.outline.text, self.course.text_path(self.lecture.number))
             self.show_page(self.text)
 
     def _open_link(self, address: QUrl) -> None:
@@ -526,6 +516,16 @@ class StartWindow(WindowLayout):
 
     # -- stored settings
 
+    def set_theme(self, name: str) -> None:
+        """Choose the color theme of this window and of those that it opens."""
+        open_settings().setValue("theme", name)
+        theme = get_theme(name)
+        application = QApplication.instance()
+        if isinstance(application, QApplication):
+            apply_theme(application, theme)
+        self.apply_theme(theme)
+        self._update_display()
+
     def _save_settings(self) -> None:
         stored = open_settings()
         self.form.save_settings(stored)
@@ -536,7 +536,6 @@ class StartWindow(WindowLayout):
         stored.sync()
 
     def _restore_settings(self) -> None:
-        """Bring back the lecture, the program, the options and the geometry of the last start."""
         stored = open_settings()
         lecture_number = parse_int(stored.value("lecture"), default=NO_LECTURE)
         is_same_course = stored.value("course", PROJECT_ROOT) == self.course.folder
@@ -551,13 +550,6 @@ class StartWindow(WindowLayout):
         geometry = stored.value("start_geometry")
         if isinstance(geometry, QByteArray):
             self.restoreGeometry(geometry)
-
-    def _report_broken_lectures(self) -> None:
-        """Show the error of the first lecture that cannot be loaded, and so is not in the list."""
-        try:
-            dict(self.course)  # this loads every lecture
-        except UsageError as error:
-            self.show_error(str(error))
 
     # -- Qt's events
 

@@ -1,4 +1,7 @@
-"""A student's work on one lecture: the tasks, and the latest result of each test case.
+"""A student's work: the tasks of each lecture, and the latest result of each test case.
+
+`StudentWork` is the work on one lecture with one program. The `Workspace` knows which folder or
+file holds the program of each lecture.
 
 Results are stored in the settings with a digest of the program and the lecture. So they survive a
 restart, and they count as stale exactly while either differs from what was checked.
@@ -15,6 +18,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
+from PyQt6.QtCore import QSettings
 
 from emulators.base.usage_error import UsageError
 from emulators.checklists.job import Explanation
@@ -29,8 +33,6 @@ from emulators.grading.verdicts.verdict import SHARE_OF_GUARANTEES
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.job_process import JobFolder
 from emulators.window.widgets.user_settings import open_settings
-
-_KEY_HASH_LENGTH = 16
 
 
 class ResultOrigin(NamedTuple):
@@ -286,9 +288,8 @@ class StudentWork:
 
 
 def _build_settings_key(lecture: Lecture, program: Path) -> str:
-    """Return a settings key that is specific to the course, the program and the lecture."""
     paths = ascii((current_course().folder, str(program)))
-    paths_hash = hashlib.sha256(paths.encode()).hexdigest()[:_KEY_HASH_LENGTH]
+    paths_hash = hashlib.sha256(paths.encode()).hexdigest()[:16]
     return f"work/{paths_hash}-{lecture.number}"
 
 
@@ -303,3 +304,43 @@ def _load_stored_work(key: str) -> _StoredWork:
 def list_case_names(task: SiteTask) -> list[str]:
     """Return the names of the test cases of a task."""
     return [case.name for case in task.cases]
+
+
+class Workspace:
+    """The work on all lectures. A program is in `folder`, unless a single file was chosen."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._files_by_lecture: dict[int, Path] = {}
+        self._work_cache: dict[tuple[int, Path], StudentWork] = {}
+
+    def use_folder(self, folder: Path) -> None:
+        """Take the programs of all lectures from a folder."""
+        self.folder = folder
+        self._files_by_lecture = {}
+
+    def use_file(self, lecture_number: int, file: Path) -> None:
+        """Take the program of one lecture from a file."""
+        self._files_by_lecture[lecture_number] = file
+
+    def get_work(self, lecture: Lecture) -> StudentWork:
+        """Return the work on a lecture. The same program always gives the same object."""
+        program = self._files_by_lecture.get(lecture.number, self.folder)
+        key = (lecture.number, program)
+        if key not in self._work_cache:
+            self._work_cache[key] = StudentWork(lecture, program)
+        return self._work_cache[key]
+
+    def save_settings(self, settings: QSettings, lecture_number: int) -> None:
+        """Store the folder for the next start, and the file that was chosen for one lecture."""
+        settings.setValue("folder", str(self.folder))
+        settings.setValue("file", str(self._files_by_lecture.get(lecture_number, "")))
+
+    def restore_settings(self, settings: QSettings, lecture_number: int) -> None:
+        """Use the folder and the file that `save_settings` stored, if they still exist."""
+        folder = settings.value("folder")
+        if folder and Path(str(folder)).is_dir():
+            self.use_folder(Path(str(folder)))
+        file = settings.value("file")
+        if file and Path(str(file)).is_file():
+            self.use_file(lecture_number, Path(str(file)))

@@ -16,7 +16,6 @@ from emulators.window.widgets.theme import Theme
 
 _MIN_FONT_POINTS = 10.5
 _PROGRESS_STEPS = 1_000
-_PROGRESS_BAR_WIDTH = 90
 
 
 def build_style_sheet(theme: Theme) -> str:
@@ -117,7 +116,7 @@ class ProgressBar(QProgressBar):
         super().__init__()
         self.setTextVisible(False)
         self.setAccessibleName("Progress")
-        self.setFixedWidth(_PROGRESS_BAR_WIDTH)
+        self.setFixedWidth(90)
         self.show_fraction(None)
 
     def show_fraction(self, fraction: float | None) -> None:

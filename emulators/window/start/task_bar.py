@@ -22,8 +22,6 @@ _TAB_GAP = 18
 _VERTICAL_PADDING = 7
 _TEXT_INDENT = 3
 _TEXT_TOP = 5
-_THICK_UNDERLINE = 3
-_THIN_UNDERLINE = 1
 _FOCUS_RING_OVERHANG = 8
 _FOCUS_RING_RADIUS = 4
 _MAX_LINES = 4
@@ -71,8 +69,9 @@ class TaskBar(QTabBar):
             self.setCurrentIndex(tasks.index(work.task))
         self._fit_texts()
 
+    # -- fitting the titles into the width
+
     def _fit_texts(self) -> None:
-        """Give the tabs texts that fit the current width."""
         for index, text in enumerate(self._compute_fitting_texts()):
             if text != self.tabText(index):
                 self.setTabText(index, text)
@@ -139,13 +138,13 @@ class TaskBar(QTabBar):
         self._fit_texts()
         super().resizeEvent(event)
 
+    # -- painting
+
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the tabs, and a focus ring around the current one if the bar has the focus."""
         with QPainter(self) as painter:
             for index in range(len(self._tabs)):
                 self._paint_tab(painter, index)
-                if index == self.currentIndex() and self.hasFocus():
-                    self._paint_focus_ring(painter, index)
 
     def _paint_tab(self, painter: QPainter, index: int) -> None:
         """Paint the text of a tab above a line, which is thick and colored for the current one."""
@@ -158,15 +157,15 @@ class TaskBar(QTabBar):
         text_area = area.adjusted(_TEXT_INDENT, _TEXT_TOP, 0, 0)
         painter.drawText(text_area, Qt.AlignmentFlag.AlignTop, self.tabText(index))
 
-        thickness = _THICK_UNDERLINE if is_current else _THIN_UNDERLINE
+        thickness = 3 if is_current else 1
         line_color = text_color if is_current else theme.lane
         line = area.adjusted(_TEXT_INDENT, area.height() - thickness, _TEXT_INDENT - _TAB_GAP, 0)
         painter.fillRect(line, QColor(line_color))
 
-    def _paint_focus_ring(self, painter: QPainter, index: int) -> None:
-        ring = self.tabRect(index).adjusted(1, 1, _FOCUS_RING_OVERHANG - _TAB_GAP, -1)
-        painter.setPen(make_pen(QColor(self._theme.inside), width=2))
-        painter.drawRoundedRect(ring, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
+        if is_current and self.hasFocus():
+            ring = area.adjusted(1, 1, _FOCUS_RING_OVERHANG - _TAB_GAP, -1)
+            painter.setPen(make_pen(QColor(theme.inside), width=2))
+            painter.drawRoundedRect(ring, _FOCUS_RING_RADIUS, _FOCUS_RING_RADIUS)
 
 
 def _describe_tab(task: SiteTask, work: StudentWork) -> _TaskTab:

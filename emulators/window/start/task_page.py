@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import pairwise
 
 from PyQt6.QtCore import QPoint, Qt, QTimer
@@ -15,8 +16,7 @@ from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.case_summary import CaseSummary
 from emulators.window.start.checker import Checker
 from emulators.window.start.key_table import describe_keys
-from emulators.window.start.locate_row import LocateRow
-from emulators.window.start.locator import Locator
+from emulators.window.start.locator import LocateRow, Locator
 from emulators.window.start.markdown_html import wrap_in_details
 from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
@@ -26,15 +26,10 @@ from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
 
 _MIN_TWO_COLUMN_WIDTH = 1250
-_COLUMN_SPACING = 28
-_ROW_SPACING = 8
 _TEXT_COLUMN = 0
 _TEXT_STRETCH = 2
 _CARDS_STRETCH = 3
-_BOTTOM_MARGIN = 32
-"""Extra space below the last card, so that the page can scroll on to the start of a line."""
 _STATES_BY_URGENCY = ("failed", "could not run", "to do")
-_NO_CHECKS_NOTE = "This task has no checks. Run your program and judge the result yourself."
 
 
 class TaskPage(QScrollArea):
@@ -100,7 +95,8 @@ class TaskPage(QScrollArea):
 
         contents = QWidget()
         self._columns = QBoxLayout(QBoxLayout.Direction.TopToBottom, contents)
-        self._columns.setContentsMargins(0, 0, 6, _BOTTOM_MARGIN)
+        # The space below the last card lets the page scroll on to the start of a line.
+        self._columns.setContentsMargins(0, 0, 6, 32)
         self._columns.addLayout(text_column)
         self._columns.addLayout(results_column, _CARDS_STRETCH)
 
@@ -116,11 +112,11 @@ class TaskPage(QScrollArea):
         if self.width() >= _MIN_TWO_COLUMN_WIDTH:
             self._columns.setDirection(QBoxLayout.Direction.LeftToRight)
             self._columns.setStretch(_TEXT_COLUMN, _TEXT_STRETCH)
-            self._columns.setSpacing(_COLUMN_SPACING)
+            self._columns.setSpacing(28)
         else:
             self._columns.setDirection(QBoxLayout.Direction.TopToBottom)
             self._columns.setStretch(_TEXT_COLUMN, 0)
-            self._columns.setSpacing(_ROW_SPACING)
+            self._columns.setSpacing(8)
         super().resizeEvent(event)
 
     def show_work(self, work: StudentWork, theme: Theme) -> None:
@@ -142,7 +138,9 @@ class TaskPage(QScrollArea):
         if work.outline.note or case_names:
             self.note.setText(work.outline.note)
         else:
-            self.note.setText(_NO_CHECKS_NOTE)
+            self.note.setText(
+                "This task has no checks. Run your program and judge the result yourself."
+            )
         self._scroll_timer.start()
 
     def _begin_task(self, work: StudentWork) -> None:
@@ -156,6 +154,24 @@ class TaskPage(QScrollArea):
 
     # -- the cards
 
+    def _replace_cards(self, case_names: list[str]) -> None:
+        """Create a card for each case. The Tab key goes from the summary through all of them."""
+        self._remove_cards()
+        tab_order: list[QWidget] = [self.lecture_button]
+        for name in case_names:
+            card = ResultCard(self._theme, is_foldable=True)
+            card.pressed.connect(partial(self._toggle_card, name))
+            card.run_requested.connect(self.run_requested)
+            locate_row = LocateRow(self.locator, name)
+            locate_row.search_requested.connect(partial(self._start_search, name))
+            card.add_footer(locate_row)
+            self._cards_layout.addWidget(card)
+            self.cards[name] = card
+            self.locate_rows[name] = locate_row
+            tab_order += [card, card.open_button, locate_row.find_button, locate_row.stop_button]
+        for widget, next_widget in pairwise(tab_order):
+            self.setTabOrder(widget, next_widget)
+
     def _remove_cards(self) -> None:
         for card in self.cards.values():
             self._cards_layout.removeWidget(card)
@@ -164,39 +180,13 @@ class TaskPage(QScrollArea):
         self.cards = {}
         self.locate_rows = {}
 
-    def _replace_cards(self, case_names: list[str]) -> None:
-        self._remove_cards()
-        for name in case_names:
-            self._add_card(name)
-        self._set_tab_order()
-
-    def _add_card(self, case_name: str) -> None:
-        card = ResultCard(self._theme, is_foldable=True)
-        card.pressed.connect(lambda: self._toggle_card(case_name))
-        card.run_requested.connect(self.run_requested)
-        locate_row = LocateRow(self.locator, case_name)
-        locate_row.search_requested.connect(lambda: self._start_search(case_name))
-        card.add_footer(locate_row)
-        self._cards_layout.addWidget(card)
-        self.cards[case_name] = card
-        self.locate_rows[case_name] = locate_row
-
-    def _set_tab_order(self) -> None:
-        """Let the Tab key go from the summary through the cards and their buttons."""
-        widgets: list[QWidget] = [self.lecture_button]
-        for name, card in self.cards.items():
-            locate_row = self.locate_rows[name]
-            widgets += [card, card.open_button, locate_row.find_button, locate_row.stop_button]
-        for widget, next_widget in pairwise(widgets):
-            self.setTabOrder(widget, next_widget)
-
     def _update_cards(self, work: StudentWork) -> None:
         """Fill in the cards. An unfolded, current failure offers to search for the faulty line."""
         unfolded_case = self._chosen_case
         if unfolded_case is None:
             unfolded_case = self._find_most_urgent_case(work)
         for name, card in self.cards.items():
-            case = self._summarize_case(work, name)
+            case = CaseSummary(work, name, self._checker, self.locator)
             is_unfolded = name == unfolded_case
             card.show_content(case.build_card_content(), self._theme, is_unfolded)
             can_search = (
@@ -204,9 +194,6 @@ class TaskPage(QScrollArea):
             )
             self.locate_rows[name].setVisible(is_unfolded and can_search)
             self.locate_rows[name].show_work(work)
-
-    def _summarize_case(self, work: StudentWork, case_name: str) -> CaseSummary:
-        return CaseSummary(work, case_name, self._checker, self.locator)
 
     def _find_most_urgent_case(self, work: StudentWork) -> str:
         """Return the case that the student should look at first, or "" if none needs attention.
@@ -242,7 +229,8 @@ class TaskPage(QScrollArea):
 
     def _update_summary(self, work: StudentWork) -> None:
         """Show a card above the cases if grading is impossible, or the task or lecture is done."""
-        cases = [self._summarize_case(work, name) for name in list_case_names(work.task)]
+        case_names = list_case_names(work.task)
+        cases = [CaseSummary(work, name, self._checker, self.locator) for name in case_names]
         is_settled = all(case.is_settled for case in cases)
         has_problem = work.problem is not None
         has_full_score = work.score is not None and work.score.is_full
@@ -324,7 +312,6 @@ def _list_relevant_cases(work: StudentWork) -> list[str]:
 
 
 def _describe_problem(work: StudentWork, problem: Verdict) -> CardContent:
-    """Return the card for a problem that keeps the whole program from being graded."""
     return CardContent(
         "The program cannot be graded",
         problem.tone,
@@ -336,7 +323,6 @@ def _describe_problem(work: StudentWork, problem: Verdict) -> CardContent:
 
 
 def _format_task(task: SiteTask) -> str:
-    """Return a task as Markdown: its heading, its text, and its hints, which are folded."""
     qualifiers = []
     if task.bonus and "bonus" not in task.title.lower():
         qualifiers.append("bonus")

@@ -32,7 +32,6 @@ from emulators.window.widgets.theme import Theme
 _IMAGE_TAG = re.compile(r"""<img [^>]*?src=["'](?P<source>[^"']*)["'][^>]*>""")
 _IMAGE_MARGIN = 48
 _SVG_PIXEL_RATIO = 2
-_LIST_INDENT = 24
 _HEIGHT_PADDING = 2
 
 
@@ -52,7 +51,7 @@ class TextView(QTextBrowser):
         assert document is not None
         self._document = document
         document.setDocumentMargin(0)
-        document.setIndentWidth(_LIST_INDENT)
+        document.setIndentWidth(24)
         if not scrolls:
             document_layout = document.documentLayout()
             assert document_layout is not None
@@ -84,7 +83,6 @@ class TextView(QTextBrowser):
 
 
 def _build_text_style(theme: Theme) -> str:
-    """Return the CSS for a text in the colors of a theme."""
     monospace_family = QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont).family()
     link_color = theme.devices[0]
     code_background = blend(theme.surface, theme.text, 0.05)
@@ -136,9 +134,7 @@ class CourseText(TextView):
         html = render_markdown(self._markdown, self._unfolded_details, self._is_task)
         self.show_html(_IMAGE_TAG.sub(self._rewrite_image_tag, html), self._theme)
 
-    def _resolve(self, address: QUrl) -> QUrl:
-        """Return the absolute form of an address that may be relative to the text's file."""
-        return QUrl.fromLocalFile(str(self.file)).resolved(address)
+    # -- images
 
     def _rewrite_image_tag(self, tag: re.Match[str]) -> str:
         """Return an image tag that fits the view, or "" unless the image is a local file."""
@@ -168,10 +164,13 @@ class CourseText(TextView):
         if has_width_changed and "<img" in self._html:
             self._render()
 
+    # -- links
+
     def _on_anchor_clicked(self, address: QUrl) -> None:
         """Fold or unfold details here, and emit a signal for a command or any other link."""
         if address.scheme() == FOLD_SCHEME and address.path().isdecimal():
-            self._toggle_details(int(address.path()))
+            self._unfolded_details ^= {int(address.path())}  # adds the number, or removes it
+            self._render()
             self._move_cursor_past_link(address.toString())
         elif address.scheme() == COMMAND_SCHEME:
             if words := parse_command(address.path()):
@@ -179,12 +178,9 @@ class CourseText(TextView):
         else:
             self.link_clicked.emit(self._resolve(address))
 
-    def _toggle_details(self, number: int) -> None:
-        if number in self._unfolded_details:
-            self._unfolded_details.remove(number)
-        else:
-            self._unfolded_details.add(number)
-        self._render()
+    def _resolve(self, address: QUrl) -> QUrl:
+        """Return the absolute form of an address that may be relative to the text's file."""
+        return QUrl.fromLocalFile(str(self.file)).resolved(address)
 
     def _move_cursor_past_link(self, address: str) -> None:
         """Put the cursor after a link without scrolling, so that Tab continues from there."""
@@ -198,7 +194,6 @@ class CourseText(TextView):
         self._scroll_bar.setValue(scroll_position)
 
     def _find_block_with_link(self, address: str) -> QTextBlock | None:
-        """Return the first paragraph that has a link to this address, if any."""
         block = self._document.begin()
         while block.isValid():
             if any(span.format.anchorHref() == address for span in block.textFormats()):

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, QSize, Qt, QTimer
+from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import (
     QComboBox,
@@ -41,15 +41,8 @@ from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.theme import PRODUCT_NAME, Theme, get_theme
 from emulators.window.widgets.user_settings import read_theme_name
 
-_MIN_WINDOW_SIZE = QSize(600, 440)
-_SIDEBAR_WIDTH = 270
 _MIN_WIDTH_FOR_SIDEBAR = 1000
 """In a narrower window, a drop-down list replaces the sidebar with the lectures."""
-_MAX_VISIBLE_LECTURES = 25
-_ROW_SPACING = 6
-_MAX_OPTIONS_BUTTON_WIDTH = 440
-_OPTIONS_BUTTON_STRETCH = 100
-"""The button takes nearly all the free space of its row, until it reaches its maximum width."""
 _BUSY_CURSOR_MS = 2_000
 
 
@@ -114,12 +107,12 @@ class WindowLayout(QWidget):
         layout.setSpacing(0)
         layout.addWidget(self._sidebar)
         layout.addLayout(main_column, stretch=1)
-        self.setMinimumSize(_MIN_WINDOW_SIZE)
+        self.setMinimumSize(600, 440)
 
     def _create_sidebar(self) -> QWidget:
         sidebar = QWidget()
         sidebar.setObjectName("side")
-        sidebar.setFixedWidth(_SIDEBAR_WIDTH)
+        sidebar.setFixedWidth(270)
         heading = create_label("heading")
         heading.setText(" Lectures")
         self.recording_button = create_button(
@@ -163,7 +156,7 @@ class WindowLayout(QWidget):
         box.setObjectName("heading")
         box.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         box.addItems([""] * self.lectures.count())
-        box.setMaxVisibleItems(_MAX_VISIBLE_LECTURES)
+        box.setMaxVisibleItems(25)
         box.currentIndexChanged.connect(self.lectures.setCurrentRow)
         return box
 
@@ -214,14 +207,15 @@ class WindowLayout(QWidget):
         )
         self.options_button = create_button("Run options", tooltip="")
         self.options_button.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
-        self.options_button.setMaximumWidth(_MAX_OPTIONS_BUTTON_WIDTH)
+        self.options_button.setMaximumWidth(440)
         self.options_button.setCheckable(True)
         self.output_button = create_button("Output", "The verdict and the output of each run")
         self.output_button.setCheckable(True)
 
         row = _create_row(self.check_button, *self._run_buttons)
         row.addStretch(1)
-        row.addWidget(self.options_button, _OPTIONS_BUTTON_STRETCH)
+        # The button takes nearly all the free space, until it reaches its maximum width.
+        row.addWidget(self.options_button, stretch=100)
         row.addWidget(self.output_button)
         return row
 
@@ -237,7 +231,7 @@ class WindowLayout(QWidget):
         self.tabs.window_opening.connect(self._show_busy_cursor)
         self._busy_cursor_timer.timeout.connect(self._hide_busy_cursor)
 
-    # -- showing
+    # -- showing a student's work
 
     def show_error(self, text: str) -> None:
         """Show an error in the banner."""
@@ -279,7 +273,13 @@ class WindowLayout(QWidget):
         self._score = score
         self._update_points()
         self._update_status_row(work)
-        self._update_buttons(work)
+
+        has_exercise = bool(work.lecture.file)
+        for button in (*self._run_buttons, self.edit_button):
+            button.setEnabled(has_exercise)
+        self.check_button.setEnabled(bool(work.task.cases))
+        self.check_all_button.setEnabled(bool(work.outline.cases))
+        self.watch_button.setVisible(self.course.has_captioned_run(work.lecture.number))
 
     def _update_points(self) -> None:
         """Show the score in words, or only in figures if the window is narrow."""
@@ -302,7 +302,6 @@ class WindowLayout(QWidget):
         self.stop_button.setVisible(checker.is_running)
 
     def _describe_check(self, displayed_work: StudentWork) -> str:
-        """Return what the running check is grading, and how far it has got."""
         checker = self.checker
         assert checker.work is not None
         if checker.work is not displayed_work:
@@ -328,14 +327,6 @@ class WindowLayout(QWidget):
             return f"{file} · graded whenever you save it"
         return str(file)
 
-    def _update_buttons(self, work: StudentWork) -> None:
-        has_exercise = bool(work.lecture.file)
-        for button in (*self._run_buttons, self.edit_button):
-            button.setEnabled(has_exercise)
-        self.check_button.setEnabled(bool(work.task.cases))
-        self.check_all_button.setEnabled(bool(work.outline.cases))
-        self.watch_button.setVisible(self.course.has_captioned_run(work.lecture.number))
-
     def show_score(self, row: int, work: StudentWork) -> None:
         """Show the points of the lecture in a row, both in the sidebar and the drop-down list."""
         score = work.score
@@ -357,6 +348,8 @@ class WindowLayout(QWidget):
         """Unfold the form with the options, and give the keyboard focus to one of its fields."""
         self.options_button.setChecked(True)
         field.setFocus(Qt.FocusReason.ShortcutFocusReason)
+
+    # -- reacting to the form, the runs and the size of the window
 
     def _update_options_button(self) -> None:
         """Label the button with as much of the selected options as fits on it."""
@@ -395,6 +388,7 @@ class WindowLayout(QWidget):
         self._busy_cursor_timer.start(_BUSY_CURSOR_MS)
 
     def _hide_busy_cursor(self) -> None:
+        # Connecting `unsetCursor` itself would keep a closed window alive, without its attributes.
         self.unsetCursor()
 
     @property
@@ -421,7 +415,7 @@ class WindowLayout(QWidget):
 
 def _create_row(*widgets: QWidget) -> QHBoxLayout:
     row = QHBoxLayout()
-    row.setSpacing(_ROW_SPACING)
+    row.setSpacing(6)
     for widget in widgets:
         row.addWidget(widget)
     return row
