@@ -17,7 +17,6 @@ _MAX_DETAIL_LINES = 5
 """The number of lines that a banner shows below its first one."""
 _NOTE_DURATION_MS = 20_000
 _BACKGROUND_TINT = 0.13
-_CORNER_RADIUS = 7
 
 
 class Banner(QFrame):
@@ -33,32 +32,29 @@ class Banner(QFrame):
         describe_widget(self, "Message", "What went wrong, or a remark")
         self._is_error = True
         self._text = ""
-        self.label = self._create_label()
+
+        self.label = QLabel(self)
+        self.label.setWordWrap(True)
+        self.label.setTextFormat(Qt.TextFormat.RichText)
+        self.label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.label.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Preferred)
+
+        close_button = QToolButton(self)
+        close_button.setText("✕")
+        close_button.setAutoRaise(True)
+        close_button.setAccessibleName("Close the message")
+        close_button.setToolTip("Close (Esc)")
+        close_button.clicked.connect(self.hide)
+
         layout = QHBoxLayout(self)
         layout.setContentsMargins(self.background_margins + self.text_margins)
         layout.addWidget(self.label, stretch=1)
-        layout.addWidget(self._create_close_button(), alignment=Qt.AlignmentFlag.AlignTop)
+        layout.addWidget(close_button, alignment=Qt.AlignmentFlag.AlignTop)
+
         self._hide_timer = QTimer(self)
         self._hide_timer.setSingleShot(True)
         self._hide_timer.timeout.connect(self.hide)
         self.hide()
-
-    def _create_label(self) -> QLabel:
-        label = QLabel(self)
-        label.setWordWrap(True)
-        label.setTextFormat(Qt.TextFormat.RichText)
-        label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-        label.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Preferred)
-        return label
-
-    def _create_close_button(self) -> QToolButton:
-        button = QToolButton(self)
-        button.setText("✕")
-        button.setAutoRaise(True)
-        button.setAccessibleName("Close the message")
-        button.setToolTip("Close (Esc)")
-        button.clicked.connect(self.hide)
-        return button
 
     @property
     def text(self) -> str:
@@ -105,4 +101,4 @@ class Banner(QFrame):
 
 def paint_strip(painter: QPainter, area: QRect, ground: QColor) -> None:
     """Fill an area with the background color `ground`, with round corners like a banner's."""
-    fill_rounded_rect(painter, QRectF(area), ground, _CORNER_RADIUS)
+    fill_rounded_rect(painter, QRectF(area), ground, radius=7)

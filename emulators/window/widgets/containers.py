@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PyQt6.QtCore import QEvent, QMargins, QRect, QRectF, QSize, Qt
+from PyQt6.QtCore import QEvent, QRect, QRectF, QSize, Qt
 from PyQt6.QtGui import QFont, QFontMetrics, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
     QGridLayout,
@@ -20,7 +20,6 @@ from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
 from emulators.window.widgets.paint_tools import make_pen, shrink_rect
 from emulators.window.widgets.qt_helpers import affects_text_layout
 
-_CARD_MARGINS = QMargins(4, 4, 4, 4)
 _CARD_RADIUS = 10
 _TAB_HORIZONTAL_PADDING = 16
 _TAB_VERTICAL_PADDING = 5
@@ -35,7 +34,7 @@ class Card(QWidget):
     def __init__(self, view: QWidget) -> None:
         super().__init__()
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(_CARD_MARGINS)
+        layout.setContentsMargins(4, 4, 4, 4)
         layout.addWidget(view)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802

@@ -76,25 +76,19 @@ class CachedLayer:
         pixel_ratio = device.devicePixelRatioF()
         size = QSize(device.width(), device.height()) * pixel_ratio
         cache_key = (size, pixel_ratio, theme, font, em)
-        if cache_key != self._cache_key or not self._starts_with_painted_shapes(shapes):
+        only_appends = shapes[: len(self._painted_shapes)] == self._painted_shapes
+        if cache_key != self._cache_key or not only_appends:
             self._cache_key = cache_key
-            self._clear(size, pixel_ratio)
+            self._painted_shapes = []
+            self._pixmap = QPixmap(size)
+            self._pixmap.setDevicePixelRatio(pixel_ratio)
+            self._pixmap.fill(Qt.GlobalColor.transparent)
 
         new_shapes = shapes[len(self._painted_shapes) :]
         with QPainter(self._pixmap) as pixmap_painter:
             paint(pixmap_painter, new_shapes, theme, font, em)
         self._painted_shapes = shapes
         painter.drawPixmap(0, 0, self._pixmap)
-
-    def _starts_with_painted_shapes(self, shapes: Sequence[Shape]) -> bool:
-        return shapes[: len(self._painted_shapes)] == self._painted_shapes
-
-    def _clear(self, size: QSize, pixel_ratio: float) -> None:
-        """Start over with a transparent pixmap."""
-        self._painted_shapes = []
-        self._pixmap = QPixmap(size)
-        self._pixmap.setDevicePixelRatio(pixel_ratio)
-        self._pixmap.fill(Qt.GlobalColor.transparent)
 
 
 def _paint_text(painter: QPainter, shape: Shape, theme: Theme, font: QFont, em: float) -> None:

@@ -30,7 +30,6 @@ _MESSAGE_PADDING = "\u00a0"
 _MESSAGE_TINT = 0.12
 _CORNER_RADIUS_EM = 0.25
 _HIGHLIGHT_MARGIN = 8
-_HIGHLIGHT_RADIUS = 6
 _REFERENCE_FONT_SIZE = 100
 
 
@@ -93,22 +92,19 @@ class TextBlock:
         option.setWrapMode(QTextOption.WrapMode.WrapAtWordBoundaryOrAnywhere)
         layout.setTextOption(option)
         layout.setCacheEnabled(True)
-        formats = [
-            self._create_format(span, start, end)
-            for span, (start, end) in zip(self.spans, self._span_ranges, strict=True)
-        ]
+
+        formats = []
+        for span, (start, end) in zip(self.spans, self._span_ranges, strict=True):
+            char_format = QTextCharFormat()
+            char_format.setFont(resize_font(self._font, span.size, span.bold))
+            char_format.setForeground(make_color(span.color))
+            format_range = QTextLayout.FormatRange()
+            format_range.start = start
+            format_range.length = end - start
+            format_range.format = char_format
+            formats.append(format_range)
         layout.setFormats(formats)
         return layout
-
-    def _create_format(self, span: Span, start: int, end: int) -> QTextLayout.FormatRange:
-        char_format = QTextCharFormat()
-        char_format.setFont(resize_font(self._font, span.size, span.bold))
-        char_format.setForeground(make_color(span.color))
-        format_range = QTextLayout.FormatRange()
-        format_range.start = start
-        format_range.length = end - start
-        format_range.format = char_format
-        return format_range
 
     def _wrap_lines(self, max_width: float) -> None:
         """Break the text into lines, and record the block's width and height."""
@@ -187,13 +183,10 @@ class TextRow(QLabel):
             return
         with QPainter(self) as painter:
             if self._highlight_color:
-                self._paint_highlight(painter, self.block.width)
+                width = ceil(self.block.width) + 2 * _HIGHLIGHT_MARGIN
+                area = QRectF(MARGIN - _HIGHLIGHT_MARGIN, 0, width, self.height())
+                fill_rounded_rect(painter, area, make_color(self._highlight_color), radius=6)
             self.block.paint(painter, MARGIN, 0)
-
-    def _paint_highlight(self, painter: QPainter, text_width: float) -> None:
-        width = ceil(text_width) + 2 * _HIGHLIGHT_MARGIN
-        area = QRectF(MARGIN - _HIGHLIGHT_MARGIN, 0, width, self.height())
-        fill_rounded_rect(painter, area, make_color(self._highlight_color), _HIGHLIGHT_RADIUS)
 
 
 def estimate_line_height(font: QFont, size: float) -> float:

@@ -24,8 +24,6 @@ PRESENTATION_FONT_SCALE = 1.4
 
 _WHITE = "#ffffff"
 _BLACK = "#000000"
-_YELLOW_ON_LIGHT = "#7d5a00"
-_YELLOW_ON_DARK = "#f0c64e"
 _BORDERED_WIDGET_CLASSES = (
     "QLineEdit",
     "QAbstractSpinBox",
@@ -80,7 +78,7 @@ class Theme:
 
     def get_tone_color(self, tone: str) -> str:
         """Return green, red or yellow for a good, bad or open verdict, or else the text color."""
-        yellow = _YELLOW_ON_DARK if self.dark else _YELLOW_ON_LIGHT
+        yellow = "#f0c64e" if self.dark else "#7d5a00"
         colors_by_tone = {GOOD: self.good, BAD: self.bad, OPEN: yellow}
         return colors_by_tone.get(tone, self.text)
 
