@@ -255,6 +255,9 @@ class StoryPlayer(QObject):
         """Go to the next or the previous step that passes a filter, but not past a caption."""
         origin = self._position.step
         stop = StoryPosition(self._find_nearest_stop(step_filter, forwards))
+        if forwards:
+            # The last step may have pages of its own, through which this must not go back.
+            stop = max(self._position, stop)
         caption_position = self._find_nearest_caption(forwards)
         if caption_position is not None:
             is_on_the_way = caption_position < stop if forwards else caption_position >= stop

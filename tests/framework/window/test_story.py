@@ -71,3 +71,14 @@ def test_next_change_goes_past_no_question(shown):
             break
     assert shown.session.snapshot.position == 5
     assert told(shown, Key.Key_C) == (5, "Answer: Device 1.")
+
+
+def test_next_change_does_not_go_back_from_the_answer_of_the_last_step():
+    story = load_captioned_run(current_course()[1])
+    last_step = story.steps[-1].number
+    captions = (Caption(last_step, "Who was last?", "Device 1."), Caption(last_step, "The end."))
+    shown = window(replace(story, captions=captions))
+    told(shown, Key.Key_Space)
+    assert told(shown, Key.Key_Space) == (last_step, "Answer: Device 1.")
+    assert told(shown, Key.Key_C) == (last_step, "Answer: Device 1.")
+    assert shown.session.close()
