@@ -11,9 +11,8 @@ from dataclasses import dataclass
 from emulators.base.outcomes import GOOD, count_properties
 from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError
-from emulators.commands.explore_options import build_search_options
+from emulators.commands.explore_options import build_search_options, get_current_situation
 from emulators.commands.explore_request import ExploreRequest
-from emulators.commands.situations import get_current_situation
 from emulators.explore import budget
 from emulators.explore.answer import UNVIOLATED, Counterexample, ExploreAnswer
 from emulators.explore.counterexample.schedule_replay import choose_violation_to_store
@@ -30,57 +29,6 @@ SEARCH_SECONDS = 20.0
 _MAX_NAMED_PROPERTIES = 5
 
 
-@dataclass(frozen=True)
-class BranchAnswer:
-    """The answer of a search that has started at `step`."""
-
-    step: int
-    answer: ExploreAnswer
-
-    def format_lines(self) -> list[str]:
-        """Return the answer in a few words, followed by the violation or else by the bounds."""
-        answer = self.answer
-        if answer.counterexample is not None:
-            headline = f"Yes, this can go wrong from step {self.step}: see the new branch"
-            return [headline, format_verdict(answer)]
-        if answer.interrupted:
-            return [f"The search from step {self.step} was canceled"]
-        if not answer.holds:
-            return [format_verdict(answer)]
-
-        lines = [self._describe_extent(), _describe_checks(answer)]
-        if answer.because:
-            lines.append(f"Bounds: {'; '.join(answer.because)}.")
-        if answer.left_out:
-            lines.append(f"Not tried: {listed(answer.left_out)}.")
-        return lines
-
-    def _describe_extent(self) -> str:
-        """Say how much a search that found nothing has covered."""
-        answer = self.answer
-        states = format_state_count(answer.states)
-        if answer.stop_reason or answer.verdict == UNVIOLATED:
-            return f"Nothing was found from step {self.step} in {states}, but there are more"
-        return f"Nothing goes wrong from step {self.step} within these bounds ({states})"
-
-
-def _describe_checks(answer: ExploreAnswer) -> str:
-    """Return which properties were checked and which were not, in a line for a small banner."""
-    checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
-    unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
-    line = f"Checked: {_format_property_names(checked)}."
-    if unchecked:
-        line += f" Not decided: {_format_property_names(unchecked)}."
-    return line
-
-
-def _format_property_names(names: list[str]) -> str:
-    """List a few properties by name. If there are none or many, give only their number."""
-    if 0 < len(names) <= _MAX_NAMED_PROPERTIES:
-        return listed(names)
-    return count_properties(len(names))
-
-
 def search_from_here(
     config: RunConfig, stepper: Stepper, progress: ProgressCallback, check: str = ""
 ) -> BranchAnswer:
@@ -90,7 +38,8 @@ def search_from_here(
     promises and what the run checks. Raises `UsageError` if no search can start here.
     """
     situation = get_current_situation(config, stepper)
-    if not check and _has_gone_wrong(stepper):
+    emulator = stepper.emulator
+    if not check and (emulator.failures or violated_property_names(emulator)):
         raise UsageError("this run has already gone wrong; go back before you search")
     if stepper.has_outdated_program():
         # The search would load the new program, and its schedule would not fit this run.
@@ -120,6 +69,48 @@ def open_counterexample(config: RunConfig, stepper: Stepper, example: Counterexa
         stepper.follow_search(example.replay_config.actions, violation)
 
 
-def _has_gone_wrong(stepper: Stepper) -> bool:
-    emulator = stepper.emulator
-    return bool(emulator.failures or violated_property_names(emulator))
+@dataclass(frozen=True)
+class BranchAnswer:
+    """The answer of a search that has started at `step`."""
+
+    step: int
+    answer: ExploreAnswer
+
+    def format_lines(self) -> list[str]:
+        """Return the answer in a few words, followed by the violation or else by the bounds."""
+        answer = self.answer
+        if answer.counterexample is not None:
+            headline = f"Yes, this can go wrong from step {self.step}: see the new branch"
+            return [headline, format_verdict(answer)]
+        if answer.interrupted:
+            return [f"The search from step {self.step} was canceled"]
+        if not answer.holds:
+            return [format_verdict(answer)]
+
+        states = format_state_count(answer.states)
+        if answer.stop_reason or answer.verdict == UNVIOLATED:
+            headline = f"Nothing was found from step {self.step} in {states}, but there are more"
+        else:
+            headline = f"Nothing goes wrong from step {self.step} within these bounds ({states})"
+        lines = [headline, _describe_checks(answer)]
+        if answer.because:
+            lines.append(f"Bounds: {'; '.join(answer.because)}.")
+        if answer.left_out:
+            lines.append(f"Not tried: {listed(answer.left_out)}.")
+        return lines
+
+
+def _describe_checks(answer: ExploreAnswer) -> str:
+    """Return which properties were checked and which were not, in a line for a small banner."""
+    checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
+    unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
+    line = f"Checked: {_format_property_names(checked)}."
+    if unchecked:
+        line += f" Not decided: {_format_property_names(unchecked)}."
+    return line
+
+
+def _format_property_names(names: list[str]) -> str:
+    if 0 < len(names) <= _MAX_NAMED_PROPERTIES:
+        return listed(names)
+    return count_properties(len(names))

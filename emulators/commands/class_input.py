@@ -54,7 +54,6 @@ class ClassInput:
     ) -> None:
         self._request = options
         self._tell = tell
-        self._errors: list[str] = []
         self._suite = load_cases(options.lecture, warns=True)
         check_declared_names(options.lecture, is_instructor=True)  # also without a solution
         self.paths = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
@@ -101,28 +100,29 @@ class ClassInput:
     def _read_optional_input(self) -> None:
         """Read the sheet, ``--again`` and the decisions, and raise one error for all mistakes."""
         request = self._request
+        errors: list[str] = []
+
+        @contextlib.contextmanager
+        def collect_error() -> Iterator[None]:
+            try:
+                yield
+            except UsageError as error:
+                errors.append(str(error))
+
         if request.fill:
-            with self._collect_error():
+            with collect_error():
                 self.sheet = self._read_sheet(request.fill)
-        with self._collect_error():
+        with collect_error():
             self._check_paths()
-        with self._collect_error():
+        with collect_error():
             self.submissions_to_regrade = self._find_submissions_to_regrade()
-        with self._collect_error():
+        with collect_error():
             self.decisions = self._read_decisions()
         if request.feedback:
-            with self._collect_error():
+            with collect_error():
                 check_feedback(request.feedback, self.download.system)
-        if self._errors:
-            raise UsageError(". Also, ".join(self._errors))
-
-    @contextlib.contextmanager
-    def _collect_error(self) -> Iterator[None]:
-        """Suppress a `UsageError` in the block, and save its message for later."""
-        try:
-            yield
-        except UsageError as error:
-            self._errors.append(str(error))
+        if errors:
+            raise UsageError(". Also, ".join(errors))
 
     def _read_sheet(self, file: Path) -> GradeSheet:
         """Read the grade sheet, and choose the path of its filled copy unless ``--to`` names it."""

@@ -37,7 +37,8 @@ def write_output(
     `given` is the input of the class. `page_of` returns the path of a submission's HTML report.
     The result is whether every student has a grade, both in the gradebook and in the sheet.
     """
-    _write_gradebook(given, grades, options.lecture)
+    backup_note = _write_gradebook(given, grades, options.lecture)
+    _report_grades(given, grades, backup_note)
     if history is not None:
         history.commit(grades)
     is_complete = all(grade.total is not None for grade in grades)
@@ -61,23 +62,68 @@ def write_output(
     return is_complete
 
 
-def report_backups(class_input: ClassInput) -> None:
-    """Say which files were backed up before being replaced, and why."""
-    backups = class_input.written_files.copies
-    results_folder = class_input.paths.results
-    result_files = [file for file in backups if results_folder in file.parents]
-    unlisted_files = result_files[_MAX_LISTED_BACKUPS:]
-    for file, (backup, reason) in backups.items():
-        if file not in unlisted_files:
-            class_input.show(f"{file} {reason}: kept as {backup}")
-    if unlisted_files:
-        class_input.show(f"Copies were also kept of {len(unlisted_files)} more in {results_folder}")
-    edited_files = {file for file, backup in backups.items() if backup.reason != SUPERSEDED}
-    if edited_files & {class_input.paths.gradebook, class_input.filled_sheet_path}:
-        class_input.show(
-            "Grades entered by hand are not carried over: enter them in "
-            f"{class_input.decisions_file}"
-        )
+def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: int) -> str | None:
+    """Write the gradebook, and keep the old one if any cell differs.
+
+    If the old one has students who are not in this download, return a note that says so.
+    """
+    gradebook = class_input.paths.gradebook
+    written_files = class_input.written_files
+    dropped_count = class_input.paths.count_missing_students(
+        {grade.student.submission for grade in grades}
+    )
+    old_rows = read_gradebook(gradebook)
+    with written_files.replacing(gradebook, always_copy=True):
+        write_gradebook(gradebook, grades, class_input.cases, lecture)
+    copy = written_files.copies.get(gradebook)
+    if copy and copy.reason == SUPERSEDED and read_gradebook(gradebook) == old_rows:
+        written_files.copies.pop(gradebook).path.unlink()  # A workbook also holds its date.
+
+    if not dropped_count or gradebook not in written_files.copies:
+        return None
+    # Removing the entry keeps `report_backups` from mentioning this backup a second time.
+    backup, _ = written_files.copies.pop(gradebook)
+    return f"{gradebook} had {dropped_count} who are not in this download: kept as {backup}"
+
+
+def _report_grades(
+    class_input: ClassInput, grades: Sequence[Grade], backup_note: str | None
+) -> None:
+    """Show the notes on individual submissions, the locations of the output, and a summary."""
+    for grade in grades:
+        notes = [text for text in (grade.note, grade.decision) if text]
+        if notes:
+            class_input.show(f"  {grade.student.submission}: {'; '.join(notes)}")
+    if unassigned_files := class_input.download.left_out:
+        class_input.show(f"Not assigned to any student: {listed(unassigned_files)}")
+    if backup_note:
+        class_input.show(backup_note)
+    paths = class_input.paths
+    class_input.show(
+        f"Grades: {paths.gradebook}; a report for each student: {paths.results}; class "
+        f"overview: {paths.overview}"
+    )
+    class_input.show(*_format_concerns(grades))
+    class_input.show(summarize_grades(grades, class_input.download.system))
+
+
+def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
+    for concern in Concern:
+        reasons = {
+            grade.student.submission: grade.concerns[concern]
+            for grade in grades
+            if concern in grade.concerns
+        }
+        if not reasons:
+            continue
+        heading = f"{concern.value} ({len(reasons)}):"
+        if concern in (Concern.UNTESTED, Concern.CHANGED, Concern.RESUBMITTED):
+            yield heading
+            yield from (f"  {name}: {reason}" for name, reason in reasons.items())
+        else:
+            yield f"{heading} {listed(reasons)}"
+        if concern is Concern.REVIEW:
+            yield from (f"  {reason}" for reason in dict.fromkeys(reasons.values()))
 
 
 def summarize_grades(grades: Sequence[Grade], system: System) -> str:
@@ -98,66 +144,8 @@ def summarize_grades(grades: Sequence[Grade], system: System) -> str:
     return f"{len(grades)} handed in ({system}). {'; '.join(parts)}"
 
 
-def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: int) -> None:
-    """Write the gradebook, and report on it. The old one is kept if any cell differs."""
-    gradebook = class_input.paths.gradebook
-    written_files = class_input.written_files
-    dropped_count = class_input.paths.count_missing_students(
-        {grade.student.submission for grade in grades}
-    )
-    old_rows = read_gradebook(gradebook)
-    with written_files.replacing(gradebook, always_copy=True):
-        write_gradebook(gradebook, grades, class_input.cases, lecture)
-    copy = written_files.copies.get(gradebook)
-    if copy and copy.reason == SUPERSEDED and read_gradebook(gradebook) == old_rows:
-        written_files.copies.pop(gradebook).path.unlink()  # A workbook also holds its date.
-
-    backup_note = ""
-    if dropped_count and gradebook in written_files.copies:
-        # Removing the entry keeps `report_backups` from mentioning this backup a second time.
-        backup, _ = written_files.copies.pop(gradebook)
-        backup_note = (
-            f"{gradebook} had {dropped_count} who are not in this download: kept as {backup}"
-        )
-    _report_grades(class_input, grades, backup_note)
-
-
-def _report_grades(class_input: ClassInput, grades: Sequence[Grade], backup_note: str) -> None:
-    """Show the notes on individual submissions, the locations of the output, and a summary."""
-    for grade in grades:
-        notes = [text for text in (grade.note, grade.decision) if text]
-        if notes:
-            class_input.show(f"  {grade.student.submission}: {'; '.join(notes)}")
-    if unassigned_files := class_input.download.left_out:
-        class_input.show(f"Not assigned to any student: {listed(unassigned_files)}")
-    class_input.show(backup_note)
-    paths = class_input.paths
-    class_input.show(
-        f"Grades: {paths.gradebook}; a report for each student: {paths.results}; class "
-        f"overview: {paths.overview}"
-    )
-    class_input.show(*_format_concerns(grades))
-    class_input.show(summarize_grades(grades, class_input.download.system))
-
-
-def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
-    """Yield the lines for each `Concern` that occurs, with the submissions that it applies to."""
-    for concern in Concern:
-        reasons = {
-            grade.student.submission: grade.concerns[concern]
-            for grade in grades
-            if concern in grade.concerns
-        }
-        if not reasons:
-            continue
-        heading = f"{concern.value} ({len(reasons)}):"
-        if concern in (Concern.UNTESTED, Concern.CHANGED, Concern.RESUBMITTED):
-            yield heading
-            yield from (f"  {name}: {reason}" for name, reason in reasons.items())
-        else:
-            yield f"{heading} {listed(reasons)}"
-        if concern is Concern.REVIEW:
-            yield from (f"  {reason}" for reason in dict.fromkeys(reasons.values()))
+def _list_submissions(grades: Sequence[Grade], status: Status) -> list[str]:
+    return [grade.student.submission for grade in grades if grade.status is status]
 
 
 def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> None:
@@ -174,7 +162,6 @@ def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> Non
 def _iter_student_pages(
     grades: Sequence[Grade], get_page_path: Callable[[str], Path]
 ) -> Iterator[tuple[Student, Path]]:
-    """Yield each student who has both a grade and an HTML report, with the path of that report."""
     for grade in grades:
         if grade.total is None:
             continue
@@ -202,6 +189,20 @@ def _ask_for_decisions(class_input: ClassInput, names: Sequence[str], lecture: i
     class_input.show(f"  {header}", '  total = 0  # or: file = "NAME"', '  reason = ""')
 
 
-def _list_submissions(grades: Sequence[Grade], status: Status) -> list[str]:
-    """Return the names of the submissions that have this status."""
-    return [grade.student.submission for grade in grades if grade.status is status]
+def report_backups(class_input: ClassInput) -> None:
+    """Say which files were backed up before being replaced, and why."""
+    backups = class_input.written_files.copies
+    results_folder = class_input.paths.results
+    result_files = [file for file in backups if results_folder in file.parents]
+    unlisted_files = result_files[_MAX_LISTED_BACKUPS:]
+    for file, (backup, reason) in backups.items():
+        if file not in unlisted_files:
+            class_input.show(f"{file} {reason}: kept as {backup}")
+    if unlisted_files:
+        class_input.show(f"Copies were also kept of {len(unlisted_files)} more in {results_folder}")
+    edited_files = {file for file, backup in backups.items() if backup.reason != SUPERSEDED}
+    if edited_files & {class_input.paths.gradebook, class_input.filled_sheet_path}:
+        class_input.show(
+            "Grades entered by hand are not carried over: enter them in "
+            f"{class_input.decisions_file}"
+        )

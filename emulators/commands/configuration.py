@@ -2,7 +2,7 @@
 
 For a new run, the lecture supplies whatever the user has left out. For a replay, the recording
 supplies the configuration, and an option that contradicts it is an error. Throughout this module,
-`fields` is a dictionary of the `RunConfig` fields that are known so far.
+`fields` is a dictionary of the `RunConfig` fields that are known so far, which each step updates.
 """
 
 from __future__ import annotations
@@ -37,10 +37,6 @@ if TYPE_CHECKING:
     from emulators.events.recording_reader import Recorded
 
 
-_BASIC_OPTIONS = ("lecture", "algorithm", "type", "devices", "seed", "settings")
-"""The options that, like all `ConfigOptions`, become `RunConfig` fields of the same name."""
-
-
 def build_run_config(
     request: ProgramRequest,
     recorded: Recorded | None = None,
@@ -52,12 +48,12 @@ def build_run_config(
     "sync", for a new run whose request has none.
     """
     fields = _collect_config_fields(request)
-    if recorded is None:
-        fields = _add_lecture_and_type(fields, request.command, default_type)
-    fields = _add_network(fields, request, recorded)
     checks = tuple(request.checks)
     if recorded is None:
+        _add_lecture_and_type(fields, request.command, default_type)
+        _add_network(fields, request, recorded=None)
         return _create_config(fields, checks)
+    _add_network(fields, request, recorded)
     config = replace(_restore_config(recorded, fields), checks=checks)
     return with_recorded_checks(config, recorded.header)
 
@@ -72,7 +68,8 @@ def _collect_config_fields(request: ProgramRequest) -> dict[str, Any]:
     option_values = request.run_options()
     declarations = options_of(RunOptions)
     fields: dict[str, Any] = {}
-    for name in (*_BASIC_OPTIONS, *options_of(ConfigOptions)):
+    basic_options = ("lecture", "algorithm", "type", "devices", "seed", "settings")
+    for name in (*basic_options, *options_of(ConfigOptions)):
         value = option_values[name]
         if value is None:
             continue
@@ -81,11 +78,11 @@ def _collect_config_fields(request: ProgramRequest) -> dict[str, Any]:
     if request.program is not None:
         fields["exercises"] = request.program
     if request.script is not None:
-        return _add_script(fields, Path(request.script))
+        return _with_script(fields, Path(request.script))
     return fields
 
 
-def _add_script(fields: dict[str, Any], path: Path) -> dict[str, Any]:
+def _with_script(fields: dict[str, Any], path: Path) -> dict[str, Any]:
     """Return the fields with the text of a ``--script`` file as the constant `SCRIPT`.
 
     Unless the user has chosen a number of devices, the lecture derives it from the script.
@@ -117,21 +114,21 @@ def _list_script_commands(script: str) -> list[str]:
 
 def _add_network(
     fields: dict[str, Any], request: ProgramRequest, recorded: Recorded | None
-) -> dict[str, Any]:
-    """Return the fields with the network that the request's options describe, if there is one."""
-    fields = dict(fields)
+) -> None:
+    """Add the network that the request describes, if any. It may take over the field `latency`."""
     if recorded is not None:
         # An earlier release may have recorded the same --latency apart from the network.
         recorded_latency = tuple(recorded.header.options.get("latency", DEFAULT_LATENCY))
         if recorded_latency != DEFAULT_LATENCY and recorded_latency == fields.get("latency"):
             del fields["latency"]
-    in_rounds = _starts_in_rounds(fields, recorded)
+
     # A synchronous run counts latency in rounds, which is a setting of its network.
-    latency_in_rounds = fields.pop("latency", None) if in_rounds else None
+    latency_in_rounds = fields.pop("latency", None) if _starts_in_rounds(fields, recorded) else None
     if latency_in_rounds and latency_in_rounds != (1, 1):
         low, high = latency_in_rounds
         if low <= 1 and high < 2:
             warn("every message takes one round with this --latency; --type async counts seconds")
+
     if request.network is not None and not to_network(request.network):
         warn(f"the scenario {request.network} has no effect: its network is reliable")
     network = network_from_options(
@@ -148,7 +145,6 @@ def _add_network(
         network = replace(network or Network(), latency=latency)
     if network is not None:
         fields["network"] = network
-    return fields
 
 
 def _starts_in_rounds(fields: dict[str, Any], recorded: Recorded | None) -> bool:
@@ -182,12 +178,8 @@ def _has_rival_latency(
 
 def _add_lecture_and_type(
     fields: dict[str, Any], command_name: str, default_type: Callable[[RunConfig], str]
-) -> dict[str, Any]:
-    """Return the fields of a new run with defaults for the lecture and the network type.
-
-    Only a standalone file can do without a lecture. Raises `UsageError` if the program is unclear.
-    """
-    fields = dict(fields)
+) -> None:
+    """Add the default lecture and network type. Only a standalone file needs no lecture."""
     if _is_standalone_file(fields):
         fields.setdefault("lecture", NO_LECTURE)
     _require_lecture_and_algorithm(fields, command_name)
@@ -198,7 +190,6 @@ def _add_lecture_and_type(
         fields["synchronous"] = network_type == "sync"
     else:
         fields.setdefault("type", network_type)
-    return fields
 
 
 def _is_standalone_file(fields: dict[str, Any]) -> bool:
@@ -208,7 +199,6 @@ def _is_standalone_file(fields: dict[str, Any]) -> bool:
 
 
 def _require_lecture_and_algorithm(fields: dict[str, Any], command_name: str) -> None:
-    """Raise `UsageError`, with an example command, if the lecture or the algorithm is missing."""
     if "lecture" in fields and "algorithm" not in fields:
         # If the lecture or its file does not exist, this raises a more useful error.
         exercises = fields.get("exercises", default_exercises_folder())
@@ -238,7 +228,6 @@ def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
 
 
 def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig:
-    """Return the configuration of a new run, and warn if its options do not suit the algorithm."""
     config = RunConfig(**fields, checks=checks)
     if config.max_rounds and config.max_time is not None and not config.starts_in_rounds:
         # Released command lines have both, and must go on giving the same runs.
@@ -247,6 +236,7 @@ def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig
         warn(f"{config.algorithm} is {role}")
     if rounds_warning := describe_missing_rounds(config):
         warn(rounds_warning)
+
     has_device_count = "devices" in fields
     if not has_device_count:
         config = replace(config, devices=default_device_count(config))
@@ -256,7 +246,6 @@ def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig
 
 
 def _resolve_corner_cases(config: RunConfig, *, may_resize: bool) -> RunConfig:
-    """Apply ``--mix``, and warn of corner cases that the algorithm does not declare."""
     from emulators.runs.corner_cases import resolve_mix, undeclared_corner_cases
 
     config = resolve_mix(config, may_resize=may_resize)
@@ -276,12 +265,12 @@ def _restore_config(recorded: Recorded, fields: dict[str, Any]) -> RunConfig:
     `fields` are the user's options. They may choose where the program is loaded from, but any
     other difference from the recording raises `UsageError`.
     """
-    other_fields = dict(fields)
-    exercises = other_fields.pop("exercises", None)
+    exercises = fields.pop("exercises", None)
     config = config_of(recorded.header, exercises)
     if exercises is None and config.exercises != default_exercises_folder():
         print(f"This is a run of {display_path(str(exercise_file(config)))}.", file=sys.stderr)
-    _reject_contradictions(other_fields, config, recorded)
+    _prefer_recorded_script(fields, config)
+    _reject_contradictions(fields, config, recorded)
     if recorded.is_truncated:
         note = (
             f"{recorded.path} was cut off after {recorded.event_count} events: "
@@ -293,14 +282,23 @@ def _restore_config(recorded: Recorded, fields: dict[str, Any]) -> RunConfig:
     return config
 
 
+def _prefer_recorded_script(fields: dict[str, Any], recorded_config: RunConfig) -> None:
+    """Replace the user's script with the recorded one if they differ only in their comments."""
+    script = fields.get("settings", {}).get("SCRIPT")
+    recorded_script = recorded_config.settings.get("SCRIPT")
+    if not (isinstance(script, str) and isinstance(recorded_script, str)):
+        return
+    if _list_script_commands(script) == _list_script_commands(recorded_script):
+        fields["settings"] = {**fields["settings"], "SCRIPT": recorded_script}
+
+
 def _reject_contradictions(fields: dict[str, Any], config: RunConfig, recorded: Recorded) -> None:
-    """Raise `UsageError` if one of the user's `fields` differs from the recorded `config`."""
     if "network" in fields and fields["network"] != config.network:
         raise UsageError(
             f"{recorded.path} was recorded with a different network: leave out --network, "
             "--topology, --loss, --duplicate, --crash, --cut and --latency"
         )
-    for name, value in _prefer_recorded_script(fields, config).items():
+    for name, value in fields.items():
         recorded_value = getattr(config, name)
         if recorded_value == value:
             continue
@@ -310,16 +308,3 @@ def _reject_contradictions(fields: dict[str, Any], config: RunConfig, recorded: 
         else:
             difference = f"with {flag.removeprefix('--')} {recorded_value}, not {value}"
         raise UsageError(f"{recorded.path} was recorded {difference}: leave out {flag}")
-
-
-def _prefer_recorded_script(fields: dict[str, Any], recorded_config: RunConfig) -> dict[str, Any]:
-    """Replace the user's script with the recorded one if they differ only in their comments."""
-    settings = fields.get("settings", {})
-    script = settings.get("SCRIPT")
-    recorded_script = recorded_config.settings.get("SCRIPT")
-    if not (isinstance(script, str) and isinstance(recorded_script, str)):
-        return fields
-    if _list_script_commands(script) != _list_script_commands(recorded_script):
-        return fields
-    new_settings = {**settings, "SCRIPT": recorded_script}
-    return {**fields, "settings": new_settings}

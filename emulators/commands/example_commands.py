@@ -78,7 +78,6 @@ def _locate_exercise_file(lecture: Lecture) -> str:
 
 
 def _read_algorithm_names(file: str) -> list[str]:
-    """Return the names of the algorithms in a file, or an empty list if it cannot be parsed."""
     try:
         return find_algorithms(file)
     except (OSError, SyntaxError, ValueError):

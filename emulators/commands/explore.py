@@ -9,7 +9,6 @@ from __future__ import annotations
 import signal
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +17,7 @@ from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.progress import Progress
 from emulators.commands.example_commands import format_budget_hint
-from emulators.commands.explore_options import build_search_options
+from emulators.commands.explore_options import build_search_options, load_recorded_situation
 from emulators.commands.explore_request import SEARCH_ONLY_OPTIONS, ExploreRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import (
@@ -30,7 +29,6 @@ from emulators.commands.result import (
     RecordedRun,
 )
 from emulators.commands.run_request import RunRequest
-from emulators.commands.situations import load_recorded_situation
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, VIOLATED, Counterexample, ExploreAnswer
 from emulators.explore.counterexample.prevention import find_preventing_delay
@@ -118,7 +116,6 @@ class ExploreResult(CommandResult):
             yield f"  a single run was correct: {self._format_run_command(self._options.config)}"
 
     def _format_run_command(self, config: RunConfig) -> str:
-        """Return the command line that runs the searched program with a config's type and seed."""
         options = self._request.run_options()
         options["type"] = config.type
         options["seed"] = config.seed or 0
@@ -127,6 +124,17 @@ class ExploreResult(CommandResult):
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
         return answer_to_json(self.answer)
+
+
+def get_exit_status(answer: ExploreAnswer) -> int:
+    """Return the exit status for an answer of `explore`."""
+    if answer.verdict == VIOLATED:
+        return EXIT_FAILURE
+    if answer.interrupted:
+        return EXIT_INTERRUPTED
+    if answer.verdict == UNKNOWN:
+        return EXIT_INCONCLUSIVE
+    return EXIT_SUCCESS
 
 
 def explore(request: ExploreRequest, listener: Listener | None = None) -> ExploreResult:
@@ -146,8 +154,7 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
     ):
         options = _prepare_search(request, request.record or listener.scratch)
         listener.announce(_format_announcement(request, options))
-        with on_stuck_code(partial(_report_stuck_code, request, options, listener)):
-            options, answer = _search_with_progress(options, request.schedule, time_limit)
+        options, answer = _search(request, options, listener, time_limit)
 
         recorded_run = None
         if answer.counterexample is not None:
@@ -157,17 +164,6 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         result = ExploreResult(request, options, answer)
         result.recorded = recorded_run
         return result
-
-
-def get_exit_status(answer: ExploreAnswer) -> int:
-    """Return the exit status for an answer of `explore`."""
-    if answer.verdict == VIOLATED:
-        return EXIT_FAILURE
-    if answer.interrupted:
-        return EXIT_INTERRUPTED
-    if answer.verdict == UNKNOWN:
-        return EXIT_INCONCLUSIVE
-    return EXIT_SUCCESS
 
 
 def _prepare_search(request: ExploreRequest, record_path: Path | None) -> SearchOptions:
@@ -193,7 +189,6 @@ def _prepare_search(request: ExploreRequest, record_path: Path | None) -> Search
 
 
 def _format_announcement(request: ExploreRequest, options: SearchOptions) -> str:
-    """Return the line that says what is going to be searched."""
     config = options.config
     line = f"{config.heading}: searching all orders of messages of {config.devices} devices"
     if options.situation is not None:
@@ -205,32 +200,26 @@ def _format_announcement(request: ExploreRequest, options: SearchOptions) -> str
     return line
 
 
-def _report_stuck_code(
-    request: ExploreRequest, options: SearchOptions, listener: Listener, location: SourceLocation
-) -> None:
-    """Give the listener a final result for an endless loop that cannot be interrupted."""
-    answer = ExploreAnswer(VIOLATED, [describe_stuck_code(location)])
-    result = ExploreResult(request, options, answer)
-    result.hint = ENDLESS_LOOP_HINT
-    listener.give_up(result)
-
-
-def _search_with_progress(
-    options: SearchOptions, schedule_text: str | None, time_limit: float | None
+def _search(
+    request: ExploreRequest, options: SearchOptions, listener: Listener, time_limit: float | None
 ) -> tuple[SearchOptions, ExploreAnswer]:
-    """Search while showing a status line. Return the options that were used, and the answer.
+    """Search, or run only ``--schedule``. Return the options that were used, and the answer."""
+    progress = Progress("Searching", unit="states", budget=time_limit)
 
-    With `schedule_text`, only that schedule is run.
-    """
-    with Progress("Searching", unit="states", budget=time_limit) as progress:
+    def show_progress(state_count: int, depth: int, frontier_size: int) -> None:
+        progress.n = state_count
+        progress.details = lambda: (
+            f"{frontier_size:,} of them still to explore, {plural(depth, 'move')} deep"
+        )
 
-        def show_progress(state_count: int, depth: int, frontier_size: int) -> None:
-            progress.n = state_count
-            progress.details = lambda: (
-                f"{frontier_size:,} of them still to explore, {plural(depth, 'move')} deep"
-            )
+    def report_stuck_code(location: SourceLocation) -> None:
+        answer = ExploreAnswer(VIOLATED, [describe_stuck_code(location)])
+        result = ExploreResult(request, options, answer)
+        result.hint = ENDLESS_LOOP_HINT
+        listener.give_up(result)
 
-        schedule = None if schedule_text is None else parse_schedule(schedule_text)
+    with on_stuck_code(report_stuck_code), progress:
+        schedule = None if request.schedule is None else parse_schedule(request.schedule)
         return run_search(options, show_progress, schedule)
 
 

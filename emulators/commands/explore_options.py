@@ -1,15 +1,20 @@
 """Translates an `ExploreRequest` into the `SearchOptions` that the model checker takes.
 
-This is where the defaults of a search are chosen: whether it proceeds in rounds, and which
-properties it checks. The command `explore` and the search from a stepper both use it.
+This is where it is decided whether a search proceeds in rounds, which properties it checks, and
+where it starts: at the beginning, or in a *situation*, which is a step of a stepper or of a
+recording. The command `explore` and the search from a stepper both use it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import closing
 from dataclasses import replace
+from pathlib import Path
 
 from emulators.base import input_limits
+from emulators.base.usage_error import UsageError
+from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.explore_request import ExploreRequest
 from emulators.explore.byzantine_values import with_byzantine_devices
@@ -18,9 +23,14 @@ from emulators.explore.promised_checks import with_promised_checks
 from emulators.explore.search_options import SearchOptions, split_checks
 from emulators.explore.situation import Situation
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
+from emulators.runs.recording_header import config_of
+from emulators.runs.recording_reader import read_recording
+from emulators.runs.stepping.run_in_steps import config_with_branch, open_recording
+from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.validation import validate_config
 from emulators.runs.verdict import untouched_parts
 from emulators.scenarios.schedule_options import Bounds
+from emulators.stand_ins.output_capture import suppress_output
 
 
 def build_search_options(
@@ -49,10 +59,7 @@ def build_search_options(
     if checks or request.goals or request.invariants or request.symmetric:
         options.config.chosen_properties(options.run_properties)  # raises for an unknown property
         return options
-    options = with_promised_checks(options)
-    if situation is None:
-        return options
-    return replace(options, checks=_merge_checks(situation, options.checks, run_checks))
+    return _with_default_checks(options, run_checks)
 
 
 def _split_all_checks(arguments: Sequence[str]) -> tuple[str, ...]:
@@ -110,14 +117,65 @@ def _copy_request_options(
     )
 
 
-def _merge_checks(
-    situation: Situation, promises: Sequence[str], run_checks: Sequence[str]
-) -> tuple[str, ...]:
-    """Return the default checks of a search that continues a run, without duplicates.
-
-    They are the algorithm's `promises`, followed by the properties that `run_checks` name.
-    """
-    checks = [promise for promise in promises if not situation.config.waives(promise)]
+def _with_default_checks(options: SearchOptions, run_checks: Sequence[str]) -> SearchOptions:
+    """Add the algorithm's promises and, if a run is continued, the properties that it checks."""
+    options = with_promised_checks(options)
+    if options.situation is None:
+        return options
+    checks = [promise for promise in options.checks if not options.situation.config.waives(promise)]
     keywords = (DEFAULT_CHECKS, NO_CHECKS, "all")  # these do not name a property
     checks += [check for check in _split_all_checks(run_checks) if check not in keywords]
-    return tuple(dict.fromkeys(checks))
+    return replace(options, checks=tuple(dict.fromkeys(checks)))
+
+
+# -- situations
+
+
+def get_current_situation(config: RunConfig, stepper: Stepper) -> Situation:
+    """Return the situation at the current step of a stepper. Raises `UsageError` at its end."""
+    if stepper.ended:
+        raise UsageError("the run is over; go back before you search")
+    branch = config_with_branch(config, stepper, stepper.actions_leading_here())
+    situation = Situation.at_step(branch, stepper.position)
+    return replace(situation, todos=tuple(stepper.emulator.todos))
+
+
+def load_recorded_situation(
+    request: ExploreRequest, recording: Path, step: int | None
+) -> tuple[Situation, tuple[str, ...]]:
+    """Return the situation at a step of a recording, and the checks that the recording names.
+
+    Without a `step`, it is where the recording stops. Raises `UsageError` if there is no such
+    step, or if the recording is not a run of the program and the options that `request` names.
+    """
+    program = request.program
+    with Progress("Reading the recording"), closing(read_recording(recording, program)) as recorded:
+        recorded_config = config_of(recorded.header, program)
+        if recorded_config.real_run is not None:
+            raise UsageError(f"a search cannot continue {recording}, a run in real processes")
+        prepare_data(recorded_config)
+        # The terminal and the window open it in the same way, so its steps have the same numbers.
+        config, stepper = open_recording(recording, program, source_lines=False, operations=True)
+        with closing(stepper):
+            # This refuses contradicting options. `type` is about the search, not about the run.
+            build_run_config(request.without("type"), recorded)
+            step = _choose_start_step(stepper, recording, step)
+            with suppress_output():
+                stepper.go_to(step)
+            return get_current_situation(config, stepper), config.checks
+
+
+def _choose_start_step(stepper: Stepper, recording: Path, step: int | None) -> int:
+    """Return the step at which to start, given a stepper at the end of the recording."""
+    last_step = stepper.emulator.steps
+    if step is None and stepper.ended:
+        raise UsageError(
+            f"the run in {recording} is over: say where to start with --step, from 0 to {last_step}"
+        )
+    if step is None:
+        return last_step
+    if step > last_step:
+        raise UsageError(
+            f"--step {step}: a search can start at step 0 to {last_step} of {recording}"
+        )
+    return step

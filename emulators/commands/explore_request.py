@@ -20,7 +20,6 @@ SEARCH_ONLY_OPTIONS = ("budget", "strategy", "depth", "states", "jobs", "prunes"
 
 
 def _declare_fault_limit(flag: str, help_text: str) -> Any:
-    """Declare the dataclass field of an option that limits the number of one kind of fault."""
     return option(0, help_text, values.natural_number, "N", flags=flag)
 
 

@@ -137,10 +137,7 @@ class ProgramRequest(Request, RunOptions):
             # A Python file that is passed as `exercises` means the same as `file`.
             self._set("file", program)
             self._set("exercises", None)
-        self._reject_single_run_options()
 
-    def _reject_single_run_options(self) -> None:
-        """Raise `UsageError` if an option was given that is declared as not for this command."""
         for name, declaration in options_of(type(self)).items():
             if self.command in declaration.not_for and name in self.given_options():
                 raise UsageError(

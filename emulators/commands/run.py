@@ -113,57 +113,6 @@ def _get_reusable_replay(request: RunRequest) -> Path | None:
     return None
 
 
-def _build_result(request: RunRequest, outcome: Result, record_path: Path | None) -> RunResult:
-    """Wrap the outcome of a run in a `RunResult` that refers to its recording, if there is one."""
-    result = RunResult(outcome, is_replay=request.replay is not None)
-    recording = _get_reusable_replay(request) or record_path
-    if recording is not None:
-        result.recorded = RecordedRun(recording, request.program, request.checks)
-    return result
-
-
-def _trace_violation(
-    request: RunRequest,
-    config: RunConfig,
-    violation: Violation,
-    program: ProgramCode | None = None,
-    message_count: int = 0,
-) -> Why:
-    """Repeat a run in the simulator with tracing, and return the explanation of a violation.
-
-    `program` and `message_count` are the compiled code and the size of the original run, if known.
-    """
-    from emulators.explanation.queries import explain
-
-    if config.type in REAL_PROCESS_TYPES:
-        config = replace(config, type="async")
-    with request.in_course(), Progress("Tracing the run"):
-        return explain(config, violation, program=program, messages=message_count)
-
-
-def _format_repeat_command(request: RunRequest, seed: int) -> str:
-    """Return a command line that repeats a run, or an empty string if that is impossible."""
-    # Only a script can pass these, so no command line repeats the run.
-    if request.properties or request.adversary or str(request.program) in SCRIPT_BY_TEMP_FILE:
-        return ""
-    without_output = request.without("record", "log")
-    if request.replay:
-        return without_output.command_line() if _get_reusable_replay(request) else ""
-    if request.type not in REAL_PROCESS_TYPES:
-        return replace(without_output, seed=seed).command_line()
-
-    # A seed does not determine a run in real processes, so only its recording can repeat it.
-    if request.record is None:
-        return ""
-    replay = RunRequest(
-        replay=request.record,
-        file=request.file,
-        exercises=request.exercises,
-        checks=request.checks,
-    )
-    return replay.command_line()
-
-
 # -- runs in the simulator
 
 
@@ -228,7 +177,6 @@ def run_with_progress(simulation: Run, recorded: Recorded | None = None) -> Resu
 
 
 def _describe_progress(simulation: Run, recorded: Recorded | None) -> str:
-    """Return how far a run has come, for the status line."""
     emulator = simulation.emulator
     if emulator.closed:
         return "checking the final state"
@@ -291,16 +239,6 @@ def _run_in_processes(
     return result
 
 
-def _describe_process_progress(real_run: RealRun) -> str:
-    """Return how far a run in real processes has come, for the status line."""
-    supervisor = real_run.supervisor
-    if supervisor.elapsed:  # set when the processes have ended
-        return "checking the final state"
-    children = list(supervisor.children.values())  # a copy, as the status line has its own thread
-    message_count = sum(child.statistics.get("messages", 0) for child in children)
-    return f"{message_count:,} messages"
-
-
 def _find_local_device(request: RunRequest, config: RunConfig) -> LocalDevice | None:
     """Return the device that ``--hosts`` and ``--index`` select, or None without those options.
 
@@ -325,3 +263,65 @@ def _find_local_device(request: RunRequest, config: RunConfig) -> LocalDevice | 
             f"--index: there is no device {request.index}; the devices are 0 to {device_count - 1}"
         )
     return LocalDevice(hosts, request.index)
+
+
+def _describe_process_progress(real_run: RealRun) -> str:
+    supervisor = real_run.supervisor
+    if supervisor.elapsed:  # set when the processes have ended
+        return "checking the final state"
+    children = list(supervisor.children.values())  # a copy, as the status line has its own thread
+    message_count = sum(child.statistics.get("messages", 0) for child in children)
+    return f"{message_count:,} messages"
+
+
+# -- the result of either kind of run
+
+
+def _build_result(request: RunRequest, outcome: Result, record_path: Path | None) -> RunResult:
+    result = RunResult(outcome, is_replay=request.replay is not None)
+    recording = _get_reusable_replay(request) or record_path
+    if recording is not None:
+        result.recorded = RecordedRun(recording, request.program, request.checks)
+    return result
+
+
+def _trace_violation(
+    request: RunRequest,
+    config: RunConfig,
+    violation: Violation,
+    program: ProgramCode | None = None,
+    message_count: int = 0,
+) -> Why:
+    """Repeat a run in the simulator with tracing, and return the explanation of a violation.
+
+    `program` and `message_count` are the compiled code and the size of the original run, if known.
+    """
+    from emulators.explanation.queries import explain
+
+    if config.type in REAL_PROCESS_TYPES:
+        config = replace(config, type="async")
+    with request.in_course(), Progress("Tracing the run"):
+        return explain(config, violation, program=program, messages=message_count)
+
+
+def _format_repeat_command(request: RunRequest, seed: int) -> str:
+    """Return a command line that repeats a run, or an empty string if that is impossible."""
+    # Only a script can pass these, so no command line repeats the run.
+    if request.properties or request.adversary or str(request.program) in SCRIPT_BY_TEMP_FILE:
+        return ""
+    without_output = request.without("record", "log")
+    if request.replay:
+        return without_output.command_line() if _get_reusable_replay(request) else ""
+    if request.type not in REAL_PROCESS_TYPES:
+        return replace(without_output, seed=seed).command_line()
+
+    # A seed does not determine a run in real processes, so only its recording can repeat it.
+    if request.record is None:
+        return ""
+    replay = RunRequest(
+        replay=request.record,
+        file=request.file,
+        exercises=request.exercises,
+        checks=request.checks,
+    )
+    return replay.command_line()

@@ -25,67 +25,6 @@ _MAX_CAUSES = 3
 """The limit on traced violations. Each of them costs a repetition of the run."""
 
 
-@dataclass
-class FailureCause:
-    """A violation and its explanation. `failure` is set if the violation stands for a failure."""
-
-    violation: Violation
-    why: Why
-    failure: Failure | None = None
-
-    def format_report(self, run: Result) -> list[str]:
-        """Return the lines that say what is wrong, and which steps of the program led to it."""
-        if self.failure is not None:
-            text = self._format_failure(self.failure, run)
-        else:
-            text = self._format_violation(run)
-        return text.rstrip().split("\n")
-
-    def format_summary(self, run: Result) -> str:
-        """Return a single line that mentions this cause after the report on a more useful one."""
-        if self.failure is not None:
-            text = self.failure.headline
-        else:
-            reason, _, _ = self.violation.reason.partition("\n")
-            text = f"{describe_violated(self.violation.property)}: {reason}"
-        return f"Also: {with_names(text, run.device_names)}"
-
-    def _format_failure(self, failure: Failure, run: Result) -> str:
-        """Return the report on the run's first failure, including its explanation."""
-        # The later failures are passed too, because one report covers all that are alike.
-        failures = [self._add_explanation(failure, run), *run.failures[1:]]
-        reports = format_grouped_failures(failures)
-        return report_with_names(reports[0], run.device_names)
-
-    def _format_violation(self, run: Result) -> str:
-        """Return the report on the violation. A traced explanation replaces its list of events."""
-        names = run.device_names
-        violation = replace(
-            self.violation,
-            reason=with_names(self.violation.reason, names),
-            hint=with_names(self.violation.hint, names),
-            events=() if has_chain(self.why) else self.violation.events,
-        )
-        chain = indent_chain(self.why.text())
-        lines = format_violation(violation, run.source_locations, run.emulator.liars, chain, names)
-        return "\n".join(lines)
-
-    def _add_explanation(self, failure: Failure, run: Result) -> Failure:
-        """Return a copy of a failure whose details end with the explanation.
-
-        An explanation that quotes the program makes some details redundant: the last message, and
-        where each device of a deadlock waits. These are dropped.
-        """
-        explanation = self.why.text()
-        details = failure.details
-        if not self.why.lines:
-            return replace(failure, details=[*details, *explanation])
-        if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
-            requests = run.emulator.critical_section.requests
-            details = list(requests.describe_waits()) if requests else []
-        return replace(failure, details=[*details, "", *explanation, ""], last_message="")
-
-
 def find_causes(
     run: Result, verdict: RunVerdict, explain: Callable[[Violation], Why]
 ) -> list[FailureCause]:
@@ -144,7 +83,6 @@ def _find_causes_of_aborted_run(
 
 
 def _get_deadlock_violation(violations: Sequence[Violation]) -> Violation:
-    """Return the violation that reports a deadlock, or a new one if no property has reported it."""
     for violation in violations:
         if violation.property == "deadlock":
             return violation
@@ -160,3 +98,60 @@ def _convert_to_violation(failure: Failure, run: Result) -> Violation | None:
         event = Event("fail", run.statistics.time, failure.device, failure)
         return Violation("no_failure", "", failure.problem, (event,))
     return Violation("no_failure", "", failure.problem)
+
+
+@dataclass
+class FailureCause:
+    """A violation and its explanation. `failure` is set if the violation stands for a failure."""
+
+    violation: Violation
+    why: Why
+    failure: Failure | None = None
+
+    def format_report(self, run: Result) -> list[str]:
+        """Return the lines that say what is wrong, and which steps of the program led to it."""
+        if self.failure is not None:
+            text = self._format_failure(self.failure, run)
+        else:
+            text = self._format_violation(run)
+        return text.rstrip().split("\n")
+
+    def format_summary(self, run: Result) -> str:
+        """Return a single line that mentions this cause after the report on a more useful one."""
+        if self.failure is not None:
+            text = self.failure.headline
+        else:
+            reason, _, _ = self.violation.reason.partition("\n")
+            text = f"{describe_violated(self.violation.property)}: {reason}"
+        return f"Also: {with_names(text, run.device_names)}"
+
+    def _format_failure(self, failure: Failure, run: Result) -> str:
+        """Return the report on the run's first failure, whose details end with the explanation."""
+        explanation = self.why.text()
+        details = failure.details
+        if self.why.lines:
+            # An explanation that quotes the program makes some details redundant: the last message,
+            # and where each device of a deadlock waits.
+            if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
+                requests = run.emulator.critical_section.requests
+                details = list(requests.describe_waits()) if requests else []
+            explained = replace(failure, details=[*details, "", *explanation, ""], last_message="")
+        else:
+            explained = replace(failure, details=[*details, *explanation])
+
+        # The later failures are passed too, because one report covers all that are alike.
+        reports = format_grouped_failures([explained, *run.failures[1:]])
+        return report_with_names(reports[0], run.device_names)
+
+    def _format_violation(self, run: Result) -> str:
+        """Return the report on the violation. A traced explanation replaces its list of events."""
+        names = run.device_names
+        violation = replace(
+            self.violation,
+            reason=with_names(self.violation.reason, names),
+            hint=with_names(self.violation.hint, names),
+            events=() if has_chain(self.why) else self.violation.events,
+        )
+        chain = indent_chain(self.why.text())
+        lines = format_violation(violation, run.source_locations, run.emulator.liars, chain, names)
+        return "\n".join(lines)

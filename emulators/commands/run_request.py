@@ -35,7 +35,6 @@ def declare_record_option() -> Any:
 
 
 def _require_instance(value: object) -> object:
-    """Return the value unchanged, or raise `BadValue` if it is a class."""
     if isinstance(value, type):
         raise BadValue(f"{value.__name__} is a class: pass an instance, as in {value.__name__}()")
     return value

@@ -129,6 +129,8 @@ class RunResult(CommandResult):
         lines += self.format_repeat_hint()
         return lines
 
+    # -- the parts of the report, which the terminal also prints one by one
+
     def list_warnings(self) -> list[Failure]:
         """Return the likely mistakes in the code, except a slip that the explanation names."""
         stored_methods = find_stored_methods(self.devices)
@@ -187,7 +189,6 @@ class RunResult(CommandResult):
         return []
 
     def _describe_flood(self, senders: Sequence[int]) -> str:
-        """Say that these devices send endlessly, and from which line if that is known."""
         verb = "sends" if len(senders) == 1 else "send"
         text = f"{devices(senders).capitalize()} {verb} endlessly"
         if last_send := self.run.emulator.diagnostics.message_limit_sender:
@@ -247,6 +248,8 @@ class RunResult(CommandResult):
         """Return the explanation of each traced violation, by the name of its property."""
         return {cause.violation.property: cause.why for cause in self.causes}
 
+    # -- JSON
+
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
         run = self.run
@@ -268,11 +271,13 @@ class RunResult(CommandResult):
             "departure": run.departure,
         }
         if self.failed:
-            data["why"] = self._serialize_explanation()
+            from emulators.explanation.report_helpers import add_fallback_line
+
+            failure_location = self.failures[0].place if self.failures else None
+            data["why"] = add_fallback_line(self.why, failure_location).as_dict()
         return data
 
     def _serialize_properties(self) -> list[dict[str, Any]]:
-        """Return the verdict of each property for JSON, with its explanation if it was traced."""
         explanations = self._get_explanations()
         entries = []
         for verdict in self.properties:
@@ -282,13 +287,6 @@ class RunResult(CommandResult):
             entries.append(entry)
         return entries
 
-    def _serialize_explanation(self) -> dict[str, Any]:
-        """Return `why` for JSON, falling back on the line at which the first failure happened."""
-        from emulators.explanation.report_helpers import add_fallback_line
-
-        failure_location = self.failures[0].place if self.failures else None
-        return add_fallback_line(self.why, failure_location).as_dict()
-
 
 def compute_exit_status(run: Result) -> int:
     """Return the exit status of a run.
@@ -297,9 +295,7 @@ def compute_exit_status(run: Result) -> int:
     """
     if run.ended == "interrupted":
         return EXIT_INTERRUPTED
-    if run.failures or run.departure:
-        return EXIT_FAILURE
-    if is_deadlock(run):
+    if run.failures or run.departure or is_deadlock(run):
         return EXIT_FAILURE
     if run.has_stored_violation and run.properties[0].violation:  # the stored one comes first
         return EXIT_FAILURE
@@ -308,6 +304,34 @@ def compute_exit_status(run: Result) -> int:
         if run.property_errors or any(judgement.violation for judgement in judgements):
             return EXIT_FAILURE
     return EXIT_SUCCESS
+
+
+def _may_have_names(run_devices: Sequence[Device]) -> bool:
+    """Return whether reports might call the devices by names, such as "Server", not by index.
+
+    Names come from different classes or from a custom `appearance`. This quick test spares most
+    runs the import of the code that works them out.
+    """
+    classes = {type(device) for device in run_devices}
+    return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
+
+
+def _find_flooding_devices(statistics: Statistics) -> list[int]:
+    counts = zip(statistics.sent_by, statistics.received_by, strict=True)
+    return [
+        index
+        for index, (sent_count, received_count) in enumerate(counts)
+        if sent_count > max(_FLOOD_MESSAGE_COUNT, _FLOOD_RATIO * received_count)
+    ]
+
+
+def _abbreviate_failure_report(report: str) -> str:
+    """Reduce the report on a failure to its headline and its location in the program."""
+    headline, *details = report.split("\n")
+    lines = [f"Also: {headline}"]
+    if details and details[0].startswith("  at "):
+        lines.append(details[0])
+    return "\n".join(lines)
 
 
 def _serialize_failure(failure: Failure) -> dict[str, Any]:
@@ -320,32 +344,3 @@ def _serialize_failure(failure: Failure) -> dict[str, Any]:
         "line": location.line if location else None,
         "hint": failure.hint,
     }
-
-
-def _abbreviate_failure_report(report: str) -> str:
-    """Reduce the report on a failure to its headline and its location in the program."""
-    headline, *details = report.split("\n")
-    lines = [f"Also: {headline}"]
-    if details and details[0].startswith("  at "):
-        lines.append(details[0])
-    return "\n".join(lines)
-
-
-def _find_flooding_devices(statistics: Statistics) -> list[int]:
-    """Return the indices of the devices that have sent a lot, and far more than they received."""
-    counts = zip(statistics.sent_by, statistics.received_by, strict=True)
-    return [
-        index
-        for index, (sent_count, received_count) in enumerate(counts)
-        if sent_count > max(_FLOOD_MESSAGE_COUNT, _FLOOD_RATIO * received_count)
-    ]
-
-
-def _may_have_names(run_devices: Sequence[Device]) -> bool:
-    """Return whether reports might call the devices by names, such as "Server", not by index.
-
-    Names come from different classes or from a custom `appearance`. This quick test spares most
-    runs the import of the code that works them out.
-    """
-    classes = {type(device) for device in run_devices}
-    return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)

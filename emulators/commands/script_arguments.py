@@ -19,7 +19,7 @@ from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.script_classes import (
     ScriptProgram,
-    find_template_class_name,
+    find_template_class,
     get_scratch_folder,
     reject_stale_references,
 )
@@ -33,17 +33,6 @@ _Options = ParamSpec("_Options")
 _Request = TypeVar("_Request", bound=Request)
 _Result = TypeVar("_Result", bound=CommandResult)
 _Result_co = TypeVar("_Result_co", bound=CommandResult, covariant=True)
-
-_CALLBACK_OPTIONS = (
-    "observers",
-    "properties",
-    "adversary",
-    "invariants",
-    "goals",
-    "prunes",
-    "stages",
-)
-"""The options through which a script passes its own functions or objects into a run."""
 
 ProgramArgument = type | str | int | Request | None
 """A device class, its name, the number of a lecture, or a whole request."""
@@ -140,13 +129,15 @@ def _merge_declarations(*option_classes: Any) -> dict[str, Option]:
     return declarations
 
 
+# -- from arguments to a request
+
+
 def _build_request(
     request_class: Any,
     program: ProgramArgument,
     options: dict[str, Any],
     caller_globals: dict[str, Any],
 ) -> Any:
-    """Return the request for a program and options that a script has passed."""
     if isinstance(program, Request):
         merged_options = program.given_options() | options
         return request_class(**merged_options)
@@ -165,27 +156,6 @@ def _build_request(
     script = _find_unreloaded_script(caller_globals, options.get("file"))
     reject_stale_references(_list_callbacks(request), copied_classes, script)
     return request
-
-
-def _find_unreloaded_script(caller_globals: dict[str, Any], program_file: str | Path | None) -> str:
-    """Return the path of the calling script, whose classes stay the same in all runs.
-
-    Return "" if the caller has no file, as in a notebook. Also return "" if the script is itself
-    the `program_file`, because each run then reloads the script and gets new classes.
-    """
-    script: str = caller_globals.get("__file__") or ""
-    if script and program_file and Path(script).resolve() == Path(program_file).resolve():
-        return ""
-    return script
-
-
-def _list_callbacks(request: Request) -> list[object]:
-    """Return the observers, properties, conditions and the like that a request contains."""
-    callbacks = []
-    for name in _CALLBACK_OPTIONS:
-        if value := getattr(request, name, None):
-            callbacks += ensure_list(value)
-    return callbacks
 
 
 def _add_device_class(
@@ -208,7 +178,7 @@ def _add_device_class(
         )
     # A suite knows only the template's class names, so a renamed class is given as TEMPLATE=OWN.
     if request_class.command == "grade":
-        template_name = find_template_class_name(device_class)
+        template_name = find_template_class(device_class).__name__
         if template_name != algorithm:
             algorithm = f"{template_name}={algorithm}"
 
@@ -231,7 +201,6 @@ def _find_multiprocess_option(options: Mapping[str, Any]) -> str | None:
 
 
 def _add_algorithm_or_lecture(options: dict[str, Any], program: object) -> dict[str, Any]:
-    """Return the options with `program` as the algorithm if it is a name, or else the lecture."""
     if type(program) is str:
         name = "algorithm"
     elif type(program) is int:  # not a bool
@@ -241,6 +210,27 @@ def _add_algorithm_or_lecture(options: dict[str, Any], program: object) -> dict[
     if options.get(name) not in (None, program):
         raise UsageError(f"the {name} is given twice: as {program!r} and as {options[name]!r}")
     return {**options, name: program}
+
+
+def _find_unreloaded_script(caller_globals: dict[str, Any], program_file: str | Path | None) -> str:
+    """Return the path of the calling script, whose classes stay the same in all runs.
+
+    Return "" if the caller has no file, as in a notebook. Also return "" if the script is itself
+    the `program_file`, because each run then reloads the script and gets new classes.
+    """
+    script: str = caller_globals.get("__file__") or ""
+    if script and program_file and Path(script).resolve() == Path(program_file).resolve():
+        return ""
+    return script
+
+
+def _list_callbacks(request: Request) -> list[object]:
+    """Return the script's own functions and objects that a request passes into a run."""
+    callbacks = []
+    for name in ("observers", "properties", "adversary", "invariants", "goals", "prunes", "stages"):
+        if value := getattr(request, name, None):
+            callbacks += ensure_list(value)
+    return callbacks
 
 
 def use_course_from(options: Mapping[str, Any]) -> AbstractContextManager[object]:

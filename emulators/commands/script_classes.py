@@ -33,8 +33,6 @@ from emulators.MessageStub import MessageStub, complete_message_classes
 from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.output_capture import capture_output
 
-_FOLDER_NAME_LENGTH = 12
-
 
 class ScriptProgram:
     """The file from which runs load the device classes that a script has passed.
@@ -48,12 +46,14 @@ class ScriptProgram:
         for cls in classes:
             if issubclass(cls, MessageStub):
                 raise UsageError(f"{cls.__name__} is a message, not a device")
-        self.lecture = _find_lecture(classes[0])
+        self._classes = classes
+        self._may_share = may_share
+        self.lecture = _find_defining_lecture(find_template_class(classes[0]))
         self.copied_classes: list[type] = []
         """The script's classes of which `file` defines a copy."""
         self.is_confined = False
         """Whether `file` refers to the script's objects, so that only this process can load it."""
-        self.file = self._choose_file(classes, caller, may_share)
+        self.file = self._choose_file(caller)
 
     def to_options(self) -> dict[str, Any]:
         """Return the options `lecture` and `file` that select the program, omitting defaults."""
@@ -63,18 +63,18 @@ class ScriptProgram:
             return {"lecture": self.lecture}
         return {"lecture": self.lecture, "file": self.file}
 
-    def _choose_file(self, classes: Sequence[type], caller: str, may_share: bool) -> Path:
+    def _choose_file(self, caller: str) -> Path:
         """Return the file from which each run is going to load the classes.
 
         Classes from an ordinary module are loaded from that module, and a lecture's provided
         classes through its exercise file. Any other classes, such as those of the calling module
-        `caller`, are copied to a new file. With `may_share`, that copy may refer to objects of the
-        script.
+        `caller`, are copied to a new file.
         """
+        classes = self._classes
         is_from_caller = classes[0].__module__ == caller
         file = None if is_from_caller else find_reloadable_file(classes)
         if file is None:
-            return self._create_faithful_copy(classes, may_share)
+            return self._create_faithful_copy()
         is_provided_code = is_framework_file(str(file)) or is_per_run_file(str(file))
         if is_provided_code and self.lecture is not None:
             return _get_exercise_file(self.lecture)  # which imports the provided classes
@@ -82,30 +82,31 @@ class ScriptProgram:
         _report_differences(differences, classes[0].__name__, advice="change it in its file")
         return file
 
-    def _create_faithful_copy(self, classes: Sequence[type], may_share: bool) -> Path:
+    def _create_faithful_copy(self) -> Path:
         """Copy a script's classes to a file, and verify that loading it gives equal classes."""
+        classes = self._classes
         script_module = classes[0].__module__
-        file = self._write_copy(classes, may_share, in_full=False)
+        file = self._write_copy(in_full=False)
         differences = _compare_with_file(classes, file, script_module)
         if differences:  # try again with the statements that modify the definitions
-            file = self._write_copy(classes, may_share, in_full=True)
+            file = self._write_copy(in_full=True)
             differences = _compare_with_file(classes, file, script_module)
-        advice = "move the class to its own file"
-        _report_differences(differences, classes[0].__name__, advice)
+        _report_differences(differences, classes[0].__name__, "move the class to its own file")
         return file
 
-    def _write_copy(self, classes: Sequence[type], may_share: bool, *, in_full: bool) -> Path:
+    def _write_copy(self, *, in_full: bool) -> Path:
         """Write a file with the definitions that a script's classes need, and return its path.
 
-        This also sets `copied_classes` and `is_confined`. With `may_share`, the file may refer to
-        objects of the script. `in_full` includes the statements that modify the definitions.
+        This also sets `copied_classes` and `is_confined`. `in_full` includes the statements that
+        modify the definitions.
         """
+        classes = self._classes
         module_names = {cls.__module__ for cls in classes}
         if len(module_names) > 1 or classes[0].__module__ not in sys.modules:
             class_names = ", ".join(cls.__name__ for cls in classes)
             raise UsageError(f"put {class_names} into one file")
         try:
-            extract = extract_definitions(classes, may_share, in_full)
+            extract = extract_definitions(classes, self._may_share, in_full)
         except DefinitionNotFound as error:
             raise UsageError(
                 f"each run reloads its program, but the definition of {error} cannot be found: "
@@ -195,34 +196,7 @@ def _is_reloaded_from_file(cls: type, script: str) -> bool:
     return issubclass(cls, (Device, MessageStub, Enum))
 
 
-def find_template_class_name(cls: type) -> str:
-    """Return the name of the nearest class in the MRO that a lecture defines, or else its own."""
-    for base in cls.__mro__:
-        if _find_defining_lecture(base) is not None:
-            return base.__name__
-    return cls.__name__
-
-
-def _find_lecture(cls: type) -> int | None:
-    """Return the number of the lecture that defines a class or one of its bases, or None."""
-    for base in cls.__mro__:
-        lecture = _find_defining_lecture(base)
-        if lecture is not None:
-            return lecture
-    return None
-
-
-def _find_defining_lecture(cls: type) -> int | None:
-    """Return the number of the lecture whose exercise file or package defines a class, or None."""
-    course = current_course()
-    file_name = Path(_get_source_file(cls)).name
-    for lecture in course.valid_lectures():
-        package = course.package_name(lecture.number)
-        has_own_package = "." in package  # not just `lectures`, which all single files share
-        is_in_package = cls.__module__ == package or cls.__module__.startswith(f"{package}.")
-        if (has_own_package and is_in_package) or file_name == f"{lecture.file}.py":
-            return lecture.number
-    return None
+# -- where a class comes from
 
 
 def find_reloadable_file(classes: Sequence[type]) -> Path | None:
@@ -252,22 +226,46 @@ def is_importable(cls: type) -> bool:
     return getattr(module, cls.__name__, None) is cls
 
 
-def write_importing_file(classes: Sequence[type]) -> Path:
-    """Write a program that merely imports these classes, so that runs use them as they are."""
-    lines = [f"from {cls.__module__} import {cls.__name__}\n" for cls in classes]
-    return _write_scratch_file("classes.py", "".join(lines))
-
-
 def _get_source_file(cls: type) -> str:
     """Return the path of the module that defines a class, or "" for a notebook, which has none."""
     module = sys.modules.get(cls.__module__)
     return getattr(module, "__file__", None) or ""
 
 
+def find_template_class(cls: type) -> type:
+    """Return the nearest class in the MRO that a lecture defines, or else the class itself."""
+    for base in cls.__mro__:
+        if _find_defining_lecture(base) is not None:
+            return base
+    return cls
+
+
+def _find_defining_lecture(cls: type) -> int | None:
+    """Return the number of the lecture whose exercise file or package defines a class, or None."""
+    course = current_course()
+    file_name = Path(_get_source_file(cls)).name
+    for lecture in course.valid_lectures():
+        package = course.package_name(lecture.number)
+        has_own_package = "." in package  # not just `lectures`, which all single files share
+        is_in_package = cls.__module__ == package or cls.__module__.startswith(f"{package}.")
+        if (has_own_package and is_in_package) or file_name == f"{lecture.file}.py":
+            return lecture.number
+    return None
+
+
+# -- temporary files
+
+
+def write_importing_file(classes: Sequence[type]) -> Path:
+    """Write a program that merely imports these classes, so that runs use them as they are."""
+    lines = [f"from {cls.__module__} import {cls.__name__}\n" for cls in classes]
+    return _write_scratch_file("classes.py", "".join(lines))
+
+
 def _write_scratch_file(name: str, source: str) -> Path:
     """Write a temporary file, in a folder named after its contents so that versions coexist."""
     digest = hashlib.sha256(source.encode()).hexdigest()
-    folder = get_scratch_folder() / digest[:_FOLDER_NAME_LENGTH]
+    folder = get_scratch_folder() / digest[:12]
     folder.mkdir(exist_ok=True)
     file = folder / name
     file.write_text(source, encoding="utf-8")

@@ -64,10 +64,6 @@ _EXIT_STATUS_BY_VERDICT = {
     report.BROKEN: EXIT_FAILURE,
     report.UNKNOWN: EXIT_INCONCLUSIVE,
 }
-_NONDETERMINISM_HINT = (
-    "look for a dependence on the order of a set of objects, id(), os.urandom, a real clock, or a "
-    "file"
-)
 
 
 class StressResult(CommandResult):
@@ -118,23 +114,21 @@ class StressResult(CommandResult):
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
         search_data = report.outcome_to_json(self.answer) if self.answer else {}
+        counterexample_data = None
+        if self.counterexample is not None and self.narrative is not None:
+            why = Why() if self.why is None else self.why
+            counterexample_data = {
+                **report.counterexample_to_json(self.counterexample, self.narrative),
+                "recording": str(self.recording) if self.recording else None,
+                "why": why.as_dict(),
+            }
         return {
             "verdict": self.verdict,
             **search_data,
-            "find": self._serialize_counterexample(),
+            "find": counterexample_data,
             "interrupted": self.is_interrupted,
             "text": self.summary,
             "tone": self.tone,
-        }
-
-    def _serialize_counterexample(self) -> dict[str, Any] | None:
-        if self.counterexample is None or self.narrative is None:
-            return None
-        why = Why() if self.why is None else self.why
-        return {
-            **report.counterexample_to_json(self.counterexample, self.narrative),
-            "recording": str(self.recording) if self.recording else None,
-            "why": why.as_dict(),
         }
 
 
@@ -170,8 +164,7 @@ class _StressJob:
     def search(self) -> StressResult:
         """Search for a failing run, and shrink it."""
         models = _build_failure_models(self._request)
-        for line in _format_announcement(models, self._request):
-            self._listener.announce(line)
+        self._announce(models)
         outcome = self._search_and_shrink(models)
         if self.is_interrupted and not outcome.tally.runs:
             raise KeyboardInterrupt
@@ -186,29 +179,30 @@ class _StressJob:
             repeat_command = _format_repeat_command(self._request.without("record"), outcome)
             self._add_counterexample(result, outcome.find, repeat_command)
         elif outcome.found is not None:  # a run failed, but not when the shrinker repeated it
-            result.hint = _NONDETERMINISM_HINT
-            result.advice = [f"  try: {_NONDETERMINISM_HINT}"]
+            result.hint = (
+                "look for a dependence on the order of a set of objects, id(), os.urandom, a real "
+                "clock, or a file"
+            )
+            result.advice = [f"  try: {result.hint}"]
         elif not outcome.tally.todos and not outcome.lost_worker:
             self._add_coverage(result, outcome)
         if self.is_interrupted and outcome.found is None:
             result.status = EXIT_INTERRUPTED
         return result
 
-    def shrink_single_run(self) -> StressResult:
-        """Shrink the run that the request's seed or recording selects."""
-        request = self._request
-        config, stored_violation = _load_run_to_shrink(request)
-        prepare_data(config)
-        self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
-        with self._track_runs(_SHRINKING_TITLE) as should_continue:
-            example = shrink_run(config, go_on=should_continue, **request.get_fault_model_options())
-            if example is not None:
-                example = confirm(truncate_at_repetition(example))
-            if example is None:
-                return _build_unshrinkable_result(replace(config, finding=stored_violation))
-        result = StressResult(report.BROKEN, report.summarize_counterexample(example), BAD)
-        self._add_counterexample(result, example, request.without("record").command_line())
-        return result
+    def _announce(self, models: Sequence[FailureModel]) -> None:
+        config = models[0].config
+        faults = models[0].faults
+        device_counts = [model.config.devices for model in models]
+        announce = self._listener.announce
+        announce(f"{config.heading}: {_describe_scope(config, device_counts, faults)}")
+        if not faults and self._request.faults is None:
+            announce(
+                f"{config.algorithm} is not declared to survive any fault; choose some with "
+                "--faults"
+            )
+        if not config.checks:
+            announce(f"{config.algorithm} promises nothing; choose properties with --check")
 
     def _search_and_shrink(self, models: Sequence[FailureModel]) -> StressOutcome:
         """Search the models. If a run fails, store its shrunk version as the outcome's `find`."""
@@ -247,6 +241,22 @@ class _StressJob:
             result.advice += ["To repeat these runs:", f"  {repeat_command}"]
         if request.time_limit is not None and run_count != request.runs:
             result.hint = format_budget_hint(request.time_limit)
+
+    def shrink_single_run(self) -> StressResult:
+        """Shrink the run that the request's seed or recording selects."""
+        request = self._request
+        config, stored_violation = _load_run_to_shrink(request)
+        prepare_data(config)
+        self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
+        with self._track_runs(_SHRINKING_TITLE) as should_continue:
+            example = shrink_run(config, go_on=should_continue, **request.get_fault_model_options())
+            if example is not None:
+                example = confirm(truncate_at_repetition(example))
+            if example is None:
+                return _build_unshrinkable_result(replace(config, finding=stored_violation))
+        result = StressResult(report.BROKEN, report.summarize_counterexample(example), BAD)
+        self._add_counterexample(result, example, request.without("record").command_line())
+        return result
 
     def _add_counterexample(
         self, result: StressResult, example: StressCounterexample, repeat_command: str
@@ -321,40 +331,7 @@ class _StressJob:
             yield should_continue
 
 
-def _format_repeat_command(request: StressRequest, outcome: StressOutcome) -> str:
-    """Return a command line that repeats the runs of a search, however fast the machine is."""
-    run_count = outcome.found.run_number if outcome.found else outcome.tally.runs
-    arguments = request.without("budget", "jobs", "cluster", "seed", "runs").to_arguments()
-    return command(*arguments, "--seed", str(outcome.seed), "--runs", str(run_count))
-
-
-def _load_run_to_shrink(request: StressRequest) -> tuple[RunConfig, StoredViolation | None]:
-    """Return the run to shrink, and the violation that its recording stores, if any."""
-    if request.replay is None:
-        return build_run_config(request), None
-    with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
-        config = with_recorded_decisions(build_run_config(request, recorded), recorded)
-        if config.real_run is not None:
-            raise UsageError(f"stress cannot shrink {request.replay}, a run in real processes")
-        stored_violation = with_recorded_violation(config, recorded.header).finding
-        return config, stored_violation
-
-
-def _build_unshrinkable_result(config: RunConfig) -> StressResult:
-    """Return the result for a run in which the shrinker has found no defect."""
-    result = replay_quietly(replace(config, checks=resolve_check_names(config)))
-    if parts := unfinished_parts(result):
-        return StressResult(report.UNKNOWN, format_not_implemented(*parts), OPEN)
-    if verdict_of(result).tone == BAD:
-        summary = (
-            "That run fails, but cannot be shrunk: only the test case or the search that found it "
-            "can check whether a shorter run fails too."
-        )
-        return StressResult(report.UNKNOWN, summary, OPEN)
-    summary = "That run does not fail, so there is nothing to shrink."
-    if not config.checks:
-        summary += " Use --check to name a property that the algorithm does not promise."
-    return StressResult(report.NOT_BROKEN, summary, OPEN)
+# -- parts of a search
 
 
 def _build_failure_models(request: StressRequest) -> list[FailureModel]:
@@ -382,24 +359,50 @@ def _choose_network_type(config: RunConfig) -> str:
     return "sync" if config.declared_algorithm.in_rounds else "async"
 
 
-def _format_announcement(models: Sequence[FailureModel], request: StressRequest) -> Iterator[str]:
-    """Yield what is going to be tried, and a note if there are no faults or no properties."""
-    config = models[0].config
-    device_counts = [model.config.devices for model in models]
-    yield f"{config.heading}: {_describe_scope(config, device_counts, models[0].faults)}"
-    if not models[0].faults and request.faults is None:
-        yield f"{config.algorithm} is not declared to survive any fault; choose some with --faults"
-    if not config.checks:
-        yield f"{config.algorithm} promises nothing; choose properties with --check"
-
-
 def _describe_scope(
     config: RunConfig, device_counts: Iterable[int], faults: Collection[str]
 ) -> str:
-    """Say how many devices are tried, and against which faults."""
     system = f"{report.format_range(device_counts)} devices"
     if config.type == "sync":
         system += " in rounds"
     if not faults:
         return f"{system}, without faults"
     return f"{system}, against {', '.join(fault for fault in MODEL_FAULTS if fault in faults)}"
+
+
+def _format_repeat_command(request: StressRequest, outcome: StressOutcome) -> str:
+    """Return a command line that repeats the runs of a search, however fast the machine is."""
+    run_count = outcome.found.run_number if outcome.found else outcome.tally.runs
+    arguments = request.without("budget", "jobs", "cluster", "seed", "runs").to_arguments()
+    return command(*arguments, "--seed", str(outcome.seed), "--runs", str(run_count))
+
+
+# -- parts of shrinking a single run
+
+
+def _load_run_to_shrink(request: StressRequest) -> tuple[RunConfig, StoredViolation | None]:
+    """Return the run to shrink, and the violation that its recording stores, if any."""
+    if request.replay is None:
+        return build_run_config(request), None
+    with contextlib.closing(read_recording(request.replay, request.program)) as recorded:
+        config = with_recorded_decisions(build_run_config(request, recorded), recorded)
+        if config.real_run is not None:
+            raise UsageError(f"stress cannot shrink {request.replay}, a run in real processes")
+        return config, with_recorded_violation(config, recorded.header).finding
+
+
+def _build_unshrinkable_result(config: RunConfig) -> StressResult:
+    """Return the result for a run in which the shrinker has found no defect."""
+    result = replay_quietly(replace(config, checks=resolve_check_names(config)))
+    if parts := unfinished_parts(result):
+        return StressResult(report.UNKNOWN, format_not_implemented(*parts), OPEN)
+    if verdict_of(result).tone == BAD:
+        summary = (
+            "That run fails, but cannot be shrunk: only the test case or the search that found it "
+            "can check whether a shorter run fails too."
+        )
+        return StressResult(report.UNKNOWN, summary, OPEN)
+    summary = "That run does not fail, so there is nothing to shrink."
+    if not config.checks:
+        summary += " Use --check to name a property that the algorithm does not promise."
+    return StressResult(report.NOT_BROKEN, summary, OPEN)

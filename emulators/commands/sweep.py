@@ -23,8 +23,8 @@ from emulators.experiments import report
 from emulators.experiments.execution import ExecutionOptions, run_experiment
 from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
-from emulators.experiments.plan import ExperimentPlan, SweepPoint, distinct
-from emulators.experiments.results import BadRun, ExperimentResults
+from emulators.experiments.plan import ExperimentPlan, distinct
+from emulators.experiments.results import ExperimentResults
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
@@ -81,6 +81,35 @@ class SweepResult(Experiment, CommandResult):
         return self.text()
 
 
+def _summarize(results: ExperimentResults) -> str:
+    run_count = len(results.rows) * len(results.plan.seeds)
+    parts = [f"Measured {run_count:,} runs"]
+    if failed_count := sum(row.failed_count for row in results.rows):
+        parts.append(f"{failed_count:,} of them failed")
+    violated_names = []
+    for row in results.rows:
+        violated_names += [name for name, tally in row.tallies.items() if tally.is_bad]
+    parts += [describe_violated(name) for name in distinct(violated_names)]
+    parts += [f"{NOT_IMPLEMENTED}: {todo}" for todo in results.todos]
+    return "; ".join(parts)
+
+
+def _build_table(results: ExperimentResults) -> Table:
+    """Return the table of results. A row with bad runs has a request that repeats the first one."""
+    headings, *cells_by_row = report.table_cells(results)
+    rows = []
+    for cells, row in zip(cells_by_row, results.rows, strict=False):
+        request = None
+        bad_run = next(iter(row.bad_runs), None)
+        if bad_run is not None:
+            config = bad_run.point.config
+            options = dict(bad_run.point.run_options)
+            options.update(seed=bad_run.seed, checks=config.checks, load=config.load)
+            request = RunRequest(**options)
+        rows.append(Row(cells, BAD if row.is_bad else OPEN, request))
+    return Table(headings, rows)
+
+
 class NothingMeasured(KeyboardInterrupt):
     """Raised for Ctrl-C before the first row is finished. Its message says how to resume."""
 
@@ -118,6 +147,31 @@ def sweep(
         return SweepResult(results, should_fit)
 
 
+def _raise_keyboard_interrupt(signal_number: int, frame: object) -> NoReturn:
+    raise KeyboardInterrupt
+
+
+def _check_figure(plan: ExperimentPlan) -> None:
+    """Raise `UsageError` before anything runs if the figure could not be drawn afterward."""
+    # Each combination of the options that are not on the x-axis is one curve.
+    legend_options = [name for name in plan.varied_options if name != plan.axis]
+    curves = distinct([point.values[name] for name in legend_options] for point in plan.points)
+    input_limits.check_limit(len(curves), input_limits.MAX_FIGURE_CURVES, "curves for a figure")
+    ensure_matplotlib()
+
+
+def _try_install_curve_fitting() -> bool:
+    """Install the packages that fit growth rates. If that fails, warn and return False."""
+    try:
+        if IN_BROWSER:
+            raise SetupError("that needs Exercise Runner installed on your computer")
+        install_group("laws")
+    except SetupError as error:
+        warn(f"no growth rate was fitted: {error}")
+        return False
+    return True
+
+
 def write_files(request: SweepRequest, result: SweepResult) -> None:
     """Write the JSON file, the CSV file and the figures that a request asks for."""
     if request.json is not None:
@@ -137,64 +191,3 @@ def describe_interruption(results: ExperimentResults) -> str:
     if results.is_resumable:
         text += "; the same command resumes"
     return text
-
-
-def _raise_keyboard_interrupt(signal_number: int, frame: object) -> NoReturn:
-    raise KeyboardInterrupt
-
-
-def _check_figure(plan: ExperimentPlan) -> None:
-    """Raise `UsageError` before anything runs if the figure could not be drawn afterward."""
-    # Each combination of the options that are not on the x-axis is one curve.
-    legend_options = [name for name in plan.varied_options if name != plan.axis]
-
-    def get_legend_values(point: SweepPoint) -> list[object]:
-        return [point.values[name] for name in legend_options]
-
-    curve_count = len(distinct(get_legend_values(point) for point in plan.points))
-    input_limits.check_limit(curve_count, input_limits.MAX_FIGURE_CURVES, "curves for a figure")
-    ensure_matplotlib()
-
-
-def _try_install_curve_fitting() -> bool:
-    """Install the packages that fit growth rates. If that fails, warn and return False."""
-    try:
-        if IN_BROWSER:
-            raise SetupError("that needs Exercise Runner installed on your computer")
-        install_group("laws")
-    except SetupError as error:
-        warn(f"no growth rate was fitted: {error}")
-        return False
-    return True
-
-
-def _summarize(results: ExperimentResults) -> str:
-    """Return one line with the number of runs and everything that went wrong in them."""
-    run_count = len(results.rows) * len(results.plan.seeds)
-    parts = [f"Measured {run_count:,} runs"]
-    if failed_count := sum(row.failed_count for row in results.rows):
-        parts.append(f"{failed_count:,} of them failed")
-    violated_names = []
-    for row in results.rows:
-        violated_names += [name for name, tally in row.tallies.items() if tally.is_bad]
-    parts += [describe_violated(name) for name in distinct(violated_names)]
-    parts += [f"{NOT_IMPLEMENTED}: {todo}" for todo in results.todos]
-    return "; ".join(parts)
-
-
-def _build_table(results: ExperimentResults) -> Table:
-    """Return the table of results. A row with bad runs has a request that repeats the first one."""
-    headings, *cells_by_row = report.table_cells(results)
-    rows = []
-    for cells, row in zip(cells_by_row, results.rows, strict=False):
-        first_bad_run = next(iter(row.bad_runs), None)
-        request = None if first_bad_run is None else _build_repeat_request(first_bad_run)
-        rows.append(Row(cells, BAD if row.is_bad else OPEN, request))
-    return Table(headings, rows)
-
-
-def _build_repeat_request(run: BadRun) -> RunRequest:
-    """Return the request for `run` that repeats one run of a sweep."""
-    config = run.point.config
-    options = dict(run.point.run_options, seed=run.seed, checks=config.checks, load=config.load)
-    return RunRequest(**options)

@@ -53,7 +53,6 @@ from emulators.stand_ins.output_capture import capture_output
 Axes = Sequence[Sequence[SweepChoice]]
 """For each option or constant that a sweep varies, the values to try."""
 
-_DEFAULT_FIRST_SEED = 1
 _MAX_PRINTABLE_COUNT = 10**100
 """A cap on the number of rows in an error message. Python refuses to format huge integers."""
 _MAX_LISTED_DEVICE_COUNTS = 6
@@ -64,9 +63,10 @@ def plan_sweep(request: SweepRequest, is_playable: bool = True) -> ExperimentPla
 
     If `is_playable` is set, each point gets the command line that repeats its runs.
     """
-    builder = _PointBuilder(request.checks)
-    points = _build_points(request, builder)
-    columns = request.measures or _get_default_measures(points, builder.modules)
+    with _deduplicate_warnings():
+        axes = _build_axes(request)
+        points, first_module = _build_runnable_points(axes, request.checks)
+    columns = request.measures or _get_default_measures(points, first_module)
     configs = [point.config for point in first_point_per_program(points).values()]
     lecture_measures: dict[str, Measure] = {}
     for config in configs:
@@ -81,137 +81,10 @@ def plan_sweep(request: SweepRequest, is_playable: bool = True) -> ExperimentPla
         points = [point._replace(command=command(*point.arguments)) for point in points]
     _prepare_all_data(points)
 
-    first_seed = _DEFAULT_FIRST_SEED if request.seed is None else request.seed
+    first_seed = 1 if request.seed is None else request.seed
     seeds = range(first_seed, first_seed + request.seeds)
     plan = ExperimentPlan(points, seeds, measures, lecture_measures)
     return replace(plan, requested_axis=_resolve_x_axis(request.by, plan))
-
-
-# -- points
-
-
-def _build_points(request: SweepRequest, builder: _PointBuilder) -> list[SweepPoint]:
-    """Return a point for each combination of the request's options and constants that can run."""
-    option_axes = request.axes
-    with _deduplicate_warnings():
-        # Parsing the constants requires a program, and any point provides one.
-        first_point = builder.build_point([axis[0] for axis in option_axes])
-        option_columns = {axis[0].name for axis in option_axes}
-        constant_axes = _build_constant_axes(request.settings, first_point.config, option_columns)
-        axes = [*option_axes, *constant_axes]
-
-        point_count = math.prod(len(axis) for axis in axes)
-        check_row_count(min(point_count, _MAX_PRINTABLE_COUNT))
-        _check_device_counts(axes)
-        with Progress("Preparing", point_count, "rows") as progress:
-            return builder.build_runnable_points(axes, progress)
-
-
-def _check_device_counts(axes: Axes) -> None:
-    """Raise `UsageError` if the sweep includes a system with too many devices."""
-    for axis in axes:
-        device_counts = [choice.value for choice in axis if choice.name == DEVICES]
-        input_limits.check_limit(max(device_counts, default=0), input_limits.MAX_DEVICES, "devices")
-
-
-class _PointBuilder:
-    """Builds the points of a sweep, and loads the program of each to see whether it can run."""
-
-    def __init__(self, checks: Sequence[str]) -> None:
-        self._checks = checks
-        self.modules: dict[int, ModuleType] = {}
-        """The first exercise module that was loaded for each lecture, by the lecture's number."""
-
-    def build_point(self, choices: Sequence[SweepChoice]) -> SweepPoint:
-        """Return the point of the sweep that results from one choice on each axis.
-
-        The point has a column for the number of devices even if the sweep does not vary that
-        number. Its `published_values` are the figures that the lecture declares for such a run, if
-        any.
-        """
-        request = PointRequest.from_choices(choices, self._checks)
-        config = build_run_config(request)
-        if config.type in ("stepping", "process", "zeromq"):
-            raise UsageError("a sweep runs unattended in the simulator: use --type sync or async")
-
-        option_choices = [choice for choice in choices if choice.option != "settings"]
-        constant_choices = [choice for choice in choices if choice.option == "settings"]
-        device_choice = SweepChoice(DEVICES, config.devices, ("--devices", str(config.devices)))
-        columns = [*option_choices, device_choice, *constant_choices]
-
-        algorithm = config.declared_algorithm
-        published_values: Mapping[str, float] = {}
-        if algorithm.published:
-            published_values = algorithm.published(
-                config.devices, config.limits.rounds, config.settings
-            )
-        return SweepPoint(
-            config,
-            values={choice.name: choice.value for choice in columns},
-            options={choice.name: choice.arguments for choice in columns},
-            declared=algorithm,
-            published_values=published_values,
-            run_options=request.given_options(),
-        )
-
-    def build_runnable_points(self, axes: Axes, progress: Progress) -> list[SweepPoint]:
-        """Return the points of all combinations that can run, and warn of unsuitable system sizes.
-
-        Raises `UsageError` if no point can run, or if a requested algorithm is in no program.
-        """
-        points: list[SweepPoint] = []
-        # The errors for unsuitable numbers of devices, by requirement and then by that number.
-        misfits: defaultdict[str, dict[int, Misfit]] = defaultdict(dict)
-        errors_by_algorithm: dict[str, UnknownAlgorithm] = {}
-        for choices in product(*axes):
-            point = self.build_point(choices)
-            try:
-                self._load_program(point.config)
-            except Misfit as misfit:
-                misfits[misfit.requirement][point.config.devices] = misfit
-            except UnknownAlgorithm as error:  # another of the lectures or files may have it
-                errors_by_algorithm.setdefault(point.config.algorithm, error)
-            else:
-                points.append(point)
-            progress.update()
-
-        runnable_algorithms = {point.config.algorithm for point in points}
-        for algorithm, unknown_algorithm_error in errors_by_algorithm.items():
-            if algorithm not in runnable_algorithms:
-                raise unknown_algorithm_error
-        _report_misfits(misfits, has_runnable_points=bool(points))
-        return points
-
-    def _load_program(self, config: RunConfig) -> None:
-        """Load a point's program without running it. Raises `UsageError` if it cannot run."""
-        validate_config(config)
-        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-            _, module, _ = load(config)
-        self.modules.setdefault(config.lecture, module)
-
-
-def _report_misfits(
-    misfits: Mapping[str, Mapping[int, Misfit]], *, has_runnable_points: bool
-) -> None:
-    """Warn of the numbers of devices that are left out. If nothing can run, raise the first error.
-
-    `misfits` groups the errors by the requirement that is not met, and then by the number of
-    devices.
-    """
-    for requirement, errors_by_size in misfits.items():
-        if not has_runnable_points:
-            raise next(iter(errors_by_size.values()))
-        sizes = _format_device_counts(list(errors_by_size))
-        warn(f"{requirement}, so these numbers of devices are left out: {sizes}")
-
-
-def _format_device_counts(counts: Sequence[int]) -> str:
-    """Join numbers with commas. A long list keeps only its start and its last number."""
-    texts = [str(count) for count in counts]
-    if len(texts) > _MAX_LISTED_DEVICE_COUNTS:
-        start = texts[: _MAX_LISTED_DEVICE_COUNTS - 1]
-        texts = [*start, "…", texts[-1]]
-    return ", ".join(texts)
 
 
 @contextlib.contextmanager
@@ -233,7 +106,27 @@ def _prepare_all_data(points: Sequence[SweepPoint]) -> None:
         prepare_data(config)
 
 
-# -- constants
+# -- axes
+
+
+def _build_axes(request: SweepRequest) -> Axes:
+    """Return the axes of options and constants. Raises `UsageError` if the sweep is too large."""
+    option_axes = request.axes
+    # Parsing the constants requires a program, and any point provides one.
+    first_point = _build_point([axis[0] for axis in option_axes], request.checks)
+    option_columns = {axis[0].name for axis in option_axes}
+    constant_axes = _build_constant_axes(request.settings, first_point.config, option_columns)
+    axes = [*option_axes, *constant_axes]
+
+    check_row_count(min(_count_points(axes), _MAX_PRINTABLE_COUNT))
+    for axis in axes:
+        device_counts = [choice.value for choice in axis if choice.name == DEVICES]
+        input_limits.check_limit(max(device_counts, default=0), input_limits.MAX_DEVICES, "devices")
+    return axes
+
+
+def _count_points(axes: Axes) -> int:
+    return math.prod(len(axis) for axis in axes)
 
 
 def _build_constant_axes(
@@ -302,16 +195,106 @@ def _expand_ranges(values_text: str, constant_name: str) -> str:
     return ",".join(values)
 
 
+# -- points
+
+
+def _build_runnable_points(
+    axes: Axes, checks: Sequence[str]
+) -> tuple[list[SweepPoint], ModuleType | None]:
+    """Return the points whose programs load, and the exercise module of the first one.
+
+    Raises `UsageError` if no point can run, or if a requested algorithm is in no program.
+    """
+    points: list[SweepPoint] = []
+    first_module = None
+    # The errors for unsuitable numbers of devices, by requirement and then by that number.
+    misfits: defaultdict[str, dict[int, Misfit]] = defaultdict(dict)
+    errors_by_algorithm: dict[str, UnknownAlgorithm] = {}
+    with Progress("Preparing", _count_points(axes), "rows") as progress:
+        for choices in product(*axes):
+            point = _build_point(choices, checks)
+            try:
+                module = _load_program(point.config)
+            except Misfit as misfit:
+                misfits[misfit.requirement][point.config.devices] = misfit
+            except UnknownAlgorithm as error:  # another of the lectures or files may have it
+                errors_by_algorithm.setdefault(point.config.algorithm, error)
+            else:
+                points.append(point)
+                if first_module is None:
+                    first_module = module
+            progress.update()
+
+    runnable_algorithms = {point.config.algorithm for point in points}
+    for algorithm, unknown_algorithm_error in errors_by_algorithm.items():
+        if algorithm not in runnable_algorithms:
+            raise unknown_algorithm_error
+    for requirement, errors_by_size in misfits.items():
+        if not points:
+            raise next(iter(errors_by_size.values()))
+        sizes = _format_device_counts(list(errors_by_size))
+        warn(f"{requirement}, so these numbers of devices are left out: {sizes}")
+    return points, first_module
+
+
+def _build_point(choices: Sequence[SweepChoice], checks: Sequence[str]) -> SweepPoint:
+    """Return the point of the sweep that results from one choice on each axis.
+
+    The point has a column for the number of devices even if the sweep does not vary that number.
+    Its `published_values` are the figures that the lecture declares for such a run, if any.
+    """
+    request = PointRequest.from_choices(choices, checks)
+    config = build_run_config(request)
+    if config.type in ("stepping", "process", "zeromq"):
+        raise UsageError("a sweep runs unattended in the simulator: use --type sync or async")
+
+    option_choices = [choice for choice in choices if choice.option != "settings"]
+    constant_choices = [choice for choice in choices if choice.option == "settings"]
+    device_choice = SweepChoice(DEVICES, config.devices, ("--devices", str(config.devices)))
+    columns = [*option_choices, device_choice, *constant_choices]
+
+    algorithm = config.declared_algorithm
+    published_values: Mapping[str, float] = {}
+    if algorithm.published:
+        published_values = algorithm.published(
+            config.devices, config.limits.rounds, config.settings
+        )
+    return SweepPoint(
+        config,
+        values={choice.name: choice.value for choice in columns},
+        options={choice.name: choice.arguments for choice in columns},
+        declared=algorithm,
+        published_values=published_values,
+        run_options=request.given_options(),
+    )
+
+
+def _load_program(config: RunConfig) -> ModuleType:
+    """Load a point's program without running it. Raises `UsageError` if it cannot run."""
+    validate_config(config)
+    with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
+        _, module, _ = load(config)
+    return module
+
+
+def _format_device_counts(counts: Sequence[int]) -> str:
+    """Join numbers with commas. A long list keeps only its start and its last number."""
+    texts = [str(count) for count in counts]
+    if len(texts) > _MAX_LISTED_DEVICE_COUNTS:
+        start = texts[: _MAX_LISTED_DEVICE_COUNTS - 1]
+        texts = [*start, "…", texts[-1]]
+    return ", ".join(texts)
+
+
 # -- columns
 
 
 def _get_default_measures(
-    points: Sequence[SweepPoint], modules: dict[int, ModuleType]
+    points: Sequence[SweepPoint], first_module: ModuleType | None
 ) -> Sequence[str]:
     """Return the `MEASURES` of the first point's exercise file, or else messages and duration."""
     has_rounds = all(point.config.type == "sync" for point in points)
     fallback = ("messages", ROUNDS if has_rounds else TIME)
-    first_module = modules[points[0].config.lecture]
     names = getattr(first_module, "MEASURES", fallback)
     if not isinstance(names, (tuple, list)) or not all(isinstance(name, str) for name in names):
         raise UsageError('MEASURES must be a tuple of names, as in MEASURES = ("messages",)')

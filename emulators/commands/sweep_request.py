@@ -29,147 +29,7 @@ _CONVERTERS_WITHOUT_RANGES = (None, values.scenario, values.path, values.python_
 """The converters of options that take names or paths, in which a colon does not mean a range."""
 
 
-class SweepChoice(NamedTuple):
-    """One of the values that a sweep tries for an option or a constant."""
-
-    name: str
-    """The heading of its column in the table."""
-    value: Any
-    """The value as the table shows it."""
-    arguments: tuple[str, ...]
-    """The command-line arguments that select it in a single run."""
-    option: str = ""
-    """The field of a request that it sets, or an empty string if it sets none."""
-    option_value: Any = None
-    """The value for that field."""
-
-
-def list_variable_options() -> dict[str, Option]:
-    """Return the options of a run that a sweep can vary, by name, in the order of their columns."""
-    declarations = options_of(RunOptions).values()
-    with_column = [declaration for declaration in declarations if declaration.column is not None]
-    with_column.sort(key=attrgetter("column"))
-    return {declaration.name: declaration for declaration in with_column}
-
-
-def parse_choices(declaration: Option, argument: object) -> list[SweepChoice]:
-    """Return the distinct values of an option. Raises `BadValue` if one of them is invalid.
-
-    `argument` is a text with commas and ranges, a single value, or a collection of these.
-    """
-    is_single_interval = declaration.convert is values.time_range and type(argument) is tuple
-    items = [argument] if is_single_interval else values.ensure_list(argument)
-    texts: dict[str, None] = {}  # an ordered set
-    for item in items:
-        item_text = _format_item(values.unwrap_numpy_scalar(item))
-        texts.update(dict.fromkeys(_expand_list(declaration, item_text)))
-        check_row_count(len(texts))
-    if not texts:
-        raise BadValue("there are no values")
-
-    # Different texts, such as "1" and "1.0", may denote the same value.
-    choices = [_parse_choice(declaration, text) for text in texts]
-    choices_by_value = {repr(choice.value): choice for choice in choices}
-    return list(choices_by_value.values())
-
-
-def check_row_count(count: int) -> None:
-    """Raise `UsageError` if a table with this many rows would be too large."""
-    input_limits.check_limit(count, input_limits.MAX_SWEEP_ROWS, "rows in the table")
-
-
-def _format_item(value: object) -> str:
-    """Format a value from a script as a user would type it on the command line."""
-    if value is None:
-        return "none"
-    if isinstance(value, bool):
-        return "yes" if value else "no"
-    if isinstance(value, Path):
-        return str(value)
-    return values.format_option_value(value, is_interval=True)
-
-
-def _expand_list(declaration: Option, text: str) -> Iterator[str]:
-    """Yield the individual values in a comma-separated list, with its ranges written out."""
-    if os.path.exists(text):  # the name of a file may contain a comma
-        parts = [text]
-    else:
-        # In "1, 2", the shell passes "2" separately, and the error about that is more helpful.
-        parts = [part.strip() for part in text.removesuffix(",").split(",")]
-    if "" in parts:
-        raise BadValue(f"{text!r} has an empty value")
-    value_count = 0
-    for part in parts:
-        value_texts = _expand_part(declaration, part)
-        value_count += len(value_texts)
-        check_row_count(value_count)
-        yield from value_texts
-
-
-def _expand_part(declaration: Option, part: str) -> list[str]:
-    """Return the values of a range such as ``3:5``, or the part itself if it is a single value."""
-    convert = declaration.convert
-    if convert in _CONVERTERS_WITHOUT_RANGES:
-        return [part]
-    if convert is values.time_range and part.count(":") <= 1:
-        return [part]  # LOW:HIGH is one interval here, and only LOW:HIGH:STEP is a range
-    return expand_range(part, are_fractions=convert is values.probability)
-
-
-def _parse_choice(declaration: Option, text: str) -> SweepChoice:
-    """Parse a single value of an option. "none" leaves out an option that is off by default."""
-    column = declaration.flag.removeprefix("--")
-    if declaration.is_switch:
-        parse_switch = values.one_of("no", "yes")
-        is_on = parse_switch(text) == "yes"
-        arguments = tuple(declaration.to_arguments(is_on))
-        return SweepChoice(column, text, arguments, option=declaration.name, option_value=is_on)
-    if text == "none" and declaration.default in (None, ()) and declaration.group != PROGRAM_GROUP:
-        return SweepChoice(column, text, arguments=())
-
-    value = declaration.convert(text) if declaration.convert else text
-    cell = _simplify_for_table(value, text)
-    arguments = declaration.arguments_for_text(text)
-    return SweepChoice(column, cell, arguments, option=declaration.name, option_value=value)
-
-
-def _simplify_for_table(value: Any, text: str) -> Any:
-    """Return what the table shows for a value that was typed as `text`, preferring a number."""
-    if isinstance(value, Path):
-        return text
-    if isinstance(value, tuple):  # an interval
-        low, high = value
-        if low != high:
-            return text
-        value = low
-    if isinstance(value, float) and value.is_integer():
-        return int(value)
-    return value
-
-
-@dataclass(frozen=True, kw_only=True, repr=False, eq=False)
-class PointRequest(ProgramRequest):
-    """The options for the runs of one point of a sweep."""
-
-    command = "sweep"
-
-    @classmethod
-    def from_choices(cls, choices: Iterable[SweepChoice], checks: Sequence[str]) -> PointRequest:
-        """Build the request from one choice per axis. A repeatable option collects its choices."""
-        options: dict[str, Any] = {}
-        for choice in choices:
-            if not choice.option:
-                continue
-            if options_of(cls)[choice.option].is_repeated:
-                earlier_values = options.get(choice.option, ())
-                options[choice.option] = (*earlier_values, choice.option_value)
-            else:
-                options[choice.option] = choice.option_value
-        return cls(**options, checks=checks, named=tuple(options))
-
-
 def _parse_names(value: object) -> tuple[str, ...]:
-    """Convert a comma-separated text, or a sequence of such texts, to a tuple of names."""
     names = values.ensure_list(value)
     text = ",".join(str(name) for name in names)
     return tuple(text.split(","))
@@ -297,3 +157,145 @@ class SweepRequest(Request):
             for choice in axis:
                 arguments.extend(choice.arguments)
         return {os.path.realpath(argument) for argument in arguments if os.path.isfile(argument)}
+
+
+@dataclass(frozen=True, kw_only=True, repr=False, eq=False)
+class PointRequest(ProgramRequest):
+    """The options for the runs of one point of a sweep."""
+
+    command = "sweep"
+
+    @classmethod
+    def from_choices(cls, choices: Iterable[SweepChoice], checks: Sequence[str]) -> PointRequest:
+        """Build the request from one choice per axis. A repeatable option collects its choices."""
+        options: dict[str, Any] = {}
+        for choice in choices:
+            if not choice.option:
+                continue
+            if options_of(cls)[choice.option].is_repeated:
+                earlier_values = options.get(choice.option, ())
+                options[choice.option] = (*earlier_values, choice.option_value)
+            else:
+                options[choice.option] = choice.option_value
+        return cls(**options, checks=checks, named=tuple(options))
+
+
+# -- the values of an axis
+
+
+class SweepChoice(NamedTuple):
+    """One of the values that a sweep tries for an option or a constant."""
+
+    name: str
+    """The heading of its column in the table."""
+    value: Any
+    """The value as the table shows it."""
+    arguments: tuple[str, ...]
+    """The command-line arguments that select it in a single run."""
+    option: str = ""
+    """The field of a request that it sets, or an empty string if it sets none."""
+    option_value: Any = None
+    """The value for that field."""
+
+
+def list_variable_options() -> dict[str, Option]:
+    """Return the options of a run that a sweep can vary, by name, in the order of their columns."""
+    declarations = options_of(RunOptions).values()
+    with_column = [declaration for declaration in declarations if declaration.column is not None]
+    with_column.sort(key=attrgetter("column"))
+    return {declaration.name: declaration for declaration in with_column}
+
+
+def parse_choices(declaration: Option, argument: object) -> list[SweepChoice]:
+    """Return the distinct values of an option. Raises `BadValue` if one of them is invalid.
+
+    `argument` is a text with commas and ranges, a single value, or a collection of these.
+    """
+    is_single_interval = declaration.convert is values.time_range and type(argument) is tuple
+    items = [argument] if is_single_interval else values.ensure_list(argument)
+    texts: dict[str, None] = {}  # an ordered set
+    for item in items:
+        item_text = _format_item(values.unwrap_numpy_scalar(item))
+        texts.update(dict.fromkeys(_expand_list(declaration, item_text)))
+        check_row_count(len(texts))
+    if not texts:
+        raise BadValue("there are no values")
+
+    # Different texts, such as "1" and "1.0", may denote the same value.
+    choices = [_parse_choice(declaration, text) for text in texts]
+    choices_by_value = {repr(choice.value): choice for choice in choices}
+    return list(choices_by_value.values())
+
+
+def check_row_count(count: int) -> None:
+    """Raise `UsageError` if a table with this many rows would be too large."""
+    input_limits.check_limit(count, input_limits.MAX_SWEEP_ROWS, "rows in the table")
+
+
+def _format_item(value: object) -> str:
+    """Format a value from a script as a user would type it on the command line."""
+    if value is None:
+        return "none"
+    if isinstance(value, bool):
+        return "yes" if value else "no"
+    if isinstance(value, Path):
+        return str(value)
+    return values.format_option_value(value, is_interval=True)
+
+
+def _expand_list(declaration: Option, text: str) -> Iterator[str]:
+    """Yield the individual values in a comma-separated list, with its ranges written out."""
+    if os.path.exists(text):  # the name of a file may contain a comma
+        parts = [text]
+    else:
+        # In "1, 2", the shell passes "2" separately, and the error about that is more helpful.
+        parts = [part.strip() for part in text.removesuffix(",").split(",")]
+    if "" in parts:
+        raise BadValue(f"{text!r} has an empty value")
+    value_count = 0
+    for part in parts:
+        value_texts = _expand_part(declaration, part)
+        value_count += len(value_texts)
+        check_row_count(value_count)
+        yield from value_texts
+
+
+def _expand_part(declaration: Option, part: str) -> list[str]:
+    """Return the values of a range such as ``3:5``, or the part itself if it is a single value."""
+    convert = declaration.convert
+    if convert in _CONVERTERS_WITHOUT_RANGES:
+        return [part]
+    if convert is values.time_range and part.count(":") <= 1:
+        return [part]  # LOW:HIGH is one interval here, and only LOW:HIGH:STEP is a range
+    return expand_range(part, are_fractions=convert is values.probability)
+
+
+def _parse_choice(declaration: Option, text: str) -> SweepChoice:
+    """Parse a single value of an option. "none" leaves out an option that is off by default."""
+    column = declaration.flag.removeprefix("--")
+    if declaration.is_switch:
+        parse_switch = values.one_of("no", "yes")
+        is_on = parse_switch(text) == "yes"
+        arguments = tuple(declaration.to_arguments(is_on))
+        return SweepChoice(column, text, arguments, option=declaration.name, option_value=is_on)
+    if text == "none" and declaration.default in (None, ()) and declaration.group != PROGRAM_GROUP:
+        return SweepChoice(column, text, arguments=())
+
+    value = declaration.convert(text) if declaration.convert else text
+    cell = _simplify_for_table(value, text)
+    arguments = declaration.arguments_for_text(text)
+    return SweepChoice(column, cell, arguments, option=declaration.name, option_value=value)
+
+
+def _simplify_for_table(value: Any, text: str) -> Any:
+    """Return what the table shows for a value that was typed as `text`, preferring a number."""
+    if isinstance(value, Path):
+        return text
+    if isinstance(value, tuple):  # an interval
+        low, high = value
+        if low != high:
+            return text
+        value = low
+    if isinstance(value, float) and value.is_integer():
+        return int(value)
+    return value
