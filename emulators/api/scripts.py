@@ -53,7 +53,7 @@ if TYPE_CHECKING:
     from emulators.export.saved_run import save_run
     from emulators.kernel.scheduler import Scheduler
     from emulators.runs.config import RunConfig
-    from emulators.runs.stepping.run_in_steps import in_steps
+    from emulators.runs.run_in_steps import in_steps
     from emulators.scenarios.network import Network
     from emulators.simulation.faults.adversary import Adversary
     from emulators.SyncEmulator import SyncEmulator

@@ -25,7 +25,7 @@ from emulators.explore.situation import Situation
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
 from emulators.runs.recording_header import config_of
 from emulators.runs.recording_reader import read_recording
-from emulators.runs.stepping.run_in_steps import config_with_branch, open_recording
+from emulators.runs.run_in_steps import config_with_branch, open_recording
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.validation import validate_config
 from emulators.runs.verdict import untouched_parts

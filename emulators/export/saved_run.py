@@ -28,13 +28,13 @@ from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
 from emulators.runs.replay import describe_other_hashes
+from emulators.runs.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.bookmark_file import (
     BookmarkedRecording,
     add_bookmarks_to_header,
     read_bookmarks,
 )
 from emulators.runs.stepping.bookmarks import Bookmark
-from emulators.runs.stepping.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.stepper import Stepper
 from emulators.stand_ins.output_capture import capture_output, suppress_output
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS

@@ -18,7 +18,7 @@ from emulators.checklists.results import Run
 from emulators.checklists.verdicts import build_error_verdict, build_verdict
 from emulators.commands.configuration import prepare_data
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.run_in_steps import in_steps
+from emulators.runs.run_in_steps import in_steps
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
 from emulators.scenarios.actions import LINK_BASE, Action

@@ -29,8 +29,8 @@ from emulators.export.saved_run import save_run
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.prepared_run import check_recording_file, report_recording_error
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording
+from emulators.runs.run_in_steps import config_of_branch
 from emulators.runs.signal_handlers import interruptible
-from emulators.runs.stepping.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stuck_code import finish_if_stuck, redirect_output
 from emulators.runs.verdict import verdict_of

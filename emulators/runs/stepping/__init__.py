@@ -1,7 +1,7 @@
 """Stepping through a run, forward and backward, for the terminal, the window, the site and scripts.
 
-Start with `stepper`, which moves through a run and keeps its branches. `run_in_steps` creates a
-stepper from a configuration or a recording.
+Start with `stepper`, which moves through a run and keeps its branches. `runs.run_in_steps` creates
+a stepper from a configuration or a recording.
 
 - `command_syntax` parses the commands that the user types, such as `goto 12`. Some of them are
   actions, such as `crash 2`, which `action_syntax` parses.

@@ -20,7 +20,7 @@ from emulators.kernel.scheduler import active_scheduler
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.run_in_steps import config_with_branch
+from emulators.runs.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.read_only import beside_run, only_reading
 from emulators.stand_ins.loader import ProgramCode

@@ -16,8 +16,8 @@ from emulators.events.envelopes import Envelope
 from emulators.events.model import is_step_event
 from emulators.events.value_text import format_message
 from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.run_in_steps import config_with_branch
 from emulators.runs.stepping.breakpoints import violated_property_names
-from emulators.runs.stepping.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.verdict import is_deadlock
 from emulators.stand_ins.output_capture import suppress_output

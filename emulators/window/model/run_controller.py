@@ -26,6 +26,7 @@ from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
 from emulators.runs.run import RunConfig, in_steps, open_recording
+from emulators.runs.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.command_syntax import (
     ACTION_KEYWORDS,
     QueuePosition,
@@ -35,7 +36,6 @@ from emulators.runs.stepping.command_syntax import (
 )
 from emulators.runs.stepping.message_choice import resolve_message_choice
 from emulators.runs.stepping.refusals import check_device_index
-from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from emulators.base.time_units import NEVER, ticks
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
-from emulators.runs.stepping.run_in_steps import config_of_branch
+from emulators.runs.run_in_steps import config_of_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.stand_ins.output_capture import capture_output

@@ -11,7 +11,7 @@ from emulators.export.saved_run import save_run
 from emulators.runs.prepared_run import replay_silently
 from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import EXERCISES, RunConfig, prepared
-from emulators.runs.stepping.run_in_steps import in_steps, open_recording
+from emulators.runs.run_in_steps import in_steps, open_recording
 from emulators.scenarios.actions import Action
 from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import Lookahead

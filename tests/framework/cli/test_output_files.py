@@ -8,9 +8,9 @@ import pytest
 from emulators.export.saved_run import save_run
 from emulators.grading.mutants import load_mutants
 from emulators.runs.config import RunConfig
+from emulators.runs.run_in_steps import in_steps
 from emulators.runs.stepping.bookmark_file import read_bookmarks
 from emulators.runs.stepping.bookmarks import Bookmark
-from emulators.runs.stepping.run_in_steps import in_steps
 from tests.framework.command_line import PING, command, in_one_process, refusal
 
 GRADE = ("grade", "--lecture", 1, "--seeds", 1)

@@ -11,7 +11,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.failures.replay_commands import build_recording_name
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.run_in_steps import open_recording
+from emulators.runs.run_in_steps import open_recording
 from tests.framework.command_line import command, process, words_of
 from tests.framework.offer_program import FAILS, OFFERS, STORES, TESTS
 

@@ -19,7 +19,7 @@ from emulators.explore.search_options import SearchOptions
 from emulators.explore.situation import Situation
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
-from emulators.runs.stepping.run_in_steps import config_of_branch, in_steps
+from emulators.runs.run_in_steps import config_of_branch, in_steps
 from emulators.stand_ins.loader import ProgramCode
 from tests.framework.explore.exhaustive_runs import NONE, Seen, noting, schedules
 

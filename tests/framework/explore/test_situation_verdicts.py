@@ -19,7 +19,7 @@ from emulators.explore.situation import Situation
 from emulators.grading.mutants import SOLUTIONS
 from emulators.kernel.coroutines import GreenletCoroutine
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.run_in_steps import open_recording
+from emulators.runs.run_in_steps import open_recording
 from emulators.scenarios.attack import Attack
 from tests.framework.explore import search_helpers, test_what_properties_see
 from tests.framework.explore.situations import (

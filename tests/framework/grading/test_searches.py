@@ -7,7 +7,7 @@ from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
-from emulators.runs.stepping.run_in_steps import open_recording
+from emulators.runs.run_in_steps import open_recording
 from tests.framework.command_line import command
 
 PROGRAM = """

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
-from emulators.runs.stepping.run_in_steps import config_of_branch, in_steps
+from emulators.runs.run_in_steps import config_of_branch, in_steps
 from emulators.runs.verdict import verdict_of
 from emulators.visualization.lookahead import build_current_result
 from tests.framework.command_line import ROOT

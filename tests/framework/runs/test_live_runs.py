@@ -11,7 +11,7 @@ from emulators.api.lectures import ClientRequest, Workload
 from emulators.api.scripts import RunConfig, UsageError, in_steps, run
 from emulators.course.declaration import Algorithm
 from emulators.course.workloads import load_workload
-from emulators.runs.stepping.run_in_steps import open_recording, save_recording
+from emulators.runs.run_in_steps import open_recording, save_recording
 from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.device_menu import build_request_offer, list_offers

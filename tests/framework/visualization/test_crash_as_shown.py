@@ -6,7 +6,7 @@ import pytest
 
 from emulators.base.usage_error import UsageError
 from emulators.runs.run import RunConfig, in_steps
-from emulators.runs.stepping.run_in_steps import open_recording, save_recording
+from emulators.runs.run_in_steps import open_recording, save_recording
 from emulators.visualization.annotation_search import iter_coming_steps
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.typed_actions import find_crash_step, perform_action

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from emulators.runs.run import in_steps
-from emulators.runs.stepping.run_in_steps import open_recording, save_recording
+from emulators.runs.run_in_steps import open_recording, save_recording
 from emulators.visualization.annotation_search import seek_annotation, seek_key_moment
 from emulators.visualization.lookahead import Lookahead, NoChange
 from emulators.visualization.sentences import to_plain_text

@@ -4,7 +4,7 @@ import pytest
 
 from emulators.events.model import is_step_event
 from emulators.runs.config import RunConfig
-from emulators.runs.stepping.run_in_steps import in_steps
+from emulators.runs.run_in_steps import in_steps
 from tests.framework.command_line import ROOT
 from tests.framework.website.page import PING_PONG, act, ask, do, playing, said, story
 
