@@ -65,7 +65,6 @@ def describe_last_iteration(values: ExpressionValues) -> str:
 
 
 def _find_last_quantified_comparison(values: ExpressionValues) -> ast.Compare | None:
-    """Return the comparison that was evaluated last inside a call of ``all`` or ``any``."""
     quantified_nodes: set[ast.AST] = set()
     for node in values.last_values:
         if called_name(node) in ("all", "any"):

@@ -111,7 +111,6 @@ class DependenceGraph(HistorySearch):
                     yield older
 
     def _find_enclosing_assignment(self, execution: Execution, name: str) -> Execution | None:
-        """Return the last assignment to a variable in an enclosing function, class or file."""
         call = execution.call.enclosing_call
         while call is not None:
             preceding = list_preceding(call.executions, execution.number)

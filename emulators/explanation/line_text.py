@@ -123,7 +123,6 @@ class _LineDescriber:
     # Results
 
     def _describe_loop(self) -> str:
-        """Say how often the body of a ``for`` loop ran."""
         iterations = self._execution.outcome
         if iterations is None:  # some iterations were not traced
             return ""
@@ -275,7 +274,6 @@ def _format_input(name: str, value: Any) -> str:
 
 
 def _get_right_side(statement: ast.AST | None) -> ast.AST | None:
-    """Return the expression that a statement assigns, returns or evaluates, if it has one."""
     value = getattr(statement, "value", None)
     return value if isinstance(value, ast.AST) else None
 

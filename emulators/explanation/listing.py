@@ -140,7 +140,6 @@ def _has_pending_write(history: TraceHistory, execution: Execution) -> bool:
 
 
 def _format_code(line: str) -> str:
-    """Prepare a line of source for display: without its comment, printable, and not too long."""
     code = _remove_comment(line).rstrip().expandtabs(_TAB_SIZE)
     return replace_unprintable(cut_text(code, _MAX_CODE_LENGTH))
 

@@ -117,7 +117,6 @@ def compose_notes(
 
 
 def _describe_unreceived_message(history: TraceHistory, criterion: SlicingCriterion) -> str | None:
-    """Return a note if the subject is a message that was never received."""
     send = criterion.traced_event
     if criterion.subject.kind != subjects.IGNORED or send is None or criterion.cause is not None:
         return None

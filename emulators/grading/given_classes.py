@@ -113,7 +113,6 @@ def _load_exercise(loader: Loader, file: Path, config: RunConfig) -> _LoadedExer
 
 
 def _find_global(modules: Iterable[ModuleType], name: str) -> object:
-    """Return the value of a name in the first module that has it, or None if none does."""
     for module in modules:
         if name in vars(module):
             return vars(module)[name]
@@ -188,7 +187,6 @@ def _snapshot_shared_namespaces() -> list[_NamespaceSnapshot]:
 
 
 def _was_patched(snapshot: _NamespaceSnapshot) -> bool:
-    """Return whether a module or class has lost, gained or replaced a member since a snapshot."""
     old_members = snapshot.members
     new_members = vars(snapshot.owner)
     if old_members.keys() - new_members.keys():

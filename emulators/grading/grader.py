@@ -395,7 +395,6 @@ def _mark_as_consequence(verdict: Verdict, cause: Verdict) -> Verdict:
 
 
 def _build_blocked_verdict(case: Case, cause: Verdict) -> Verdict:
-    """Return the verdict on a case that has nothing to check because of an earlier verdict."""
     if cause.outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
         verdict = Verdict(case, cause.outcome, cause.happened)
     else:

@@ -116,7 +116,6 @@ def write_seed(mutant: Mutant, seed: int, folder: Path | None = None) -> None:
 
 
 def _find_lecture_folder(lecture: int, mutants_folder: Path | None) -> Path:
-    """Return the folder with a lecture's mutants, inside `mutants_folder` or else in the course."""
     if mutants_folder is None:
         return current_course().mutants_folder(lecture)
     return mutants_folder / f"lecture{lecture}"

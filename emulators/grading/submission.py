@@ -447,7 +447,6 @@ class Submission(StudentProgram):
 
     @property
     def _recording_path(self) -> Path | None:
-        """The file for the failing run of the current case, or None if nothing is recorded."""
         if self.out is None or self.case is None:
             return None
         return self.out / build_recording_name(self.lecture, self.case.name)

@@ -400,7 +400,6 @@ class ColumnLayout:
     def _record_lane_event(
         self, row: int, event: EventRow, send_row: int | None, point: _LanePoint
     ) -> None:
-        """Record what an event that has been placed on a lane means for the later ones."""
         kind = event.kind
         position = point.position
         limits = self._limits

@@ -160,7 +160,6 @@ def _offer_move(step: Step, device: int, groups: Sequence[Sequence[int]]) -> Off
 
 
 def _offer_faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Offer]:
-    """Return the entries to crash, to restart, and to either pause or resume a device."""
     index = view.index
     stop_reason = _describe_stop(view)
     crash = Offer("Crash", f"crash {index}", refusal=stop_reason)

@@ -201,7 +201,6 @@ class EventIndex:
         return duplicate.start
 
     def _end_arrow(self, row: int, event: EventRow) -> None:
-        """Record that a message is received or lost, unless its send is not in the index."""
         arrow = self._arrow_by_message.get(event.message)
         if arrow is not None:
             arrow.end = row
@@ -248,7 +247,6 @@ class EventIndex:
             self.partitions.append(Span("partition", device=None, start=start, partition=partition))
 
     def _format_time(self, event: EventRow) -> str:
-        """Return the round of the newest event, or its time if the network is asynchronous."""
         if event.kind == "round":
             return f"round {_get_last_word(event.text)}"
         previous_time = self.times[-1] if self.times else ""
@@ -426,7 +424,6 @@ def _find_span_to_end(open_spans: Sequence[Span], kind: str, event: EventRow) ->
 
 
 def _continues_broadcast(previous_send: EventRow, send: EventRow) -> bool:
-    """Return whether a send repeats the message of the step before, for a different receiver."""
     return (
         send.step == previous_send.step + 1
         and send.source == previous_send.source

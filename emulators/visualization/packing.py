@@ -96,7 +96,6 @@ class _Packer:
         return type_index, fields
 
     def _intern(self, entry: str | tuple[Any, ...]) -> str:
-        """Return the reference to an entry of the pool, and add the entry if it is new."""
         reference = self._references_by_entry.get(entry)
         if reference is None:
             reference = _format_base_36(len(self.pool))
@@ -105,7 +104,6 @@ class _Packer:
         return reference
 
     def _register_type(self, cls: Any) -> _PackedType:
-        """Add a struct or a named tuple to the table of types."""
         field_names = cls.__match_args__
         read_fields: Callable[[Any], Iterable[Any]]
         if issubclass(cls, Struct):
@@ -176,7 +174,6 @@ def _build_object(
 
 
 def _decode(item: Any, earlier_values: Sequence[Any]) -> Any:
-    """Return the value of a packed item, which is a scalar or a reference to an earlier value."""
     if isinstance(item, str):
         return earlier_values[int(item, _BASE)]
     # (0, 1) and (0.0, 1.0) are equal and share an entry, so an integer may be stored as a float.

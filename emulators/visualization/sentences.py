@@ -229,7 +229,6 @@ def _describe_receivers(sends: Sequence[EventRow], device_count: int, names: Nam
 
 
 def _name_message_kind(send: EventRow) -> str:
-    """Return the first word of a message or else the name of its class, without "Message"."""
     first_word = re.match(r"[^\W\d]\w*", send.text)
     kind = first_word.group() if first_word else send.type
     if kind == "Message":

@@ -114,7 +114,6 @@ def _get_key_step(step: Step) -> int:
 
 
 def _read_values(view: DeviceView) -> list[str]:
-    """Return what the picture shows of a device: its annotations, or else its attributes."""
     if view.marks:
         return [describe_annotation_value(annotation) for annotation in view.marks]
     return [line.text for line in takewhile(lambda line: not line.is_function, view.state)]

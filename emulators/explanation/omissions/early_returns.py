@@ -108,7 +108,6 @@ def _list_suspects(history: TraceHistory, criteria: Sequence[SlicingCriterion]) 
 
 
 def _collect_named_devices(criteria: Sequence[SlicingCriterion]) -> set[int | None]:
-    """Return the devices that are subjects themselves."""
     all_subjects = [criterion.subject for criterion in criteria]
     return {subject.device for subject in all_subjects if subject.kind == subjects.DEVICE}
 
@@ -250,7 +249,6 @@ def _list_expected_classes(
 
 
 def _is_about_other_device(criteria: Sequence[SlicingCriterion], device: int) -> bool:
-    """Return whether a violation names a value, an event or a call of another device."""
     return any(
         criterion.subject.kind != subjects.DEVICE and criterion.subject.device not in (None, device)
         for criterion in criteria

@@ -133,7 +133,6 @@ def _asks_for_message(execution: Execution) -> bool:
 
 
 def _list_callees(execution: Execution) -> list[CallRecord]:
-    """Return the calls that an execution has made, if any of their statements were traced."""
     children = execution.children or ()
     return [child for child in children if isinstance(child, CallRecord) and child.executions]
 

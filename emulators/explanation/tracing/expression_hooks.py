@@ -190,7 +190,6 @@ class ExpressionRewriter:
         return self._rewrite_inside(node)
 
     def _rewrite_and_record(self, node: ast.expr) -> ast.expr:
-        """Return an expression with hooks that also records its own value."""
         rewritten_node = self._rewrite_inside(node)
         if isinstance(node, (ast.Constant, ast.Starred)):
             return rewritten_node
@@ -467,5 +466,4 @@ def _is_item_access(node: ast.AST) -> bool:
 
 
 def _contains_slice(key: ast.expr) -> bool:
-    """Return whether the key of an item contains a slice or a starred expression."""
     return any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(key))

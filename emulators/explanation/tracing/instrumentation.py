@@ -223,7 +223,6 @@ class _FileRewriter(ExpressionRewriter):
         return block
 
     def _list_statements_since(self, first_number: int) -> list[Statement]:
-        """Return the statements from a number on, apart from those of nested functions."""
         statements = self._function.statements[first_number:]
         return [statement for statement in statements if statement.function is self._function]
 
@@ -436,18 +435,15 @@ class _FileRewriter(ExpressionRewriter):
         return self._choose_statements(anchor, item, traced=[hook])
 
     def _make_end_of_iteration(self, anchor: ast.AST) -> ast.stmt:
-        """Return the hook that ends an iteration of the innermost loop."""
         first_line = self._loop_lines[0] if self._loop_lines else 0
         return self._make_hook_statement("end_iteration", anchor, first_line)
 
 
 def _is_docstring(node: ast.stmt) -> bool:
-    """Return whether a statement is a bare literal, as a docstring is."""
     return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
 
 def _must_come_first(node: ast.stmt) -> bool:
-    """Return whether a statement has to stay at the top of its file, before any hook."""
     is_future_import = isinstance(node, ast.ImportFrom) and node.module == "__future__"
     return is_future_import or _is_docstring(node)
 

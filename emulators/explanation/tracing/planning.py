@@ -208,7 +208,6 @@ def _add_short_stretches(
 
 
 def _find_blocks(ranges: Iterable[_TickRange]) -> set[int]:
-    """Return the numbers of the blocks that cover some ranges of ticks."""
     blocks: set[int] = set()
     for first_tick, last_tick in ranges:
         first_block = max(0, first_tick) // _BLOCK_TICKS

@@ -171,7 +171,6 @@ class SparseTracer(Tracer):
     # -- turning tracing on and off
 
     def _count_tick(self) -> None:
-        """Count the tick of an event or of a wait."""
         self.ticks += 1
         if self.ticks >= self._next_switch_tick:
             self._follow_plan()
@@ -206,7 +205,6 @@ class SparseTracer(Tracer):
             self._next_switch_tick = next_start
 
     def _begin_stretch(self, stretch: TickStretch) -> None:
-        """Start to trace a stretch, with a limit on its executions that suits its length."""
         self._stretch = stretch
         self._next_switch_tick = stretch.end
         allowance = _EXECUTIONS_PER_TICK * (stretch.end - stretch.start)
@@ -368,7 +366,6 @@ class SparseTracer(Tracer):
             super()._store_event(traced_event)
 
     def _store_receipt(self, receipt: Cause, envelope: RawEnvelope) -> None:
-        """Record the receipt of a message in a gap, and its original if it is a duplicate."""
         serial = envelope[SERIAL]
         self.receipts[serial] = receipt
         original_serial = get_original_serial(envelope)

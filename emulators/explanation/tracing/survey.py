@@ -164,7 +164,6 @@ class Survey(SparseTracer):
         self._next_switch_tick = self.ticks + _TICKS_BETWEEN_CHECKS
 
     def _has_run_endless_line(self) -> bool:
-        """Return whether the running task has executed the `endless_line` since the last check."""
         if self.endless_line is None:
             return False
         for key, tick in self._task_statements.items():
@@ -290,7 +289,6 @@ def _is_at_location(statement: Statement, location: SourceLocation) -> bool:
 
 
 def _is_defined_at(node: ast.AST, location: SourceLocation) -> bool:
-    """Return whether a location is the ``def`` line of a function, or one of its decorators."""
     if not isinstance(node, ast.FunctionDef) or node.name != location.function:
         return False
     decorator_lines = [decorator.lineno for decorator in node.decorator_list]

@@ -144,7 +144,6 @@ class ComputedValue(WatchedValue):
 
 
 def _is_custom_object(value: Any) -> bool:
-    """Return whether a value has attributes of its own, and is not a built-in collection."""
     if issubclass(type(value), (*CONTAINERS, tuple, frozenset)):
         return False
     return bool(variables_of(value))

@@ -39,7 +39,6 @@ def find_uncollected_cases(
 
 
 def _find_lost_cases(suite: ModuleType, collected: Sequence[Case]) -> Iterator[UncollectedCase]:
-    """Yield the cases that were created, but are not among the `collected` cases."""
     first_case_by_name: dict[str, Case] = {}
     for case in collected:
         first_case_by_name.setdefault(case.name, case)
@@ -52,7 +51,6 @@ def _find_lost_cases(suite: ModuleType, collected: Sequence[Case]) -> Iterator[U
 
 
 def _explain_lost_function(suite: ModuleType, name: str) -> str:
-    """Return why the function with this name is decorated with `case`, but is not collected."""
     if not name.startswith("test_"):
         return "the name of a case must begin with test_"
     decorated_names = [definition.function for definition in get_definitions(suite)]
@@ -96,7 +94,6 @@ def _find_decorator_candidates(source: str | bytes) -> list[tuple[str | None, as
 
 
 def _resolve_name(node: ast.expr, suite: ModuleType) -> Any:
-    """Return the value of a name or a dotted name in a suite, and None for any other expression."""
     if isinstance(node, ast.Attribute):
         owner = _resolve_name(node.value, suite)
         return getattr(owner, node.attr, None)

@@ -371,7 +371,6 @@ def _is_visible_in(module: ModuleType, name: str) -> bool:
 
 
 def _is_visible_to_methods(cls: type, name: str) -> bool:
-    """Return whether a global name exists for any method that a class defines or inherits."""
     for base in cls.__mro__:
         for member in vars(base).values():
             if name in getattr(member, "__globals__", ()):

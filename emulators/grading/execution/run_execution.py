@@ -179,7 +179,6 @@ def _simulate(
     repair: Repair | None,
     tracer: Tracer | None,
 ) -> Result:
-    """Show the devices to the recorder, the repair and the tracer, and then let them run."""
     emulator = prepared_run.emulator
     if recorder is not None:
         recorder.watch(emulator, config.declared_lecture.picture)
@@ -289,7 +288,6 @@ def _check_finished_run(
 
 
 def _add_story(run: GradedRun, runner: StoryRunner) -> None:
-    """Add the text and the findings of a story to the run that it has directed."""
     runner.conclude()
     violations = []
     for violation in run.violations:

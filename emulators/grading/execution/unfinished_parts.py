@@ -69,7 +69,6 @@ def raise_if_unfinished(
 
 
 def _list_todos(run: GradedRun, case: CurrentCase | None) -> list[_UnfinishedPart]:
-    """Return the calls of `todo` in a run that concern its case."""
     todos = []
     for event in run.trace.of("todo"):
         gist, file, line = event.subject

@@ -56,7 +56,6 @@ def _describe_warning(warning: Failure) -> str:
 
 
 def _find_device_failure(violation: Violation) -> Failure | None:
-    """Return the exception or endless loop that a violation reports, if it reports one."""
     if violation.property != NO_FAILURE_CHECK:
         return None
     for event in map(as_event, violation.events):
@@ -183,7 +182,6 @@ def _has_received_anything(device: int, run: GradedRun) -> bool:
 
 
 def _list_unread_messages(device: int, run: GradedRun) -> list[Event]:
-    """Return the send events of the messages to a device that were neither lost nor received."""
     finished = {event.envelope.original for event in run.trace.of("receive", "lose")}
     return [send for send in _list_sends_to(device, run) if send.envelope.original not in finished]
 

@@ -395,7 +395,6 @@ def _is_safety_violation(run: GradedRun) -> bool:
 
 
 def _has_same_mistake(other: GradedRun, failed_run: GradedRun) -> bool:
-    """Return whether another run has failed too, and first of all by the same mistake."""
     if not other.violations:
         return False
     return _build_signature(other.violations[0]) == _build_signature(failed_run.violations[0])
@@ -412,7 +411,6 @@ def _build_signature(violation: Violation) -> tuple[str, str]:
 
 
 def _get_headline(run: GradedRun) -> str | None:
-    """Return the reason of a run's first violation without any table below it, or None."""
     if not run.violations:
         return None
     first_line, _, _ = run.violations[0].reason.partition("\n")

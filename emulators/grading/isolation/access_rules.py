@@ -292,7 +292,6 @@ def list_spoiler_paths(course: Course) -> list[Path]:
 
 
 def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
-    """Return the folders of Python's standard library and of the installed packages."""
     install_paths = sysconfig.get_paths()
     folders: list[Path | str] = [sys.base_prefix]
     folders += [install_paths[name] for name in ("stdlib", "platstdlib", "purelib")]
@@ -307,7 +306,6 @@ def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
 
 
 def _list_data_paths(course: Course) -> list[Path]:
-    """Return the files and folders in which the lectures of a course have their data."""
     paths = []
     for lecture in course.valid_lectures():
         for pattern in lecture.data:
@@ -375,7 +373,6 @@ def is_reading(event: str, arguments: tuple[Any, ...]) -> bool:
 
 
 def _is_write_access(mode: str | None = None, flags: int | None = None) -> bool:
-    """Return whether the mode of `open` or the flags of `os.open` allow changing the file."""
     if mode and set(mode) & set("wax+"):
         return True
     if not flags:

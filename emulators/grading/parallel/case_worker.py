@@ -92,7 +92,6 @@ def grade_in_worker(case_name: str, earlier_verdicts: bytes) -> bytes:
 
 
 def _list_suite_globals(case: Case) -> list[tuple[str, Any]]:
-    """Return the names and values of the global variables in the file that defines a case."""
     variables = getattr(inspect.unwrap(case.function), "__globals__", {})
     return [(name, value) for name, value in variables.items() if not name.startswith("__")]
 

@@ -71,7 +71,6 @@ class ParallelGrader:
                     yield verdict
 
     def _fill_pool(self, pool: Pool) -> None:
-        """Submit cases until the pool is busy, or until no more cases can begin."""
         while len(self._cases_in_workers) < pool.capacity():
             case = self._choose_next_case()
             if case is None:
@@ -83,7 +82,6 @@ class ParallelGrader:
             self._cases_in_workers[future] = case
 
     def _pickle_earlier_verdicts(self, case: Case) -> bytes:
-        """Return the verdicts on which a case depends, in the form that a worker takes."""
         verdicts = self._grader.list_earlier_verdicts(case)
         return pickle_without_cases({verdict.case.name: verdict for verdict in verdicts})
 
@@ -102,7 +100,6 @@ class ParallelGrader:
             yield self._grader.known_verdicts.setdefault(case.name, verdict)
 
     def _grade_next_case_locally(self) -> Iterator[Verdict]:
-        """Grade the next case in this process, if one is left, and yield its verdict."""
         if case := self._choose_next_case():
             self._local_case = case
             verdict = self._grader.grade(case)
@@ -114,7 +111,6 @@ class ParallelGrader:
 
 
 def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
-    """Return the verdict on a case whose worker got stuck in an endless loop, or has died."""
     if loss.location is not None:
         return Verdict(
             case, Outcome.FAILED, str(loss), expected=case.sentence, hint=ENDLESS_LOOP_HINT
@@ -126,7 +122,6 @@ def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
 
 
 def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
-    """Return how many cases of a lecture may be tested at a time."""
     if _shares_files(lecture_number):
         return 1
     if requested_jobs:
@@ -136,7 +131,6 @@ def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
 
 
 def _shares_files(lecture_number: int) -> bool:
-    """Return whether a lecture, or any of its algorithms, declares that its devices share files."""
     lecture = current_course()[lecture_number]
     all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
     all_assumptions.append(lecture.assumes)

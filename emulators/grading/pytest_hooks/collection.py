@@ -216,7 +216,6 @@ def _create_external_suite_node(parent: pytest.Collector, file: Path) -> pytest.
 
 
 def _is_lecture_selected(config: pytest.Config, lecture: int) -> bool:
-    """Return whether ``--lecture`` names this lecture, or is not given."""
     selected_lecture = get_option(config, "--lecture")
     return selected_lecture is None or selected_lecture == lecture
 

@@ -137,7 +137,6 @@ def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation
 
 
 def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
-    """Return the grader that all tests of a suite share, and create it on first use."""
     graders = config.stash.setdefault(_GRADERS_KEY, {})
     if suite_file not in graders:
         graders[suite_file] = _create_grader(config, get_lecture_number(suite_file))
@@ -145,7 +144,6 @@ def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
 
 
 def _create_grader(config: pytest.Config, lecture: int) -> Grader:
-    """Return a grader for one lecture of the submission that pytest's options describe."""
     submission = Submission(
         lecture,
         get_exercises_folder(config),
@@ -256,7 +254,6 @@ def _fails_own_test(verdict: Verdict, grader: Grader, item: pytest.Item) -> bool
 
 
 def _summarize_failure(verdict: Verdict) -> str:
-    """Return in one line why a case did not pass."""
     first_line = get_headline(verdict)
     if verdict.outcome is Outcome.FAILED:
         return first_line

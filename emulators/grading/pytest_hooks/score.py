@@ -147,7 +147,6 @@ class ScorePlugin:
         yield from {grade["locate_offer"] for grade in grades if grade["locate_offer"]}
 
     def _add_total_to_junit(self, total: Report) -> None:
-        """Add the points and the number of unimplemented cases to the JUnit file, if any."""
         points = text_report.format_total(total)
         unimplemented_count = total.counts[Outcome.NOT_YET_IMPLEMENTED]
         # pytest has no public way to get its JUnit plugin, so we recognize it by this method.

@@ -130,7 +130,6 @@ class ClassOverview:
         return render_page(self._lecture, subtitle, self._render_header(), body)
 
     def _render_header(self) -> Iterator[str]:
-        """Yield how many students have each status, and how many grades should be checked."""
         counts = self._status_counts
         statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
         yield f"<p><strong>{' · '.join(statuses)}</strong></p>"
@@ -158,7 +157,6 @@ class ClassOverview:
     def _render_student_list(
         self, title: str, notes: list[_StudentNote], is_urgent: bool = False
     ) -> Iterator[str]:
-        """Yield a list of students under a title. A long list is folded, unless it is urgent."""
         if not notes:
             return
         is_open = is_urgent or len(notes) <= _MAX_UNFOLDED_NAMES
@@ -230,7 +228,6 @@ class ClassOverview:
         yield "</div></details>"
 
     def _render_members(self, group: FailureGroup) -> str:
-        """Return the names in a group, each with what sets that student's failure apart."""
         members = sorted(group.members)
         notes = [_StudentNote(member, group.describe_member(member)) for member in members]
         if not any(note.text for note in notes):
@@ -280,7 +277,6 @@ class ClassOverview:
 
 
 def _join_and_fold(items: list[str], separator: str) -> str:
-    """Join pieces of HTML, and fold away all but the first few."""
     visible_html = separator.join(items[:_MAX_UNFOLDED_NAMES])
     folded_items = items[_MAX_UNFOLDED_NAMES:]
     if not folded_items:
@@ -293,7 +289,6 @@ def _join_and_fold(items: list[str], separator: str) -> str:
 
 
 def _render_points(totals: list[float], cases: list[Case]) -> Iterator[str]:
-    """Yield the statistics of the students' totals, and their histogram."""
     if not totals:
         return
     max_points = sum(case.points for case in cases if not case.bonus)
@@ -378,5 +373,4 @@ def _render_case_row(case: Case, counts: Counter[Outcome]) -> str:
 
 
 def _list_columns(counts: Counter[Outcome]) -> list[int]:
-    """Return the number of students in each column of a case's row."""
     return [counts[outcome] for outcome in _TABLE_OUTCOMES]

@@ -133,7 +133,6 @@ def format_junit(report: Report) -> str:
 
 
 def _build_junit_case(verdict: Verdict, report: Report) -> ET.Element:
-    """Return the element of a case. Unless the case has passed, a child states its outcome."""
     case_element = ET.Element(
         "testcase",
         classname=f"lecture{report.submission.lecture}.{verdict.case.algorithm}",

@@ -112,7 +112,6 @@ class FailureGroup:
         return "\n".join(sentences)
 
     def _compose_opening(self) -> str:
-        """Return the first sentence of the comment, which names the kind of failure."""
         if self.sentence:
             return f"Your program fails the case “{self.sentence.rstrip('.')}”."
         if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
@@ -126,7 +125,6 @@ class FailureGroup:
 
 
 def _end_sentence(text: str) -> str:
-    """Add a full stop to a text, unless it already ends like a sentence."""
     text = text.rstrip(" :;,")
     return text if text.endswith((".", "?", "!")) else f"{text}."
 

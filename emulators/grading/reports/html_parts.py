@@ -107,7 +107,6 @@ def render_chain(evidence: Evidence | None) -> Iterator[str]:
 
 
 def _render_chain_line(line: str) -> str:
-    """Escape a line of an explanation, and make it bold if it is marked with an arrow."""
     is_marked = line.startswith((" > ", ">"))  # earlier releases stored it without the space
     return f"<b>{escape_text(line)}</b>" if is_marked else escape_text(line)
 

@@ -53,7 +53,6 @@ def serialize_report(report: Report) -> dict[str, Any]:
 
 
 def _count_outcomes(report: Report) -> dict[str, int]:
-    """Return the number of cases for each outcome that occurs."""
     counts = report.counts
     if Outcome.FAILED in counts:
         # Scripts written for earlier releases expect this key whenever a case has failed.

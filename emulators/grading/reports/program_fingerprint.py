@@ -116,7 +116,6 @@ def _walk_statements(scope: ast.Module | ast.ClassDef) -> Iterator[_Statement]:
 
 
 def _is_irrelevant(node: object) -> bool:
-    """Return whether a node is an import, a docstring or a bare type hint, or only prints."""
     if isinstance(node, ast.AnnAssign):
         return node.value is None
     if isinstance(node, (ast.Expr, ast.Pass)):
@@ -156,7 +155,6 @@ def _find_declared_fields(class_node: ast.ClassDef) -> set[str]:
 
 
 def _find_defined_names(statement: ast.stmt) -> set[str]:
-    """Return the names that a statement defines in its module or class."""
     if isinstance(statement, (*_FUNCTION_NODES, ast.ClassDef)):
         return {statement.name}
     return _find_assigned_variables(statement)

@@ -82,7 +82,6 @@ def render_student_page(
 
 
 def _render_missing_grade(report: Report, status: Status) -> Iterator[str]:
-    """Yield the paragraphs that tell a student why there is no grade yet."""
     if status is not Status.NEEDS_A_LOOK:
         yield "<p><strong>Not graded yet.</strong> Grading failed, through no fault of yours.</p>"
         return
@@ -92,7 +91,6 @@ def _render_missing_grade(report: Report, status: Status) -> Iterator[str]:
 
 
 def _render_points(report: Report, total: float, decision: str) -> Iterator[str]:
-    """Yield the student's points, with the instructor's `decision` about them if there is one."""
     if not decision:
         yield from _render_score(report, format_total(report))
         return
@@ -106,7 +104,6 @@ def _render_decision(decision: str) -> str:
 
 
 def _render_score(report: Report, points_text: str) -> Iterator[str]:
-    """Yield the bar of outcomes, and a line with the points and the number of cases."""
     counts = report.counts
     yield render_bar({outcome: counts[outcome] for outcome in Outcome})
     yield f"<p><strong>{points_text}</strong> · {format_outcome_counts(report)}</p>"
@@ -199,7 +196,6 @@ def _render_affected_cases(cause: Cause, preparation: str) -> Iterator[str]:
 
 
 def _render_case_fields(verdict: Verdict) -> str:
-    """Return a list that names the failed case, what it expected, the hint and the run."""
     fields = {"case": f"{_format_sentence(verdict)} ({format_case_points(verdict)})"}
     if verdict.expected != verdict.case.sentence:
         fields[EXPECTED_LABEL] = verdict.expected
@@ -230,7 +226,6 @@ def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str
 
 
 def _render_evidence(verdict: Verdict, preparation: str, is_player_open: bool) -> Iterator[str]:
-    """Yield the run that shows a failure, and any further details of the verdict."""
     if verdict.evidence is not None:
         yield from render_run(verdict.evidence, is_player_open, preparation)
     if verdict.details:

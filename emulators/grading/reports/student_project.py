@@ -135,14 +135,12 @@ class StudentProject:
         return self._format_command(arguments)
 
     def _format_window_command(self, evidence: Evidence) -> str:
-        """Return the command that opens a run's recording, or an empty string if it has none."""
         if evidence.recording is None:
             return ""
         recording = f"grading/{evidence.recording.name}"
         return self._format_command(["--replay", recording, *evidence.options, "--gui"])
 
     def _format_command(self, arguments: list[str]) -> str:
-        """Return the command line that starts the runner on the student's file."""
         if self._file_name != self._template_name:
             arguments = [*arguments, "--file", f"exercises/{self._file_name}"]
         quoted_arguments = " ".join(_quote(argument) for argument in arguments)

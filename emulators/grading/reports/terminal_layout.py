@@ -89,7 +89,6 @@ def format_failures_and_total(
 
 
 def _format_all_failures(failures: Sequence[Cause], stream: TextIO) -> Iterator[list[str]]:
-    """Yield a paragraph for each cause, and for each of its consequences that has failed."""
     for cause in failures:
         yield [*format_failure(cause.verdict, stream), *_count_more_cases(cause, repeated_count=0)]
         for verdict in cause.consequences:
@@ -171,7 +170,6 @@ def _format_outcome_sections(verdicts: Sequence[Verdict], stream: TextIO) -> Ite
 
 
 def _format_total(report: Report, stream: TextIO) -> Iterator[str]:
-    """Yield the summary line, and what qualifies it."""
     yield colorize(format_summary(report), "bold", stream)
     if missing_count := _count_unimplemented_required_cases(report):
         cases = format_quantity(missing_count, "required case")

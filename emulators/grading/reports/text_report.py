@@ -110,7 +110,6 @@ def format_case_line(verdict: Verdict, stream: TextIO, in_full: bool = False) ->
 
 
 def _shorten_for_terminal(sentence: str, stream: TextIO) -> str:
-    """Shorten a case's sentence to the rest of its line, if the stream is a terminal."""
     if not stream.isatty():
         return sentence
     indent = len(_SENTENCE_INDENT)
@@ -179,7 +178,6 @@ def _format_explanation(verdict: Verdict) -> Iterator[str]:
 
 
 def _is_expectation_evident(verdict: Verdict) -> bool:
-    """Return whether the case's sentence, or the steps to the failure, show what was expected."""
     if verdict.expected == verdict.case.sentence:
         return True
     return verdict.evidence is not None and has_chain(verdict.evidence.why)

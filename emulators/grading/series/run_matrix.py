@@ -91,7 +91,6 @@ def build_configs(
 
 
 def _validate_configs(configs: Sequence[RunConfig], options: Mapping[str, Any]) -> None:
-    """Raise or warn if the suite has asked for runs that make no sense."""
     if not configs:
         raise ValueError("there is no run: devices, seeds or types is empty")
     if "latency" in options and all(config.type == "sync" for config in configs):

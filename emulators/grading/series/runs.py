@@ -351,7 +351,6 @@ class Runs:
                     yield series.run_with_adversary(config, judgements), series
 
     def _bind_checks(self, judgements: Sequence[Judgement]) -> Callable[[RunConfig], GradedRun]:
-        """Return a function that performs one run, with the `judgements` and those of `always`."""
         return partial(self.run_with_adversary, judgements=(*judgements, *self.always))
 
     def _create_adversary(self, config: RunConfig) -> Adversary | None:

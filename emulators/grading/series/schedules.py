@@ -344,7 +344,6 @@ def _build_failure(
 
 
 def _build_evidence(counterexample: Counterexample, ending: StoryEnding | None) -> Evidence:
-    """Return the evidence for a counterexample, which the search has already recorded."""
     config = counterexample.config
     recording = counterexample.recording
     replay = format_recording_command(recording, config) if recording is not None else ""

@@ -101,7 +101,6 @@ def name_conditions(
 
 
 def _add_description(function: Predicate, description: str, keyword: str) -> Predicate:
-    """Return a wrapper of a function that has `description` as its docstring."""
     if not callable(function):
         raise TypeError(f"{keyword}: expected a function of the devices, not {function!r}")
     wrapper = partial(function)

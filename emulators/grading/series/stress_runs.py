@@ -85,7 +85,6 @@ class Stress:
             raise CouldNotRun(str(error)) from None
 
     def _build_models(self, checks: tuple[str, ...]) -> list[FailureModel]:
-        """Return the failure models, with runs that check exactly these properties."""
         return [
             replace(model, config=replace(model.config, checks=checks)) for model in self.models
         ]

@@ -222,7 +222,6 @@ def _may_be_due_to_program(error: BaseException) -> bool:
 
 
 def _belongs_to_program(value: object) -> bool:
-    """Return whether a value is a device, a message, or the module of an exercise file."""
     if isinstance(value, ModuleType):
         return value.__name__.startswith("exercises.")
     return isinstance(value, (Device, MessageStub))
@@ -232,7 +231,6 @@ def _belongs_to_program(value: object) -> bool:
 
 
 def _unwrap_error(error: Exception) -> BaseException:
-    """Return the exception that a property or an observer has raised, or else the error itself."""
     if isinstance(error, FrameworkFault) and error.is_in_observer:
         return error.failure.error or error
     if isinstance(error, PropertyMistake):
@@ -252,7 +250,6 @@ def _is_framework_bug(error: Exception) -> bool:
 
 
 def _has_passed_through_submission(error: BaseException, submission: Submission) -> bool:
-    """Return whether the traceback of an exception has a file that the student has handed in."""
     folder = submission.folder.resolve()
     for file in _list_traceback_files(error):
         if not file.is_relative_to(folder):
@@ -282,7 +279,6 @@ def list_suite_paths(case: Case) -> list[str]:
 
 
 def _find_defining_file(case: Case) -> str:
-    """Return the file of a case's function, or an empty string if the framework defines it."""
     code = getattr(case.function, "__code__", None)
     file = getattr(code, "co_filename", "")
     return "" if is_engine_file(file) else file

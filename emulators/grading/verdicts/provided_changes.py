@@ -66,7 +66,6 @@ def list_solution_edits(course: Course, lecture: int) -> list[str]:
 def _list_forbidden_changes(
     submission: Submission, cases: Iterable[Case], solution_edits: Collection[str] | None
 ) -> list[str]:
-    """Return the names of the provided parts that a submission has changed, but should not have."""
     lecture = submission.lecture
     file = submission.file
     provided = load_provided_code(lecture, file)

@@ -147,7 +147,6 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
 
 
 def _list_notes_on_pass(case: Case, submission: Submission) -> tuple[str, ...]:
-    """Return what the student should know although a case has passed."""
     sentence = case.sentence.strip().rstrip(".")
     notes = [f"“{sentence}” passed, but {caveat}" for caveat in submission.coverage.caveats]
     for warning in submission.coverage.activity.stored_methods:
@@ -223,7 +222,6 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
 
 
 def _is_case_hint_relevant(error: NotPassed) -> bool:
-    """Return whether the hint that the suite's author wrote for a case helps with this outcome."""
     if error.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
         return False
     if error.evidence:  # A run that shows the failure says more than a general hint.
@@ -285,7 +283,6 @@ def _is_sound(case: Case, submission: Submission) -> bool:
 
 
 def _is_passed_by_reference(case: Case, submission: Submission) -> bool:
-    """Return whether the reference solution passes a case, on the seeds of this submission."""
     if submission.sound_cases is not None:
         return case.name in submission.sound_cases
     course = current_course()

@@ -189,7 +189,6 @@ def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:
 
 
 def _find_control_point(line: ArrowLine) -> Point:
-    """Return the control point of the quadratic curve for an arrow that is an arc."""
     top = line.middle
     return Point(top.x, top.y - line.rise)
 

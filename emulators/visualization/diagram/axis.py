@@ -98,13 +98,11 @@ class ScrollingAxis:
         return min(self.max_first_column, current_column)
 
     def _find_columns_in_view(self) -> range:
-        """Return the columns that are at least partly between the left and the right edge."""
         first = position_to_column(self.x_to_position(self.left))
         last = math.floor(self.x_to_position(self.right))
         return range(first, min(self.column_count, last + 1))
 
     def _has_too_many_rows(self) -> bool:
-        """Return whether the view holds more events than can be drawn individually."""
         if self.column_width < _MIN_COLUMN_WIDTH:
             return True
         rows_by_column = self._layout.rows_by_column
@@ -257,7 +255,6 @@ class FittedAxis:
 
 
 def _limit_end_row(span: Span, row_count: int) -> int:
-    """Return the row in which a span ends, or `row_count` if it lasts beyond so many rows."""
     if span.end is None:
         return row_count
     return min(span.end, row_count)

@@ -73,7 +73,6 @@ def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
 
 
 def _list_lane_rows(visible: VisibleEvents, column: int) -> list[int]:
-    """Return the visible rows of a column whose events are drawn on a lane."""
     history = visible.history
     rows = set(visible.rows).intersection(history.columns.rows_by_column[column])
     events = history.rows
@@ -173,7 +172,6 @@ def _get_column_time(visible: VisibleEvents, column: int) -> str:
 
 
 def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:
-    """Yield an ellipsis between two headings if rounds without a column lie between them."""
     round_headings = [heading for heading in headings if _ROUND_HEADING.fullmatch(heading.text)]
     for before, after in pairwise(sorted(round_headings)):
         has_skipped_rounds = after.round_number - before.round_number > after.column - before.column

@@ -218,7 +218,6 @@ class EventLabeler:
     # -- other events
 
     def _label_partitions(self) -> None:
-        """Name the most recent partitions in view, the latest first."""
         recent_partitions = self._visible.partitions[-_MAX_NAMED_PARTITIONS:]
         for span in reversed(recent_partitions):
             self._label_partition(span)
@@ -277,7 +276,6 @@ class EventLabeler:
             self._labels.add(LabelRequest(name, style, combine_places(*finders)))
 
     def _label_crashes(self) -> None:
-        """Write "crashed" on the lane of each crashed device, unless another label says so."""
         grid = self._grid
         for span in self._visible.spans:
             if span.kind != "crashed" or self._has_crash_label(span.start):
@@ -291,7 +289,6 @@ class EventLabeler:
                 self._labels.add(label)
 
     def _has_crash_label(self, row: int) -> bool:
-        """Return whether a crash is already labeled, as part of a failure or as a user's action."""
         if row not in self._points:
             return False
         return row in self._visible.focus.guilty or self._events[row].by_person

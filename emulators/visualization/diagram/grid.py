@@ -124,7 +124,6 @@ class Grid:
             self.axis = FittedAxis(history, fitted_rows, extent)
 
     def _put_strip_at_bottom(self, text: str) -> None:
-        """Wrap the text of the strip, and reserve room for it below the lanes."""
         self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=3)
         if self.strip:
             reserved_height = LABEL_LINE_HEIGHT * len(self.strip) + _STRIP_EXTRA_HEIGHT
@@ -134,7 +133,6 @@ class Grid:
         self.strip_box = self._compute_strip_box(top=self.bottom + 0.25)
 
     def _put_strip_over_headings(self, text: str) -> None:
-        """Shorten the strip to one line, and let it take the place of the column headings."""
         self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=1)
         self.bottom = self.height - _BOTTOM_MARGIN
         self.strip_box = self._compute_strip_box(top=0.05)
@@ -145,7 +143,6 @@ class Grid:
         return Box(_STRIP_SIDE_MARGIN, top, width, height)
 
     def _spread_lanes(self) -> dict[int, float]:
-        """Return the y of each lane, evenly spaced and centered in the available height."""
         height = max(0.1, self.bottom - HEADING_HEIGHT)
         gap_count = len(self.lanes) - 1
         # Neither of the two margins is larger than a gap between lanes.

@@ -148,7 +148,6 @@ class LabelPlacer:
             )
 
     def _draw_leader(self, box: Box, anchor: Point, style: LabelStyle) -> None:
-        """Add a dotted line from the edge of a label to its anchor, if that is far away."""
         start = anchor.clamp_to(box)
         if math.dist(anchor, start) > _MIN_LEADER_LENGTH:
             end = anchor.move_towards(start, _LEADER_GAP)

@@ -94,7 +94,6 @@ def _split_into_phrases(text: str, max_width: float, bold: bool) -> list[str]:
 
 
 def _measure_lines(lines: Sequence[str], bold: bool) -> float:
-    """Return the width of the widest line."""
     return max(measure_text(line, bold) for line in lines)
 
 

@@ -107,7 +107,6 @@ class MessageLabeler:
     # -- texts and places
 
     def _format_message(self, line: ArrowLine) -> str:
-        """Return the text of a message. If it was altered in transit, give both versions."""
         sent_text = self._events[line.arrow.start].text
         if line.fate == RECEIVED and line.arrow.end is not None:
             received_text = self._events[line.arrow.end].text
@@ -299,7 +298,6 @@ class MessageLabeler:
     def _build_optional_label(
         self, text: str, style: LabelStyle, places: PlaceFinder
     ) -> LabelRequest:
-        """Return a label that is left out unless it finds a cheap place."""
         max_covering_cost = math.inf if self._grid.is_fitted else _MAX_OPTIONAL_COVERING_COST
         return LabelRequest(
             text, style, places, max_cost=MAX_COST_IF_OPTIONAL, max_covering_cost=max_covering_cost
@@ -317,7 +315,6 @@ def _group_into_fans(lines: Sequence[ArrowLine], positions: Sequence[float]) -> 
 
 
 def _is_visible_broadcast(fan: _Fan) -> bool:
-    """Return whether a fan has several arrows, and the point that they leave is in view."""
     return len(fan) > 1 and fan[0].has_tail
 
 

@@ -95,7 +95,6 @@ class VisibleEvents:
         return sorted(row for row in rows if axis.is_in_view(row))
 
     def _select_spans(self) -> None:
-        """Collect the spans, partitions and operations that overlap the rows in view."""
         axis = self.grid.axis
         if axis.is_dense:
             first_row = self.history.columns.get_first_row(axis.columns[0])

@@ -200,12 +200,10 @@ def _has_changed_variable(start: BatchCheckpoint, end: BatchCheckpoint) -> bool:
 
 
 def _involves_message(node: StateNode | None) -> bool:
-    """Return whether a value is a message, or contains one."""
     return node is not None and (node.kind == MESSAGE or _contains_message(node))
 
 
 def _contains_message(node: StateNode | None) -> bool:
-    """Return whether a value has a message among its parts, at any depth."""
     return node is not None and any(_involves_message(part) for part in node.parts.values())
 
 

@@ -230,7 +230,6 @@ class BatchNarrator:
         return draft._replace(events=events, dequeued_messages=dequeued_messages)
 
     def _build_queued_rows(self, indices: Iterable[int]) -> list[EventRow]:
-        """Return rows for some of the messages that were queued when the batch began."""
         messages = [self._batch.queued_messages[index].message for index in indices]
         return [self._row_builder.build_stored_message_row(message) for message in messages]
 
@@ -368,7 +367,6 @@ def _find_gap_start(
 
 
 def _find_step_event(step: Step, draft: HeadlineDraft) -> EventRow:
-    """Return the send or the receipt that a step is about."""
     return next(event for event in draft.events if event.row == step.event)
 
 

@@ -149,7 +149,6 @@ class BatchTracker:
     # -- what the tracer reports
 
     def _on_message_switch(self, cause: Cause | None, execution: Execution | None) -> None:
-        """Tell the current batch that the tracer has seen its device turn to another message."""
         if self.current is not None:
             with self._tracer.paused():
                 self.current.switch_message(cause, execution, len(self._tracer.executions))
@@ -161,7 +160,6 @@ class BatchTracker:
     # -- snapshots for the checkpoints
 
     def _get_last_scene(self, device: int, flags: Iterable[str], row_count: int) -> SceneSnapshot:
-        """Return a device and its surroundings as they were last shown."""
         snapshot = self._scene.get_last_snapshot(device)
         return SceneSnapshot(snapshot, frozenset(flags), row_count, self._scene.surroundings)
 
@@ -175,7 +173,6 @@ class BatchTracker:
     def _complete_snapshot(
         self, device: int, snapshot: DeviceSnapshot, row_count: int
     ) -> SceneSnapshot:
-        """Combine the snapshot of a device with its current flags and surroundings."""
         flags = frozenset(self._scene.flags[device])
         surroundings = self._scene.read_surroundings(
             self._row_builder.miners, self._row_builder.sent_blocks

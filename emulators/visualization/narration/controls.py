@@ -131,7 +131,6 @@ class ControlTracker:
         return self._refusal_finder.find_refusals(views, self._suggestions)
 
     def _suggest_requests(self) -> SuggestionsByDevice:
-        """Return the requests of each device, with the values that its menu should suggest."""
         workload = self._run.workload()
         times_requested = Counter(self._run.requested_names)
         suggestions: dict[int, list[SuggestedRequest]] = {}
@@ -263,7 +262,6 @@ class RefusalFinder:
         return self._last_refusals
 
     def _get_refused_requests(self, view: DeviceView) -> list[Refusal]:
-        """Return the requests that a device refuses, asking it only if its view has changed."""
         cached = self._cache_by_device.get(view.index)
         if cached is None or cached.view is not view:
             refusals = self._find_refused_requests(view.index, uncounted_steps=0)

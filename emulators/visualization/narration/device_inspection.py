@@ -162,7 +162,6 @@ class DeviceInspector:
         return _NO_APPEARANCE if appearance is None else appearance
 
     def _read_state(self, device: Any, stacks: FramesByTask) -> StateNode:
-        """Return the state of a device, with the local variables of the files that are shown."""
         shown_stacks = {
             task: [frame for frame in frames if self.is_shown(frame.f_code.co_filename)]
             for task, frames in stacks.items()

@@ -155,7 +155,6 @@ def _get_visible_features(view: DeviceView) -> tuple[object, ...]:
 
 
 def _get_attribute_lines(view: DeviceView) -> tuple[StateLine, ...]:
-    """Return the lines of a device's state up to its first running function."""
     for index, line in enumerate(view.state):
         if line.is_function:
             return view.state[:index]

@@ -91,7 +91,6 @@ def describe_broadcast(draft: HeadlineDraft) -> Sentence:
 
 
 def _append_reason(sentence: Sentence, reason: str, names: Names) -> Sentence:
-    """Add a reason after a colon, or after "because" if the sentence already has a colon."""
     if not reason:
         return sentence
     has_colon = any(":" in part.text for part in sentence)
@@ -195,7 +194,6 @@ def _describe_new_value(key: str, annotation: Mark, names: Names) -> Part | None
 
 
 def _matches_annotation(pattern: str, annotation: Mark) -> bool:
-    """Return whether a pattern fits the name of an annotation, or is the text of a role."""
     is_that_role = annotation.kind == "role" and annotation.text == pattern
     return is_that_role or fnmatchcase(annotation.name, pattern)
 

@@ -193,7 +193,6 @@ def _is_implied_by(event: EventRow, main_event: EventRow) -> bool:
 
 
 def _is_automatic_loss(event: EventRow) -> bool:
-    """Return whether a message is lost without the user having dropped it."""
     return event.kind == "lose" and not event.by_person
 
 

@@ -143,7 +143,6 @@ class KeyMomentTracker:
         self._call_lecture(partial(self._record_key_moments, device, turn))
 
     def _record_key_moments(self, index: int, turn: _OpenTurn) -> None:
-        """Ask the lecture for the key moments in a device's finished turn, and store them."""
         assert self._finder is not None
         device = self._run.ports[index].device
         before = self._state_by_device[index]

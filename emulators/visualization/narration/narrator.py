@@ -322,7 +322,6 @@ class Narrator(Observer, ProgramRewriter):
         self.key_moments.note_event(event, number)
 
     def _advance_step(self, event: RawEvent) -> None:
-        """Close the open step and count the next one, which an event begins."""
         kind, _, device, _ = event
         is_same_device = self._open_step is not None and self._open_step.event.device == device
         self._close_step(is_followed_by_send=kind == "send" and is_same_device)
@@ -355,7 +354,6 @@ class Narrator(Observer, ProgramRewriter):
             self._handling.finish_batch()
 
     def _get_current_step(self) -> int:
-        """Return the step to which an event belongs now: the open one, or else the next."""
         return self.step_count if self._open_step is not None else self.step_count + 1
 
     def _after_task(self, item: Resumable | None) -> None:
@@ -412,7 +410,6 @@ class Narrator(Observer, ProgramRewriter):
     # -- steps
 
     def _begin_step(self, row: EventRow, frames: list[FrameType]) -> OpenStep:
-        """Return the new open step for an event, at which the program has these `frames`."""
         number = self.step_count
         device = row.device
         previous_row = None if device is None else self._last_row_by_device.get(device)
@@ -499,14 +496,12 @@ class Narrator(Observer, ProgramRewriter):
         return DetailLevel.NAMES
 
     def _revise_step(self, step: Step, draft: HeadlineDraft) -> None:
-        """Store a new version of a step, with the sentences of a revised draft."""
         draft = draft._replace(may_name_attributes=self.names_attributes)
         headline, aside = compose_headline(draft)
         self.steps[step.number] = replace(step, sentence=headline, above=aside)
 
 
 def _find_line_in_file(frames: Iterable[FrameType], file: str) -> int:
-    """Return the line of the first frame that runs code of a file, or 0 if none does."""
     for frame in frames:
         if frame.f_code.co_filename == file:
             return frame.f_lineno

@@ -57,7 +57,6 @@ def format_reason(facts: Sequence[Fact], device: int, layout: LectureLayout) -> 
 
 
 def _find_declared_sentence(fact: Fact, device: int, layout: LectureLayout) -> str | None:
-    """Return the lecture's sentence for a fact, or None if it has none."""
     claim = _LEADING_UNDERSCORES.sub("", fact.claim)
     for pattern, wording in layout.picture.reasons.items():
         if not _compile_pattern(pattern).fullmatch(claim):

@@ -250,7 +250,6 @@ class ReasonFinder:
         return bool(self._get_effects_of_skipped_code(test)) and not acts_now
 
     def _skips_send(self, test: Execution) -> bool:
-        """Return whether the branch that a test has not taken could have sent a message."""
         return not _SEND_EFFECTS.isdisjoint(self._get_effects_of_skipped_code(test))
 
     def _get_effects_of_skipped_code(self, test: Execution) -> frozenset[str]:
@@ -398,7 +397,6 @@ def _is_destination_filter(condition: Statement) -> bool:
 
 
 def _find_assigned_variables(statement: Statement) -> set[str]:
-    """Return the variables that a statement assigns, including those assigned with ``:=``."""
     variables = set(statement.bound_names)
     for root in statement.nodes:
         for node in ast.walk(root):
@@ -411,7 +409,6 @@ def _find_assigned_variables(statement: Statement) -> set[str]:
 
 
 def _find_writes_read_by(execution: Execution, cause: Cause) -> list[Write]:
-    """Return the writes that an execution has read and that were made in handling a message."""
     return [
         write
         for _, write in execution.reads

@@ -306,21 +306,18 @@ class ReceiveBatch:
         self.checkpoints.append(checkpoint)
 
     def _get_indices(self, causes: Iterable[Cause]) -> MessageIndices:
-        """Return the positions of some messages in the batch, ignoring those that are not in it."""
         indices = self._index_by_cause
         return frozenset(indices[cause] for cause in causes if cause in indices)
 
     # -- stored messages
 
     def _search_collections(self) -> dict[int, StoredMessage]:
-        """Return the messages in the collections of the device and of its running functions."""
         values = list(variables_of(self._device).values())
         for frame in self._frames:
             values.extend(local_variables(frame).values())
         return find_stored_messages(values)
 
     def _find_stored_indices(self) -> MessageIndices:
-        """Return the messages of this batch that are in a collection now."""
         stored = self._search_collections()
         return frozenset(
             index for cause, index in self._index_by_cause.items() if id(cause.message) in stored

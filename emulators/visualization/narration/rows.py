@@ -127,7 +127,6 @@ class EventRowBuilder:
     def _build_operation_row(
         self, event: RawEvent, device: int | None, step: int, line: int
     ) -> EventRow:
-        """Return the row for the invocation of an operation, or for its response or refusal."""
         kind, time, _, subject = event
         if kind == "invoke":
             self._last_invocation_by_client[device] = subject
@@ -162,7 +161,6 @@ class EventRowBuilder:
     def _build_message_row(
         self, event: RawEvent, device: int | None, step: int, line: int
     ) -> EventRow:
-        """Return the row for an event of a message, such as its send, its receipt or its loss."""
         kind, time, _, envelope = event
         serial = envelope[SERIAL]
         # A message that is corrupted keeps its serial number, but gets new content.
@@ -260,7 +258,6 @@ def _is_caused_by_user(kind: str, subject: Any, is_user_acting: bool) -> bool:
 
 
 def _to_device_index(destination: object) -> int | None:
-    """Return the destination of a message as an integer, or None if it is no whole number."""
     if isinstance(destination, int):
         return int(destination)  # A `bool` or an `IntEnum` becomes a plain number.
     if isinstance(destination, float) and destination.is_integer():

@@ -152,7 +152,6 @@ class Scene:
         self._snapshots[index] = snapshot
 
     def _move_to_failure(self, index: int, snapshot: DeviceSnapshot) -> DeviceSnapshot:
-        """If a device has failed, return its snapshot with the line of the failure as its place."""
         if "failed" not in self.flags[index]:
             return snapshot
         failures = [failure for failure in self._run.failures if failure.device == index]
@@ -286,7 +285,6 @@ class Scene:
 
 
 def _get_main_frames(port: Port) -> list[FrameType]:
-    """Return the program's frames in the suspended main thread of a device."""
     if port.main_task is None or port.main_task.coroutine is None:
         return []
     return select_program_frames(port.main_task.coroutine.frames())

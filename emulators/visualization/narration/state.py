@@ -175,7 +175,6 @@ def _select_last_entries(collection: StateNode, keys: list[Any]) -> list[Any]:
 
 
 def _format_route(node: StateNode) -> str:
-    """Return the sender and the destination that follow a message. Other values have none."""
     if node.kind != MESSAGE:
         return ""
     source = node.parts["source"].text

@@ -128,7 +128,6 @@ def _count_common_prefix(old_entries: list[_ListEntry], new_entries: list[_ListE
 
 
 def _is_different(before: StateNode, now: StateNode) -> bool:
-    """Return whether two nodes differ in their text or in any of their parts."""
     if before is now:
         return False
     if before.text != now.text:

@@ -139,7 +139,6 @@ class DeviceStateReader:
         return state
 
     def _read_call(self, call: _RunningCall, previous: StateNode) -> StateNode:
-        """Return the node of a running function, with its local variables as its parts."""
         variables = call.variables
         if id(variables.get("self")) in self._attribute_name_by_id:
             variables.pop("self", None)  # The object is already shown as an attribute.
@@ -209,7 +208,6 @@ class DeviceStateReader:
     def _read_composite(
         self, name: Any, value: Any, depth: int, budget: int, previous: StateNode
     ) -> StateNode:
-        """Return the node of a collection, an object or a message, together with its parts."""
         value_type = type(value)
         kind = self._get_node_kind(value_type)
         size, keys, values = self._list_entries(kind, value, limit=min(budget, _MAX_ENTRIES))
@@ -353,7 +351,6 @@ def _is_queue_class(cls: type) -> bool:
 
 
 def _inherits_foreign_repr(cls: type) -> bool:
-    """Return whether a base class from outside the engine, other than `object`, has a `repr`."""
     return any(
         base is not object and "__repr__" in vars(base) and author_of(base) != ENGINE_AUTHOR
         for base in cls.__mro__
@@ -414,7 +411,6 @@ def _sort_members(members: list[Any]) -> list[Any]:
 
 
 def _are_same_nodes(parts: Mapping[Any, StateNode], others: Mapping[Any, StateNode]) -> bool:
-    """Return whether two values have the very same nodes as their parts, in the same order."""
     return len(parts) == len(others) and _are_same(parts.values(), others.values())
 
 

@@ -224,7 +224,6 @@ class StepBuilder:
         )
 
     def _format_time(self, event: EventRow) -> str:
-        """Return the current round in a synchronous run, and otherwise the time of an event."""
         if self._run.in_rounds:
             return f"round {self._run.number_of_rounds}"
         return f"{seconds(event.time):.3f} s"
@@ -241,7 +240,6 @@ def _compose_sentences(number: int, draft: HeadlineDraft) -> tuple[Sentence, Sen
 
 
 def _build_broadcast(draft: HeadlineDraft) -> Broadcast | None:
-    """Return the broadcast so far that a step belongs to, or None."""
     series = draft.send_series
     if not series.is_broadcast:
         return None

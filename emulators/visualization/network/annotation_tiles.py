@@ -79,7 +79,6 @@ def make_clickable(tile: Tile, annotation: Mark) -> Tile:
 
 
 def _draw_name_and_value(annotation: Mark, width: float, context: AnnotationContext) -> Rows:
-    """Draw the name of an annotation followed by its value. A role needs no name."""
     if annotation.kind == "role":
         return draw_annotation_value(annotation, width, context)
     name = "holds" if annotation.kind == "holds" else annotation.name
@@ -130,7 +129,6 @@ def choose_role_fill(role: Mark) -> str:
 
 
 def _format_value(annotation: Mark, context: AnnotationContext) -> str:
-    """Return the text for a value, a held item or a pointer. It is a dash if there is none."""
     if annotation.kind == "points":
         labels = dict(enumerate(context.labels))
         targets = ", ".join(labels.get(index, str(index)) for index in annotation.numbers)
@@ -186,7 +184,6 @@ def _draw_progress_bar(count: int, total: int, max_width: float) -> Tile:
 
 
 def _draw_pips(count: int, total: int, max_width: float) -> Tile:
-    """Draw `total` small boxes in a line, of which the first `count` are filled."""
     pip_width = round(min(_MAX_PIP_WIDTH, max_width / total - _PIP_ALLOWANCE), 2)
     tiles = []
     for index in range(total):

@@ -200,7 +200,6 @@ class BoardBuilder:
 
 
 def _list_offending_devices(step: Step) -> tuple[int, ...]:
-    """Return the devices that are blamed for the failure, if the step focuses on one."""
     if step.failure is None or not step.is_focused:
         return ()
     return tuple(device for device in step.failure.devices if 0 <= device < len(step.devices))
@@ -221,7 +220,6 @@ def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
 
 
 def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
-    """Group the logs, queues and sets of all devices by their names."""
     annotations_by_name: dict[str, list[Mark]] = {}
     for view in views:
         for annotation in view.marks:
@@ -234,7 +232,6 @@ def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
 
 
 def _draw_legend(annotations_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Tile, ...]:
-    """Draw the legend for the first log among some annotations, or nothing if none is a log."""
     for namesakes in annotations_by_name.values():
         for annotation in namesakes:
             if is_log(annotation):
@@ -259,7 +256,6 @@ def _draw_partition_name(step: Step, labels: Sequence[str]) -> Tile | None:
 
 @lru_cache(maxsize=256)
 def _draw_transit_notes(message_count: int) -> tuple[Tile, ...]:
-    """Draw a note that says how many messages are in transit, or nothing if none is."""
     if message_count == 0:
         return ()
     text = draw_text(f"{message_count} in transit", "muted")
@@ -351,7 +347,6 @@ class _CardCache:
 
 
 def _find_majority_kind(views: Sequence[DeviceView]) -> str | None:
-    """Return the kind, such as ``server``, that more than half of the devices have, if any."""
     counts = Counter(get_device_kind(view) for view in views)
     for kind, count in counts.items():
         if count > len(views) / 2:
@@ -385,7 +380,6 @@ def _build_face(
 
 
 def _is_drawn_as_arrow(annotation: Mark, owner: int) -> bool:
-    """Return whether an annotation is a pointer, unless it points only at its own device."""
     return annotation.kind == "points" and annotation.numbers != (owner,)
 
 

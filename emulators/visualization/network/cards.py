@@ -148,7 +148,6 @@ def draw_variants(
 
 
 def _select_for_small_network(kinds: Sequence[str]) -> list[int]:
-    """Return the indices of all entries of a card, except for the values after the first few."""
     value_indices = [index for index, kind in enumerate(kinds) if kind == "values"]
     surplus_indices = value_indices[_MAX_BACKGROUND_VALUES:]
     return [index for index in range(len(kinds)) if index not in surplus_indices]

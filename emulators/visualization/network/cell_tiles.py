@@ -267,7 +267,6 @@ def _draw_cell_box(
 def _draw_cell_background(
     width: float, height: float, color: str, is_final: bool
 ) -> tuple[Shape, Shape]:
-    """Return the fill and the outline of a cell."""
     bounds = (0, 0, width, height)
     opacity = 1.0 if is_final else _PENDING_OPACITY
     fill = make_box(bounds, corner_radius=0.15, fill=color, opacity=opacity)

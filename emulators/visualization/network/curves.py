@@ -164,7 +164,6 @@ class CurveFinder:
         return Curve(start, middle, end)
 
     def _make_loop(self, center: Point) -> Curve:
-        """Return a curve that leaves a disc and returns to it."""
         ray = self._make_ray(center)
         ahead = _LOOP_START * self._end_distance
         aside = _LOOP_HALF_WIDTH * self._end_distance

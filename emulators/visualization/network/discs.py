@@ -142,7 +142,6 @@ def _choose_outline_color(view: DeviceView) -> str:
 
 
 def _draw_body(shape_name: str, radius: float, style: _DiscStyle) -> Shape:
-    """Draw the polygon that a device has chosen as its shape, or else a circle."""
     polygon_radius = _POLYGON_SCALE * radius / get_outline_scale(shape_name)
     corners = compute_corners(shape_name, ORIGIN, polygon_radius)
     circle = Shape(
@@ -170,7 +169,6 @@ def _draw_horns(radius: float) -> list[Shape]:
 
 
 def _draw_failure_sign(center: Point) -> list[Shape]:
-    """Draw a small red disc with a cross."""
     background = Shape("disc", (*center, _FAILURE_SIGN_RADIUS), ink="surface", fill="bad")
     return [background, *_draw_cross(center, half_size=0.22, ink="on_color", line_width=0.15)]
 

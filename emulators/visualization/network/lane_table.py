@@ -103,7 +103,6 @@ def measure_comfortable_height(board: LaneBoard) -> float:
 
 
 def _measure_width(board: LaneBoard, table: Table) -> float:
-    """Return the width of a table with its discs, or that of the score if that is wider."""
     strip_width, _ = table.size
     table_width = _measure_disc_column(board) + strip_width
     score_width = board.least_width + _SCORE_PADDING
@@ -178,7 +177,6 @@ class LaneTable(DevicePicture):
         return NOBODY
 
     def _compute_row_box(self, device: int) -> Box:
-        """Return the box around the disc and the annotations of a device."""
         _, strip_height = self._table.size
         content_height = max(strip_height, 2 * self.radius + _SELECTION_DISC_PADDING)
         height = min(self._pitch, content_height + _SELECTION_PADDING)
@@ -223,7 +221,6 @@ class LaneTable(DevicePicture):
         return pitch
 
     def _put_headings(self) -> None:
-        """Put the line of headings, and the band that marks a conflict of logs if there is one."""
         table = self._table
         self._sheet.put(table.legend, self._table_left, _HEADINGS_TOP)
         if table.band:

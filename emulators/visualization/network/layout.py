@@ -322,7 +322,6 @@ class NetworkPicture(DevicePicture):
         return self.radius != self._stage.radius
 
     def _put_disc(self, device: int) -> None:
-        """Put the disc or dot of a device, with a ring around it if it has to stand out."""
         center = self.centers[device]
         radius = self._drawn_radius
         shapes: Sequence[Shape]

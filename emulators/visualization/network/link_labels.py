@@ -277,7 +277,6 @@ def _bulges_left(curve: Curve) -> bool:
 
 
 def _compute_leader(anchor: Point, box: Box) -> Segment:
-    """Return the shortest line from a point to just inside a box."""
     return anchor, anchor.clamp_to(box.inflate(-_LEADER_OVERLAP))
 
 

@@ -205,7 +205,6 @@ class LinkLayout:
                 self._labeler.put_current_pill(pill, spot)
 
     def _stop_at_border(self, message: Link) -> Link:
-        """If a message is lost between two groups of a partition, make it end at their border."""
         if message.head != "cross":
             return message
         share = self._curves.find_border_crossing(message.source, message.destination)
@@ -291,7 +290,6 @@ def _compute_queue_share(flights_ahead: int) -> float:
 
 
 def _choose_head_size(link: Link, shaft: Curve) -> float:
-    """Return the size of an arrowhead, which is smaller on a very short arrow."""
     usual_size = _SOLID_HEAD_SIZE if link.head == "solid" else _OPEN_HEAD_SIZE
     return min(usual_size, _MIN_HEAD_SIZE + math.dist(shaft.control, shaft.end) / 2)
 

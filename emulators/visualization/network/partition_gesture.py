@@ -137,7 +137,6 @@ def draw_preview(
 
 
 def _draw_caption(caption: str, pointer: Point, frame: Box) -> list[Shape]:
-    """Draw a red text in a box above the mouse pointer, but within the frame."""
     text = fit_text(caption, frame.width - _CAPTION_PADDING, bold=True)
     width = measure_text(text, bold=True) + _CAPTION_PADDING
     box = Box(pointer.x - width / 2, pointer.y - _CAPTION_RISE, width, _CAPTION_HEIGHT)

@@ -56,7 +56,6 @@ def draw_border(start: Point, end: Point) -> Shape:
 
 
 def _iter_edges(cell: Sequence[_Corner]) -> Iterator[tuple[_Corner, _Corner]]:
-    """Yield each corner of a polygon with the next one, and the last with the first."""
     for index, corner in enumerate(cell):
         yield corner, cell[(index + 1) % len(cell)]
 

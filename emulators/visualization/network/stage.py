@@ -82,7 +82,6 @@ def find_line_direction(network: Network, device_count: int) -> LineDirection | 
 
 
 def _get_places(network: Network, device_count: int) -> Positions:
-    """Return the positions in the network, or a circle if it does not have one for each device."""
     if len(network.places) == device_count:
         return network.places
     return tuple(circle(device_count))
@@ -111,7 +110,6 @@ def build_stage(network: Network, labels: tuple[str, ...]) -> Stage:
 
 
 def _choose_radius(labels: Sequence[str], direction: LineDirection | None) -> float:
-    """Return the radius of the discs: smaller for many devices, and larger for long labels."""
     if len(labels) > MAX_MEDIUM_NETWORK:
         usual_radius = _CROWD_RADIUS
     elif len(labels) > MAX_SMALL_NETWORK:

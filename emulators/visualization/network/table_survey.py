@@ -290,7 +290,6 @@ def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthD
 
 
 def _estimate_cell_width(annotation: Mark, lines: int, expects_growth: bool) -> float:
-    """Return the width of an annotation's widest cell, or a guess if it has no cells yet."""
     if not annotation.cells:
         return _TYPICAL_LOG_CELL_WIDTH if expects_growth and is_log(annotation) else MIN_CELL_WIDTH
     if lines == 1:

@@ -129,7 +129,6 @@ class Traffic:
         return pieces
 
     def _find_free_box(self, candidates: Sequence[Box], label_boxes: Sequence[Box]) -> Box | None:
-        """Return the first candidate that covers neither the picture nor another label."""
         for box in candidates:
             if self._picture.is_free(box) and not any(box.overlaps(other) for other in label_boxes):
                 return box
@@ -165,7 +164,6 @@ def _draw_message(event: EventRow, curve: Curve, share: float, ink: str) -> Piec
 
 
 def _draw_triangle(position: Point, target: Point, ink: str) -> Shape:
-    """Draw the sign of a message at a position, pointing toward `target`."""
     tip = position.move_towards(target, distance=0.7)
     corners = compute_arrow_head(tip, position, _SIGN_SIZE)
     return Shape("polygon", flatten_points(corners), ink="surface", fill=ink, width=0.06)
@@ -177,7 +175,6 @@ def _draw_label(text: str, box: Box, ink: str) -> Piece:
 
 
 def _draw_legend_entry(text: str, box: Box, ink: str) -> Piece:
-    """Draw the sign of a message at the left of a box, and its text in the rest."""
     x, y = box.center
     sign_position = Point(x - box.width / 2 + _LEGEND_SIGN_WIDTH / 2, y)
     sign = _draw_triangle(sign_position, box.center, ink)

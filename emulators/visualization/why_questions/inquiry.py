@@ -58,7 +58,6 @@ class Inquiry:
 
     @property
     def _step(self) -> Step:
-        """The step that the questions are about."""
         position = self._stepper.position if self._position is None else self._position
         return self._describe_step(position)
 
@@ -131,7 +130,6 @@ def explain_subject(
 
 
 def _read_annotation(picture: Picture, name: object, device: Any) -> str | None:
-    """Return the text of a device's annotation with this name, or None if it has none."""
     scheduler = active_scheduler()
     isolation = beside_run(scheduler) if scheduler else nullcontext()
     with isolation, only_reading(device):

@@ -143,7 +143,6 @@ def _find_annotations_and_message_types(
 
 
 def _name_message(event: EventRow) -> str:
-    """Return the first word of a message as it is drawn, or else the name of its class."""
     first_word = re.match(r"[^\W\d]\w*", event.text)
     return first_word[0] if event.type and first_word else event.type
 

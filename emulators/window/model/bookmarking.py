@@ -118,7 +118,6 @@ class BookmarkController:
         )
 
     def _report_bookmarks_left_behind(self, view: BookmarksView) -> None:
-        """Tell the user where their bookmarks are if a change of branch has hidden some."""
         count = len(self._visible_bookmarks.intersection(view.on_other_branches))
         if count > 0:
             subject = "1 bookmark stays" if count == 1 else f"{count} bookmarks stay"

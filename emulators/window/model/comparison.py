@@ -80,7 +80,6 @@ def _replay_branch(controller: RunController, number: int) -> tuple[EventRow, ..
 
 
 def _describe_events(config: RunConfig, stepper: Stepper) -> tuple[EventRow, ...]:
-    """Return the events of a stepper's branch, up to its current step."""
     with contextlib.closing(Lookahead()) as lookahead:
         step = lookahead.describe_step(config, stepper, stepper.position, hurried=True)
         return tuple(lookahead.rows[: step.rows])
@@ -144,7 +143,6 @@ def _run_to_violation(controller: RunController, failure_step: int) -> set[str]:
 
 
 def _list_violations(controller: RunController) -> set[str]:
-    """Return the names of the properties that are violated so far. A deadlock counts as one."""
     is_deadlocked = controller.stepper.ended and is_deadlock(controller.build_result())
     names = set(violated_property_names(controller.stepper.emulator))
     if is_deadlocked:

@@ -123,7 +123,6 @@ class RunNavigator(WindowRunState):
         self._set_goal(RunGoal(search=seek_key_moment(self.config, self.stepper, changes)))
 
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
-        """Set off for the next or the previous step that passes a filter."""
         self.rebuild_if_closed()
         position = self.stepper.position
         if forwards and self.stepper.is_waiting:
@@ -427,7 +426,6 @@ class RunNavigator(WindowRunState):
         return is_reached
 
     def _is_goal_reached(self, goal: RunGoal, event: Event) -> bool:
-        """Return whether the step with this event is one at which a goal makes the run stop."""
         emulator = self.stepper.emulator
         if goal.condition is not None and goal.condition(emulator, event):
             return True
@@ -457,7 +455,6 @@ class RunNavigator(WindowRunState):
         return True
 
     def _report_unmet_condition(self, goal: RunGoal) -> None:
-        """Tell the user that the run has ended on the way to the condition of a goal, if any."""
         if goal.condition is None or not goal.note_if_never_met:
             return
         note = goal.note_if_never_met
@@ -466,7 +463,6 @@ class RunNavigator(WindowRunState):
         self.show_note(note)
 
     def _can_go_on(self, goal: RunGoal) -> bool:
-        """Return whether it makes sense to run another slice toward a goal."""
         stepper = self.stepper
         if stepper.ended or stepper.position >= goal.target:
             return False

@@ -214,5 +214,4 @@ def _choose_clock_rate(speed: PlaySpeed, snapshot: Snapshot, time: float) -> flo
 
 
 def _has_run_changed(before: Snapshot, after: Snapshot) -> bool:
-    """Return whether the run has moved, or an action has added events to its step."""
     return before.position != after.position or before.step.rows != after.step.rows

@@ -199,7 +199,6 @@ class RunController(RunNavigator):
         return with_names(text, self._read_device_names())
 
     def _read_device_names(self) -> Names:
-        """Return what the devices are called at the current step."""
         return collect_device_names(self.describe_step(self.stepper.position).devices)
 
     # -- undoing
@@ -266,7 +265,6 @@ class RunController(RunNavigator):
         )
 
     def _find_next_step_time(self) -> int | None:
-        """Return the simulated time of the next step if Play follows the clock, or else None."""
         if self.goal is None or not self.goal.follows_clock:
             return None
         position = self.stepper.position

@@ -281,7 +281,6 @@ class RunThread(QObject):
                 self._next_slice_due = 0.0
 
     def _should_cancel_search(self) -> bool:
-        """Return whether the window is closing, or the user has asked for something else."""
         with self._condition:
             has_request = any(request.name not in _VIEW_REQUESTS for request in self._requests)
             return has_request or self._controller.is_closing

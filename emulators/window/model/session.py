@@ -260,7 +260,6 @@ class Session(QObject):
         self._play_at(self.playback.speed)
 
     def _play_at(self, speed: PlaySpeed) -> None:
-        """Tell both the run and the window's clock to go on at this speed."""
         self._requested_speed = speed
         self.request("run", speed.value, speed.follows_clock)
         self.playback.start(speed)
@@ -521,7 +520,6 @@ class Session(QObject):
         self._worker.acknowledge()
 
     def _update_history(self, snapshot: Snapshot) -> None:
-        """Make the history hold the events up to a snapshot, with a lane for each device."""
         device_count = len(snapshot.devices)
         self.history.truncate(snapshot.kept_event_count)
         if len(self.history.lanes) > device_count:  # A run with fewer devices has been opened.
@@ -532,7 +530,6 @@ class Session(QObject):
         self.history.extend(snapshot.events)
 
     def _on_run_opened(self, config: RunConfig) -> None:
-        """Reset the choices that belong to the previous run, and announce the new one."""
         self.config = config
         was_reference = self.is_reference
         self.is_reference = runs_reference_solution(config)

@@ -244,7 +244,6 @@ class StoryPlayer(QObject):
     # -- moving
 
     def _play_one_step(self) -> None:
-        """Take the next step of Play, and pause at a caption or at the end."""
         self._position = self._find_adjacent_position(forwards=True)
         if self._position in self._caption_pages or self._position.step == self._last_step:
             self.pause()
@@ -290,7 +289,6 @@ class StoryPlayer(QObject):
         return max(candidates)
 
     def _find_nearest_caption(self, forwards: bool) -> StoryPosition | None:
-        """Return the next or the previous position that has a caption, or None."""
         if forwards:
             later = [position for position in self._caption_pages if position > self._position]
             return min(later, default=None)

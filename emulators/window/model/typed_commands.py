@@ -84,7 +84,6 @@ class TypedCommands:
             self._session.failed.emit(str(error))
 
     def _require_snapshot(self) -> Snapshot:
-        """Return the latest snapshot. Raises `UsageError` if there is none yet."""
         if self._session.snapshot is None:
             raise UsageError(NOT_LOADED)
         return self._session.snapshot

@@ -152,7 +152,6 @@ class WhyNavigator(QObject):
             self._session.noted.emit(note)
 
     def _find_selected_message(self) -> int:
-        """Return the number of the selected message, or else of the selected event's message."""
         session = self._session
         if session.selected_message == NO_MESSAGE and session.selected_row != NO_SELECTION:
             return session.events[session.selected_row].message
@@ -168,7 +167,6 @@ class WhyNavigator(QObject):
         self._session.request("why", self._start_question(), position, question)
 
     def _on_answered(self, answer: WhyAnswer) -> None:
-        """Show an answer, unless its question has been superseded or canceled."""
         if answer.question_number != self._pending_question:
             return
         self._pending_question = None
@@ -272,7 +270,6 @@ class WhyNavigator(QObject):
         return not self._is_run_at_step_of(answer)
 
     def _explain_failure_if_due(self) -> None:
-        """Ask why the run has failed if it has stopped there, and nothing else is being asked."""
         snapshot = self._session.snapshot
         if snapshot is None or not snapshot.step.is_focused or self._session.is_running:
             return

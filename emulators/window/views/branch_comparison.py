@@ -62,7 +62,6 @@ def _make_match_key(event: EventRow) -> tuple[str, int | None, str]:
 
 
 def _list_unmatched(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[EventPair]:
-    """Return a pair without a partner for each event, first for those on the left."""
     pairs: list[EventPair] = [(event, None) for event in left]
     pairs.extend((None, event) for event in right)
     return pairs
@@ -127,7 +126,6 @@ class BranchComparison:
         return max(0, first_different_column - _COLUMNS_BEFORE_DIFFERENCE)
 
     def _draw_title(self, branch: _ComparedBranch, width: float) -> list[Shape]:
-        """Return a bar with the title of a branch and the first event in which it differs."""
         if self._first_different_row < len(branch.history):
             difference = format_event_row(branch.history.rows[self._first_different_row])
         else:
@@ -144,7 +142,6 @@ class BranchComparison:
         return list(draw_strip(lines, box))
 
     def _draw_diagram(self, history: EventIndex, viewport: Viewport) -> list[Shape]:
-        """Return the diagram of a whole branch, with its first different event highlighted."""
         focus_row = self._find_focus_row(history)
         step = Step(number=0, rows=len(history), event=focus_row, devices=self._devices)
         grid = build_grid(history, step, viewport)

@@ -135,7 +135,6 @@ class HistoryView(QWidget):
             self.show_miniature(snapshot.branch)
 
     def _rebuild_tree(self, snapshot: Snapshot) -> None:
-        """Create an item without text for each branch, below the item of its parent."""
         self.tree.clear()
         self._items_by_branch = {}
         for branch in snapshot.branches:

@@ -129,14 +129,12 @@ class CaptionEditor(QWidget):
         self.hide()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Finish the edit if the run has left the step of the bookmark."""
         if self._bookmark is None or snapshot.bookmarks is None:
             return
         if self._bookmark.without_caption != snapshot.bookmarks.current.without_caption:
             self.finish()
 
     def _on_busy_changed(self, is_busy: bool) -> None:
-        """Once the run is at rest, open the editor if it has been waiting for that."""
         if is_busy:
             return
         self._is_request_pending = False

@@ -84,7 +84,6 @@ class ConditionField(LineEdit):
         self.setText(self._listed_conditions[row])
 
     def _on_conditions_found(self, descriptions: Mapping[str, str]) -> None:
-        """Store the run's suggestions, and show them if the user is still in the field."""
         self._descriptions = descriptions
         if not self.hasFocus():
             return
@@ -93,7 +92,6 @@ class ConditionField(LineEdit):
         self._show_suggestions(self._typed_text)
 
     def _show_suggestions(self, typed_text: str) -> None:
-        """List the conditions that begin with what the user has typed."""
         self._typed_text = typed_text
         prefix = typed_text.lower()
         self._listed_conditions = [

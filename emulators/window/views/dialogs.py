@@ -83,7 +83,6 @@ def _format_action_table() -> str:
 
 
 def _format_help_text(text: str) -> str:
-    """Return a help text as HTML, with the parts between backticks in italics."""
     return re.sub("`([^`]*)`", r"<i>\1</i>", escape(text))
 
 

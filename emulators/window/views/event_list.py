@@ -111,7 +111,6 @@ class EventView(QWidget):
             self.device.addItems([_ANY_CHOICE, *names])
 
     def _update_kind_choices(self, snapshot: Snapshot) -> None:
-        """Add the kinds and message types of the new events to their drop-down list."""
         if has_pending_question(snapshot):
             # Kinds that were seen before the user went back might give away the answer.
             self._remove_kinds_from_row(snapshot.kept_event_count)
@@ -122,7 +121,6 @@ class EventView(QWidget):
                     self.kind.addItem(kind)
 
     def _remove_kinds_from_row(self, start_row: int) -> None:
-        """Remove the kinds that first occur in `start_row` or later from their drop-down list."""
         for kind, first_row in list(self._first_row_by_kind.items()):
             if first_row >= start_row:
                 del self._first_row_by_kind[kind]

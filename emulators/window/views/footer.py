@@ -291,7 +291,6 @@ def _choose_story_hint(snapshot: Snapshot) -> Wordings:
 
 
 def _choose_interaction_hint(snapshot: Snapshot, is_lecture_view: bool) -> Wordings:
-    """Return the wordings of a hint on how to act on the run with the mouse."""
     if is_lecture_view:
         how_to_act = "Click a device to act"
         how_to_ask = "a value to ask why"

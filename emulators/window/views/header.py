@@ -133,7 +133,6 @@ class Header(QWidget):
         return subtitle
 
     def _show_title(self, snapshot: Snapshot, subtitle: str) -> None:
-        """Show the title with a shortened subtitle. The tooltip has the whole one."""
         subtitle_html = format_colored(subtitle, self._session.theme.muted)
         self.title.setText(f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;{subtitle_html}")
         self.title.setToolTip(escape(snapshot.about))

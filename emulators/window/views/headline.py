@@ -173,7 +173,6 @@ class Headline(QWidget):
         self.show_step(promote_failure_to_headline(snapshot.step, self._session.events))
 
     def _on_failed(self, message: str) -> None:
-        """Say that the run cannot start, if the error came before its first step."""
         if self._session.snapshot is None:
             self.show_step(_FAILED_TO_START_STEP)
 
@@ -249,7 +248,6 @@ class Headline(QWidget):
         return self._is_key_step and not is_lead_a_caption and not is_failure_step(self._step)
 
     def _build_output_block(self) -> TextBlock | None:
-        """Return the program's last output before a failure, or None if the step has none."""
         spans = style_output(self._step, self._session.theme, MIN_LEGIBLE_SIZE)
         return TextBlock(spans, self.font(), self._text_width) if spans else None
 
@@ -327,7 +325,6 @@ class Headline(QWidget):
 
     @property
     def _font_sizes(self) -> _FontSizes:
-        """The preferred font sizes for the current width and view."""
         size_by_font = _LEAD_SIZE_PER_FONT_SIZE * self.fontInfo().pixelSize()
         size_by_width = _LEAD_SIZE_PER_WIDTH * self.width()
         lead_size = min(_MAX_LEAD_SIZE, max(size_by_font, size_by_width))
@@ -356,7 +353,6 @@ class Headline(QWidget):
 
     @property
     def _sentence(self) -> Sentence:
-        """The sentence of the step, or of its whole broadcast if that counts as one step."""
         broadcast = self._step.broadcast
         if broadcast is not None and self._session.step_filter.broadcasts:
             return broadcast.sentence
@@ -367,7 +363,6 @@ class Headline(QWidget):
         return style_parts(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
 
     def _get_current_caption(self) -> ScalableText | None:
-        """Return the caption of the step, or None if it has none or that is being edited."""
         snapshot = self._session.snapshot
         if snapshot is None or snapshot.caption is None or self._is_editing:
             return None

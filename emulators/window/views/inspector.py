@@ -166,7 +166,6 @@ class Inspector(QSplitter):
         self.refresh()
 
     def _show_code(self, snapshot: Snapshot, location: Place | None) -> None:
-        """Show a location in its file. Without one, show the main file."""
         story = self.session.story
         program = snapshot.program
         if location is None:

@@ -292,7 +292,6 @@ class MainArea(QSplitter):
 
     @property
     def _wants_side(self) -> bool:
-        """Whether the side pane should be shown now, by the user's choice or else by default."""
         context = self._side_context
         if context in self._side_choices:
             return self._side_choices[context]
@@ -305,7 +304,6 @@ class MainArea(QSplitter):
 
     @property
     def _side_context(self) -> _SideContext:
-        """The current situation, as far as it matters for showing the side pane."""
         if self._has_unexplained_exception and not self._spacetime.is_comparing:
             return _SideContext.AT_EXCEPTION
         if self._is_short_of_space:
@@ -363,7 +361,6 @@ class MainArea(QSplitter):
             self.make_room()
 
     def _on_answer_changed(self) -> None:
-        """Show or hide the answer pane. If it is hidden, pass its focus on to the network."""
         if not self._has_answer and self.answer.isAncestorOf(self.focusWidget()):
             self._network.setFocus()
         self.answer.setVisible(self._has_answer)

@@ -39,7 +39,6 @@ class _MenuSpec(NamedTuple):
 
 
 def _list_menus() -> tuple[_MenuSpec, ...]:
-    """Return the arrangement of the actions in `action_table`."""
     # fmt: off
     return (
         _MenuSpec("&File", ("open", "save", "picture", _LINE, "close")),
@@ -204,7 +203,6 @@ class SpeedMenu(QMenu):
         self.aboutToShow.connect(self._update_items)
 
     def _update_items(self) -> None:
-        """Check the current speed, and disable those that need a clock if the run has none."""
         refusal = "This run has no simulated time that Play could follow"
         for speed, item in self._items.items():
             is_available = self._playback.has_clock or not speed.follows_clock

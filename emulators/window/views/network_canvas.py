@@ -133,13 +133,11 @@ class NetworkCanvas(QWidget):
             self.refresh()
 
     def _forget_run(self) -> None:
-        """Discard what the builders have learned about the previous run."""
         self._board_builder = BoardBuilder()
         self._lane_board_builder = LaneBoardBuilder()
         self._widest_table = 0.0
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Show the new step, and animate its message if the run has gone one step forward."""
         self.motion.stop()
         is_next_step = snapshot.position == self._previous_position + 1
         self._previous_position = snapshot.position
@@ -229,7 +227,6 @@ class NetworkCanvas(QWidget):
             self._traffic = Traffic(journeys, picture)
 
     def _apply_chosen_layout(self, step: Step) -> Step:
-        """Return the step with its devices at the positions of the layout that the user chose."""
         if self.layout_name == _DEFAULT_LAYOUT:
             return step
         positions = compute_positions(len(step.devices), self.layout_name)

@@ -82,7 +82,6 @@ class NetworkHitTest:
         return NetworkTarget(self._picture.find_row_at(self._point))
 
     def _is_on_disc(self, piece: Piece) -> bool:
-        """Return whether the point is within the circle that fills the box of a piece."""
         return piece.box is not None and math.dist(self._point, piece.at) < piece.box.width / 2
 
     def _list_serials(self) -> list[int]:

@@ -121,7 +121,6 @@ class NetworkView(NetworkCanvas):
         return shapes
 
     def _draw_message_selection(self, pieces: Sequence[Piece]) -> list[Shape]:
-        """Return a frame around each piece that shows the selected message and is not animated."""
         selected_serial = self._session.selected_message
         if selected_serial == NO_MESSAGE:
             return []
@@ -175,7 +174,6 @@ class NetworkView(NetworkCanvas):
         return buttons
 
     def _find_menu_button(self, position: QPointF) -> int:
-        """Return the index of the device whose menu button is at a position, or `NO_SELECTION`."""
         point = self._map_to_picture(position)
         for index, button in self.locate_menu_buttons().items():
             if button.contains(point):
@@ -389,7 +387,6 @@ class NetworkView(NetworkCanvas):
             self._make_stroke(press.stroke_points).apply()
 
     def _finish_click(self, press: _MousePress) -> None:
-        """Carry out the action of a press that has not become a drag."""
         if self.shows_table:  # The press has not selected the row, as it might have begun a stroke.
             target = self._hit_test(press.position).find_target()
             if target.is_device:

@@ -103,7 +103,6 @@ class OutputView(OutputText):
         session.moved.connect(self._show_output)
 
     def _show_output(self, snapshot: Snapshot) -> None:
-        """Show the output up to a snapshot, and scroll to its end if it has changed."""
         output = snapshot.output
         if output == self._output:
             return

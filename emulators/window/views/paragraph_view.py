@@ -65,7 +65,6 @@ class ParagraphView(QTextBrowser):
 
     @property
     def _surface(self) -> QWidget:
-        """The viewport, on which the text is painted."""
         viewport = self.viewport()
         assert viewport is not None
         return viewport

@@ -103,7 +103,6 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
     @property
     def _step(self) -> Step:
-        """The current step, or an empty one while the run is loading."""
         snapshot = self._session.snapshot
         return Step(number=0, rows=0) if snapshot is None else snapshot.step
 
@@ -197,7 +196,6 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
     @property
     def _first_column(self) -> float:
-        """The first column in view, according to the scroll bar."""
         return self._scroll_bar.value() / self._pixels_per_column
 
     def set_follow(self, on: bool) -> None:
@@ -233,7 +231,6 @@ class SpaceTimeCanvas(QAbstractScrollArea):
             self.surface.update()
 
     def _scroll_into_view(self, row: int) -> None:
-        """Center the event in a row, unless it is already in view."""
         grid = self.compute_grid()
         if not grid.axis.is_in_view(row):
             center_x = (grid.left + grid.width) / 2
@@ -321,13 +318,11 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
     @property
     def _shows_clocks(self) -> bool:
-        """Whether logical clocks are switched on, and are short enough to be read."""
         if self._clock_kind == "vector":
             return len(self._history.lanes) <= MAX_VECTOR_CLOCK_DEVICES
         return self._clock_kind == "lamport"
 
     def _format_clock(self, row: int) -> str:
-        """Return the logical clock of an event as text, or "" if it has none."""
         clock = self._history.compute_clock(self._clock_kind, row)
         if not clock:
             return ""

@@ -75,7 +75,6 @@ class SpaceTimeView(SpaceTimeCanvas):
         return selected_row if selected_row in rows else rows[0]
 
     def _find_messages_in_transit(self, position: QPointF) -> list[MessageInTransit]:
-        """Return the messages that the user can act on, and whose arrowheads are at a position."""
         if self.picture is None:
             return []
         serials = self.picture.find_messages_in_transit_at(self._map_to_diagram(position))
@@ -88,7 +87,6 @@ class SpaceTimeView(SpaceTimeCanvas):
         return [message for message in self._session.waiting if message.serial in serials]
 
     def _find_message_to_ask_about(self, position: QPointF) -> int:
-        """Return the number of the message about which a click asks why, or `NO_MESSAGE`."""
         if self.picture is None or self._session.story is not None:
             return NO_MESSAGE
         return self.picture.find_message_at(self._map_to_diagram(position))

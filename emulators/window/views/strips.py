@@ -53,7 +53,6 @@ class FailureStrip(QWidget):
         return "".join(span.text for span in self._spans)
 
     def _refresh(self) -> None:
-        """Show the text for the current step, or hide the strip if there is none."""
         snapshot = self._session.snapshot
         font_size = _FONT_SCALE * self.fontInfo().pixelSize()
         self._spans = []

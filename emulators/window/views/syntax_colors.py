@@ -76,7 +76,6 @@ def _tokenize_leniently(lines: Sequence[str]) -> Iterator[tokenize.TokenInfo]:
 
 
 def _classify_token(token: tokenize.TokenInfo, previous_text: str) -> str:
-    """Return the kind of a token, given the text of the token before it."""
     if token.type == tokenize.NAME:
         if keyword.iskeyword(token.string):
             return KEYWORD

@@ -90,7 +90,6 @@ class TimelineRow(QWidget):
         self._show_step_number(position)
 
     def _show_progress(self, position: int) -> None:
-        """Show how far a long jump has come, unless the user is holding the knob."""
         if self.slider.isSliderDown():
             return
         with QSignalBlocker(self.slider):
@@ -99,7 +98,6 @@ class TimelineRow(QWidget):
         self._show_step_number(position)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Show the new step, but leave the knob alone while the user is holding it."""
         if not self.slider.isSliderDown():
             story = self.session.story
             first_step = 0 if story is None else story.steps[0].number
@@ -160,7 +158,6 @@ class Timeline(QSlider):
         self._update_height()
 
     def _update_height(self) -> None:
-        """Make the slider high enough for a line of labels above the knob."""
         label_height = self.fontMetrics().height()
         self.setFixedHeight(label_height + 2 * (_KNOB_RADIUS + _VERTICAL_PADDING))
 
@@ -202,7 +199,6 @@ class Timeline(QSlider):
         return self._labels
 
     def _update_pins(self) -> None:
-        """Compute the pins and place their labels, unless nothing that affects them has changed."""
         snapshot = self._session.snapshot
         if snapshot is None:
             return

@@ -319,7 +319,6 @@ class WhyPane(QWidget):
 
 
 def _measure_buttons(buttons: Iterable[QWidget]) -> int:
-    """Return the width that a row of buttons needs. Hidden ones do not count."""
     return sum(button.sizeHint().width() + _SPACING for button in buttons if not button.isHidden())
 
 
