@@ -105,7 +105,6 @@ def dispatch_command(
 
 
 def _check_argument_sizes(arguments: list[str]) -> None:
-    """Raise `UsageError` if an argument is too long, or has a number with too many digits."""
     max_length = input_limits.MAX_ARGUMENT_LENGTH
     for argument in arguments:
         input_limits.check_limit(len(argument), max_length, "characters in one argument")
@@ -202,7 +201,6 @@ class _Dispatcher:
             return result
 
     def _parse_options(self, name: str, parser: CommandParser, arguments: list[str]) -> Namespace:
-        """Parse the arguments of the command `name`, and let the host adjust the result."""
         options = parser.read(arguments, self._preset_options)
         options.host = self._host
         self._host.adjust_options(name, options)
@@ -250,7 +248,6 @@ def _prepare_process() -> None:
 
 
 def _print_overview(host: Host) -> None:
-    """Print a few example command lines, and then the commands that the host supports."""
     from emulators.commands.example_commands import find_example_runs
 
     # Both have the form ["--lecture", N, "--algorithm", NAME].
@@ -295,7 +292,6 @@ def _build_unknown_command_error(name: str, host: Host) -> UsageError:
 
 
 def _describe_unknown_argument(error: UnknownArgument) -> str:
-    """Return the message for an unknown option, naming the other commands that do accept it."""
     problem = error.problem
     if other_commands := _find_commands_with_flag(error.option):
         problem += f": it belongs to {' and to '.join(other_commands)}"
@@ -353,7 +349,6 @@ def _print_error(message: str) -> None:
 
 
 def _shorten_error(message: str) -> str:
-    """Cut the middle out of an error message that quotes a very long input."""
     if len(message) <= _MAX_ERROR_LENGTH:
         return message
     part_length = _MAX_ERROR_LENGTH // 4

@@ -101,7 +101,6 @@ class BranchAnswer:
 
 
 def _describe_checks(answer: ExploreAnswer) -> str:
-    """Return which properties were checked and which were not, in a line for a small banner."""
     checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
     unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
     line = f"Checked: {_format_property_names(checked)}."

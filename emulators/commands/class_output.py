@@ -149,7 +149,6 @@ def _list_submissions(grades: Sequence[Grade], status: Status) -> list[str]:
 
 
 def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> None:
-    """Write the filled grade sheet, and warn of the entries that uploading it would overwrite."""
     with class_input.written_files.replacing(path):
         if sheet.changes:
             class_input.show(f"Uploading {path} will change existing entries:")

@@ -103,7 +103,6 @@ def _with_script(fields: dict[str, Any], path: Path) -> dict[str, Any]:
 
 
 def _list_script_commands(script: str) -> list[str]:
-    """Return the lines of a script, without comments and blank lines."""
     commands = []
     for line in script.splitlines():
         code, _, _ = line.partition("#")
@@ -193,7 +192,6 @@ def _add_lecture_and_type(
 
 
 def _is_standalone_file(fields: dict[str, Any]) -> bool:
-    """Return whether the program is a single file rather than a folder of exercises."""
     exercises: Path | None = fields.get("exercises")
     return exercises is not None and exercises.is_file()
 

@@ -67,7 +67,6 @@ def find_example_runs() -> ExampleRuns:
 
 
 def _iter_lectures_with_algorithms() -> Iterator[tuple[Lecture, list[str]]]:
-    """Yield each lecture whose exercise file defines algorithms, along with their names."""
     for lecture in current_course().valid_lectures():
         if algorithms := _read_algorithm_names(_locate_exercise_file(lecture)):
             yield lecture, algorithms
@@ -85,7 +84,6 @@ def _read_algorithm_names(file: str) -> list[str]:
 
 
 def _find_default_algorithm(lecture: Lecture) -> str:
-    """Return the name of the algorithm that runs if the user names only the lecture."""
     from emulators.course.roles import algorithms_and_parts, default_algorithm
 
     file = _locate_exercise_file(lecture)

@@ -63,7 +63,6 @@ def build_search_options(
 
 
 def _split_all_checks(arguments: Sequence[str]) -> tuple[str, ...]:
-    """Return the individual checks in the arguments of ``--check``, each of which may be a list."""
     checks: list[str] = []
     for argument in arguments:
         checks.extend(split_checks(argument))

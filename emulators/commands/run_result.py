@@ -245,7 +245,6 @@ class RunResult(CommandResult):
         return []
 
     def _get_explanations(self) -> dict[str, Why]:
-        """Return the explanation of each traced violation, by the name of its property."""
         return {cause.violation.property: cause.why for cause in self.causes}
 
     # -- JSON
@@ -326,7 +325,6 @@ def _find_flooding_devices(statistics: Statistics) -> list[int]:
 
 
 def _abbreviate_failure_report(report: str) -> str:
-    """Reduce the report on a failure to its headline and its location in the program."""
     headline, *details = report.split("\n")
     lines = [f"Also: {headline}"]
     if details and details[0].startswith("  at "):

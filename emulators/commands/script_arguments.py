@@ -225,7 +225,6 @@ def _find_unreloaded_script(caller_globals: dict[str, Any], program_file: str | 
 
 
 def _list_callbacks(request: Request) -> list[object]:
-    """Return the script's own functions and objects that a request passes into a run."""
     callbacks = []
     for name in ("observers", "properties", "adversary", "invariants", "goals", "prunes", "stages"):
         if value := getattr(request, name, None):

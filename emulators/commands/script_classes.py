@@ -241,7 +241,6 @@ def find_template_class(cls: type) -> type:
 
 
 def _find_defining_lecture(cls: type) -> int | None:
-    """Return the number of the lecture whose exercise file or package defines a class, or None."""
     course = current_course()
     file_name = Path(_get_source_file(cls)).name
     for lecture in course.valid_lectures():

@@ -285,7 +285,6 @@ class _StressJob:
             result.advice = list(hints)
 
     def _record_counterexample(self, result: StressResult, example: StressCounterexample) -> None:
-        """Write the recording if the user or the listener wants it, and note that in the result."""
         path = self._request.record or self._listener.scratch
         if path is None:
             return

@@ -51,7 +51,6 @@ class SweepResult(Experiment, CommandResult):
             self.status = EXIT_INTERRUPTED
 
     def _describe_theory(self) -> str:
-        """Return a sentence for each curve about whose growth the lecture makes a prediction."""
         default_name = self.results.rows[0].point.config.algorithm
         has_several_measures = len(self.results.measures) > 1
         sentences = []

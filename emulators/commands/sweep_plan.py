@@ -278,7 +278,6 @@ def _load_program(config: RunConfig) -> ModuleType:
 
 
 def _format_device_counts(counts: Sequence[int]) -> str:
-    """Join numbers with commas. A long list keeps only its start and its last number."""
     texts = [str(count) for count in counts]
     if len(texts) > _MAX_LISTED_DEVICE_COUNTS:
         start = texts[: _MAX_LISTED_DEVICE_COUNTS - 1]

@@ -151,7 +151,6 @@ class SweepRequest(Request):
             check_output_file(path, suffix)
 
     def _find_input_files(self) -> set[str]:
-        """Return the real paths of the existing files that the varied options name."""
         arguments: list[str] = []
         for axis in self.axes:
             for choice in axis:

@@ -263,7 +263,6 @@ class Course(Mapping[int, Lecture]):
 
     @cached_property
     def _settings(self) -> CourseSettings | None:
-        """The contents of course.toml, or None if the course has no such file."""
         file = os.path.join(self.folder, folders.COURSE_SETTINGS_FILE)
         if not os.path.isfile(file):
             return None
@@ -299,13 +298,11 @@ class Course(Mapping[int, Lecture]):
 
     @cached_property
     def _numbers(self) -> tuple[int, ...]:
-        """The course's lectures in order: those that course.toml lists, or else all available."""
         if self._settings is not None and self._settings.lectures is not None:
             return tuple(sorted(set(self._settings.lectures)))
         return tuple(sorted(self._available_numbers))
 
     def _declaration_file(self, number: int) -> str:
-        """Return the file that declares a lecture, or an empty string if there is none."""
         # There is one table for each root folder, from the course's own to the framework's.
         tables = self._declarations
         files_by_number = tables[0] if self.is_user_defined(number) else tables[-1]
@@ -333,7 +330,6 @@ class Course(Mapping[int, Lecture]):
         return lecture._replace(number=number, file=file, title=title, limits=limits)
 
     def _find_template(self, number: int) -> str:
-        """Return the path of a lecture's ``exerciseN.py``, or an empty string if there is none."""
         for root in self.roots_of(number):
             path = os.path.join(root, "exercises", f"exercise{number}.py")
             if os.path.isfile(path):

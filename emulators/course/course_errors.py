@@ -38,7 +38,6 @@ def describe_course_error(error: BaseException, suite: str = "") -> str:
 
 
 def _is_solution_import(error: BaseException) -> bool:
-    """Return whether an exception is a failed import from the solutions or the mutants."""
     if not isinstance(error, ImportError) or error.name is None:
         return False
     folder = error.name.replace(".", "/") + "/"

@@ -72,7 +72,6 @@ def _stays_in_course(path: str) -> bool:
 
 
 def _is_device_range(value: Any) -> bool:
-    """Return whether a value is an ascending pair of device counts."""
     if not isinstance(value, (tuple, list)) or len(value) != 2:
         return False
     smallest, largest = value
@@ -84,7 +83,6 @@ def _is_device_count(value: object) -> bool:
 
 
 def _are_limits(value: object) -> bool:
-    """Return whether a value is a `Limits` whose fields are positive numbers or None."""
     return isinstance(value, Limits) and all(
         limit is None or (type(limit) in (int, float) and limit > 0) for limit in value
     )
@@ -110,14 +108,12 @@ def _is_duration(value: Any) -> bool:
 
 
 def _are_constant_choices(value: object) -> bool:
-    """Return whether a value maps each constant to a non-empty sequence of values to try."""
     return isinstance(value, Mapping) and all(
         isinstance(choices, (tuple, list, range)) and choices for choices in value.values()
     )
 
 
 def _are_corners(value: object) -> bool:
-    """Return whether a value maps identifiers, except the reserved `NO_MIX`, to corner cases."""
     return isinstance(value, Mapping) and all(
         isinstance(name, str) and name.isidentifier() and name != NO_MIX and _is_corner(corner)
         for name, corner in value.items()
@@ -142,7 +138,6 @@ def _are_results(value: object) -> bool:
 
 
 def _are_sentences(value: object) -> bool:
-    """Return whether a value is valid for `Picture.sentences`."""
     return isinstance(value, Mapping) and all(
         isinstance(key, str) and isinstance(text, str) and _has_valid_placeholders(key, text)
         for key, text in value.items()
@@ -150,21 +145,18 @@ def _are_sentences(value: object) -> bool:
 
 
 def _are_reasons(value: object) -> bool:
-    """Return whether a value is valid for `Picture.reasons`."""
     return isinstance(value, Mapping) and all(
         isinstance(fact, str) and _is_reason(reason) for fact, reason in value.items()
     )
 
 
 def _is_reason(value: object) -> bool:
-    """Return whether a value is a function, or a text with no braces but {left} and {right}."""
     if not isinstance(value, str):
         return callable(value)
     return _has_braces_only_in("{(left|right)}", value)
 
 
 def _has_valid_placeholders(key: str, sentence: str) -> bool:
-    """Return whether all braces in a sentence are placeholders that are available for its key."""
     prefix, _, _ = key.partition(":")
     if prefix == "invoke":
         allowed = "device|key|value"
@@ -178,7 +170,6 @@ def _has_valid_placeholders(key: str, sentence: str) -> bool:
 
 
 def _are_labels(value: object) -> bool:
-    """Return whether a value maps class names to templates or functions."""
     return isinstance(value, Mapping) and all(
         isinstance(name, str)
         and name.removesuffix("+").isidentifier()

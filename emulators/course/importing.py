@@ -170,7 +170,6 @@ def forget_modules_in(course: str) -> None:
 
 
 def _forget_package(package: str) -> None:
-    """Remove a module and all its submodules from `sys.modules`."""
     prefix = f"{package}."
     for name in list(sys.modules):
         if name == package or name.startswith(prefix):

@@ -294,7 +294,6 @@ def matrix(
 
 
 def _in_same_row_or_column(cell: tuple[int, int], cells: Sequence[tuple[int, int]]) -> set[int]:
-    """Return the indices of the grid cells that share a coordinate with `cell`."""
     cell_x, cell_y = cell
     return {index for index, (x, y) in enumerate(cells) if x == cell_x or y == cell_y}
 

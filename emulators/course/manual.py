@@ -153,7 +153,6 @@ def format_contents(root: Path, paths: Iterable[str]) -> str:
 
 
 def _linked_page(line: str) -> str | None:
-    """Return the page that a line of the table of contents links to, if it is an entry."""
     match = _CONTENTS_ENTRY.match(line)
     return f"docs/{match['target']}" if match else None
 

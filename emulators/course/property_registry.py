@@ -60,7 +60,6 @@ def algorithm_declaration(
 
 
 def _lecture_or_default(number: int | None) -> Lecture:
-    """Return a lecture of the current course, or an empty declaration for an unknown number."""
     return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 
@@ -183,7 +182,6 @@ def _describe_unknown_property(name: str, available: dict[str, PropertyFactory])
 
 
 def _properties_by_lecture() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
-    """Yield the number and the properties of each lecture that declares any."""
     for lecture in current_course().valid_lectures():
         with contextlib.suppress(UsageError):  # It is reported when that lecture is used.
             if properties := load_declared_properties(lecture.properties):

@@ -141,7 +141,6 @@ class FileUseTracker:
                 self._record_read(path)
 
     def _is_called_by_submission(self, caller: FrameType) -> bool:
-        """Return whether any frame from `caller` outward runs code in the submission's folder."""
         if not self._submission_prefix:
             return False
         files = (frame.f_code.co_filename for frame, _ in walk_stack(caller))

@@ -98,7 +98,6 @@ def _is_mapping(value: object) -> bool:
 
 
 def _is_device_selector(value: object) -> bool:
-    """Return whether a value is a sequence of class names, or a function that is not a class."""
     return _are_names(value) or (callable(value) and not isinstance(value, type))
 
 
@@ -116,7 +115,6 @@ def _are_suggestions(value: object) -> bool:
 
 
 def _has_valid_placeholders(text: str, values: Mapping[str, object]) -> bool:
-    """Return whether a format string uses only the names in `values`, without format specs."""
     try:
         fields = list(Formatter().parse(text))
     except (TypeError, ValueError):

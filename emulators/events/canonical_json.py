@@ -86,7 +86,6 @@ def _convert_scalar(value: Any) -> Any:
 
 
 def _convert_compound(value: Any, seen: _Visited) -> Any:
-    """Convert anything but a built-in scalar to JSON types."""
     if isinstance(value, dict):
         return _convert_dict(value, seen)
     if isinstance(value, (list, tuple)):
@@ -103,7 +102,6 @@ def _convert_compound(value: Any, seen: _Visited) -> Any:
 
 
 def _convert_dict(value: dict[Any, Any], seen: _Visited) -> Any:
-    """Convert a dictionary to a JSON object, or to a list of pairs if a key is not a string."""
     if all(type(key) is str for key in value):
         return {_convert_scalar(key): to_canonical_json(item, seen) for key, item in value.items()}
     return [

@@ -118,7 +118,6 @@ def _copy_tuple(value: Any, memo: Memo) -> Any:
 
 
 def _copy_object(value: Any, memo: Memo) -> Any:
-    """Return a deep copy of an object, attribute by attribute and including its slots."""
     copied = object.__new__(type(value))
     memo[id(value)] = copied  # before the attributes are copied, so that cycles find it
     attributes = {name: deep_copy(item, memo) for name, item in attributes_of(value).items()}
@@ -210,7 +209,6 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
 
 
 def _uncopyable_field_error(name: str, value: Any, error: Exception) -> StudentError:
-    """Return the error that tells the student why a field of a message cannot be copied."""
     if isinstance(error, RecursionError):
         return StudentError(
             f"the message cannot be copied: its field {name!r} is nested too deeply",

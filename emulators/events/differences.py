@@ -64,7 +64,6 @@ def _format_both(first: Any, second: Any, max_length: int, exact: bool) -> tuple
 
 
 def _common_prefix_length(first: str, second: str) -> int:
-    """Return the number of characters with which both strings begin."""
     for index, (left, right) in enumerate(zip(first, second, strict=False)):
         if left != right:
             return index

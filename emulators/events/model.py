@@ -229,7 +229,6 @@ class Trace(Observer):
         return map(as_event, self._iter_raw_events())
 
     def _iter_raw_events(self) -> Iterator[RawEvent]:
-        """Group the flat list into tuples of kind, time, device and subject."""
         fields = iter(self._flat_events)
         return zip(fields, fields, fields, fields, strict=True)
 

@@ -237,7 +237,6 @@ def _read_name(value: Any, width: int) -> Name:
 
 @lru_cache(maxsize=64)
 def _participant_name(kind: Any) -> Name:
-    """Return the `Name` that stands for any instance of a class of devices or media."""
     return Name(class_name(kind), is_participant=True)
 
 
@@ -423,7 +422,6 @@ def _is_same_index(first: Any, second: Any) -> bool:
 
 
 def _read_named_tuple(names: tuple[str, ...], value: Any, width: int) -> Record:
-    """Return the outline of a named tuple whose fields have these `names`."""
     return _make_record(value, zip(names, tuple.__iter__(value), strict=False), width)
 
 

@@ -67,7 +67,6 @@ class Recorder(Observer):
                 setattr(self, f"on_{kind}", self._flush_if_full)
 
     def _flush_if_full(self, event: RawEvent) -> None:
-        """Write the buffer if it holds a full chunk, unless the run has been interrupted."""
         if len(self._buffer) >= _CHUNK_SIZE and self._cutoff is None:
             self._flush_deferring_interrupt()
 
@@ -191,7 +190,6 @@ def write_recording(
 
 
 def _encode_header(header: RecordingHeader) -> bytes:
-    """Stamp a header with the current format and version, and return it as a line of JSON."""
     header.format = RECORDING_FORMAT
     header.version = RECORDING_VERSION
     return msgspec.json.encode(header) + b"\n"

@@ -79,7 +79,6 @@ def _finish_reading_line(file: BinaryIO, start_of_line: bytes) -> bytes | None:
 
 
 def _is_too_deep(text: bytes, value: Any) -> bool:
-    """Return whether `value`, which was decoded from the JSON in `text`, is nested too deeply."""
     max_depth = input_limits.MAX_RECORDING_NESTING
     # Walking the value is slow. Each level needs an opening bracket, so the walk is needless if the
     # text is too short or has too few of them.

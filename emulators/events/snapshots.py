@@ -165,7 +165,6 @@ def attribute_names_in(node: Any) -> Iterator[str]:
 
 
 def _child_nodes(node: Any) -> Sequence[Any]:
-    """Return the snapshots directly inside the snapshot `node`: its fields or its items."""
     if isinstance(node, Record):
         return [item for _, item in node.fields]
     if isinstance(node, Collection):

@@ -116,7 +116,6 @@ class Statistics(Observer):
         self._measured_bytes = size
 
     def _measure_backlog(self) -> None:
-        """Add the sizes of the messages that have not been measured yet to the total."""
         size = self._measured_bytes
         for fields in self._unsized:
             size += _total_size(fields.values(), depth=0)
@@ -266,7 +265,6 @@ class Statistics(Observer):
 
 
 def _format_count(count: int, noun: str) -> str:
-    """Return a number with its noun, such as ``1 crash`` or ``2 crashes``."""
     if count == 1:
         return f"{count} {noun}"
     suffix = "es" if noun.endswith("sh") else "s"

@@ -120,7 +120,6 @@ class ConsolePrinter(Observer):
             self.on_round = self._on_round
 
     def _listen(self, kinds: Collection[str], listener: Callable[[RawEvent], None]) -> None:
-        """Install `listener` as this observer's ``on_<kind>`` method for each of the `kinds`."""
         for kind in kinds:
             setattr(self, f"on_{kind}", listener)
 
@@ -156,12 +155,10 @@ class ConsolePrinter(Observer):
         return f"{label} {message}{reason}{note}"
 
     def _on_device_event(self, event: RawEvent) -> None:
-        """Print an event that involves one device and no message, such as a crash."""
         _, _, device, _ = event
         _print_in_device_color(device, self._describer().sentence(event))
 
     def _on_network_event(self, event: RawEvent) -> None:
-        """Print an event that concerns all devices, such as a partition."""
         _print_heading(self._describer().sentence(event))
 
     def _on_idle(self, event: RawEvent) -> None:
@@ -173,7 +170,6 @@ class ConsolePrinter(Observer):
         _print_heading(f"{WORDINGS['round'].label.upper()} {round_number}")
 
     def _on_log(self, event: RawEvent) -> None:
-        """Print a line that a device logs, with the name of its log file if it has one."""
         _, _, device, line = event
         prefix = self._describer().subject(device)
         log_name = getattr(line, "name", "")  # only a `LogLine` has one

@@ -165,7 +165,6 @@ class _Formatter:
         return text if len(text) <= max_length else None
 
     def _format_part_if_fits(self, part: _Part, max_length: int, parents: _Parents) -> str | None:
-        """Return the complete text of a part with its prefix, or None if that does not fit."""
         if max_length <= len(part.prefix):
             return None
         text = self._format_if_fits(part.value, max_length - len(part.prefix), parents)
@@ -330,7 +329,6 @@ def _format_flat(collection: Collection) -> str:
 
 
 def _is_participant(value: Any) -> bool:
-    """Return whether a value is a device or a medium, or is the snapshot of one."""
     if type(value) is Name:
         return value.is_participant
     return issubclass(type(value), (Device, Medium))

@@ -126,13 +126,11 @@ def reachable_definitions(
 
 
 def _base_names(definition: ast.ClassDef) -> list[str]:
-    """Return the bases of a class that are written as plain names."""
     return [base.id for base in definition.bases if isinstance(base, ast.Name)]
 
 
 @lru_cache(maxsize=1024)  # a grader asks again and again
 def _names_in(code: ast.AST) -> tuple[str, ...]:
-    """Return the names of all variables that occur in a syntax tree."""
     return tuple(node.id for node in ast.walk(code) if isinstance(node, ast.Name))
 
 
@@ -164,7 +162,6 @@ def used_classes(file: Path, name: str) -> set[str]:
 
 
 def _names_in_class_attributes(definition: ast.ClassDef) -> Iterator[str]:
-    """Yield the names that occur in the values of a class's attributes."""
     for statement in definition.body:
         if isinstance(statement, (ast.Assign, ast.AnnAssign)) and statement.value is not None:
             yield from _names_in(statement.value)

@@ -109,7 +109,6 @@ class CodeAnalysis:
 
     @cached_property
     def _handlers(self) -> list[_Handler]:
-        """The exception handlers of the code."""
         if sys.version_info >= (3, 11):
             handlers = []
             for entry in dis.Bytecode(self.code).exception_entries:
@@ -134,7 +133,6 @@ class CodeAnalysis:
         ]
 
     def _handlers_covering(self, index: int) -> list[_Handler]:
-        """Return the handlers that may catch an exception from the instruction at `index`."""
         return [handler for handler in self._handlers if handler.start <= index < handler.end]
 
     @cached_property
@@ -152,7 +150,6 @@ class CodeAnalysis:
 
     @cached_property
     def _predecessors(self) -> list[list[int]]:
-        """For each instruction, those that can run right before it: `_successors` reversed."""
         predecessors: list[list[int]] = [[] for _ in self.instructions]
         for index, targets in enumerate(self._successors):
             for target in targets:

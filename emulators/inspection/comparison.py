@@ -159,7 +159,6 @@ class Comparer:
         ]
 
     def _is_shallowly_equal(self, first: Any, second: Any) -> bool:
-        """Return whether two values are equal, without looking at their children."""
         if type(first).__name__ != type(second).__name__:
             return False
         if type(first) in SCALAR_TYPES:
@@ -267,7 +266,6 @@ def _remove_bookkeeping(namespace: Mapping[str, Any]) -> Children:
 
 @lru_cache(maxsize=1024)
 def _strip_location(code: CodeType) -> CodeType:
-    """Return a copy of a code object without its file name and its line numbers."""
     constants = tuple(
         _strip_location(constant) if isinstance(constant, CodeType) else constant
         for constant in code.co_consts

@@ -196,7 +196,6 @@ def _belongs_to_library(value: object) -> bool:
 
 
 def _is_library_module(module: ModuleType) -> bool:
-    """Return whether a module is built in, or part of a library or the framework."""
     if module.__name__ == "__main__" or IPYTHON_HISTORY in vars(module):
         return False
     file = vars(module).get("__file__")
@@ -218,7 +217,6 @@ def _is_same_code(original: CodeType, copy: CodeType, is_from_notebook: bool) ->
 
 
 def _scalar_constant_reprs(code: CodeType) -> set[str]:
-    """Return the ``repr`` of each number, string or other scalar constant in a code object."""
     return {repr(constant) for constant in code.co_consts if type(constant) in SCALAR_TYPES}
 
 
@@ -235,7 +233,6 @@ def _has_dynamic_lookup(code: CodeType) -> bool:
 
 
 def _list_loaded_globals(code: CodeType) -> Iterator[str]:
-    """Yield the names of the globals that a code object and its nested functions read."""
     for nested_code in walk_code(code):
         for instruction in dis.get_instructions(nested_code):
             if instruction.opname == "LOAD_GLOBAL":

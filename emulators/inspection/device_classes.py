@@ -140,7 +140,6 @@ def _statement_at(lines: list[bytes], line_number: int) -> bytes:
 
 @lru_cache(maxsize=64)
 def _factory_class_names(symbols: symtable.SymbolTable) -> frozenset[str]:
-    """Return the names of a module's classes whose ``__new__`` makes devices."""
     return frozenset(
         table.get_name() for table in symbols.get_children() if _is_device_factory(table)
     )
@@ -246,7 +245,6 @@ def per_run_files(module: str) -> Iterator[str]:
 
 
 def _is_device(base: ast.expr, devices: set[str]) -> bool:
-    """Return whether a base class is a known device class."""
     if isinstance(base, ast.Attribute):
         return ast.unparse(base) in devices or base.attr in _DEVICE_BASES
     return isinstance(base, ast.Name) and base.id in devices

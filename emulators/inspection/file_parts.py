@@ -108,7 +108,6 @@ class FileParts:
         self.bindings.setdefault(part, []).append(binding)
 
     def _add_top_level(self, statement: ast.stmt) -> None:
-        """Record the parts that a top-level statement defines."""
         if isinstance(statement, (ast.Import, ast.ImportFrom)):
             self._add_import(statement)
         elif isinstance(statement, ast.ClassDef):
@@ -140,7 +139,6 @@ class FileParts:
                     self._lecture_aliases[name] = _WHOLE_MODULE if is_module else alias.name
 
     def _add_class(self, definition: ast.ClassDef) -> None:
-        """Record a class and its members."""
         name = definition.name
         for member in self.members(name):  # those of an earlier class with this name are gone
             del self.bindings[member]
@@ -200,7 +198,6 @@ class FileParts:
 
 
 def _without_alias(path: str, aliases: dict[str, str]) -> str:
-    """Replace the alias with which a dotted name begins, if any, by the name that it stands for."""
     for alias, original in aliases.items():
         if path == alias or path.startswith(f"{alias}."):
             return (original + path.removeprefix(alias)).lstrip(".")
@@ -269,14 +266,12 @@ def _is_local(target: ast.expr, declared_global: set[str]) -> bool:
 
 
 def _bound_names(statement: ast.stmt) -> list[str]:
-    """Return the names that a statement defines, assigns or deletes in its own scope."""
     if isinstance(statement, (FunctionNode, ast.ClassDef)):
         return [statement.name]
     return [target.id for target in _targets(statement) if isinstance(target, ast.Name)]
 
 
 def _targets(statement: ast.stmt) -> list[ast.expr]:
-    """Return what a statement assigns to or deletes."""
     match statement:
         case ast.Assign(targets=targets) | ast.Delete(targets=targets):
             return [element for target in targets for element in _flatten_target(target)]

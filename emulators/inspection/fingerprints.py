@@ -158,7 +158,6 @@ def _updated_counter(statement: ast.AST) -> str | None:
 
 
 def _assigned_names(tree: ast.AST) -> Iterator[str]:
-    """Yield the names of the variables and attributes that are assigned within a syntax tree."""
     for node in ast.walk(tree):
         match node:
             case ast.Name(id=name, ctx=ast.Store()) | ast.Attribute(attr=name, ctx=ast.Store()):
@@ -166,7 +165,6 @@ def _assigned_names(tree: ast.AST) -> Iterator[str]:
 
 
 def _only_prints_or_sleeps(statement: ast.AST) -> bool:
-    """Return whether a statement does no more than print or sleep."""
     match statement:
         case ast.Expr(ast.Call(ast.Name("sleep") | ast.Attribute(attr="sleep"))):
             return True
@@ -176,7 +174,6 @@ def _only_prints_or_sleeps(statement: ast.AST) -> bool:
 
 
 def _digest(tokens: Iterable[str]) -> str:
-    """Return a hash of eight hexadecimal digits for a sequence of tokens."""
     import hashlib
 
     return hashlib.sha256(" ".join(tokens).encode()).hexdigest()[:8]
@@ -217,7 +214,6 @@ def is_noop_or_print(statement: ast.AST) -> bool:
 
 
 def _is_noop(statement: ast.AST) -> bool:
-    """Return whether a statement is a docstring, `pass`, `...` or `return None`."""
     if isinstance(statement, ast.Return):
         value = statement.value
         return value is None or (isinstance(value, ast.Constant) and value.value is None)

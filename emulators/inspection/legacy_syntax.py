@@ -120,7 +120,6 @@ def factory_uses_legacy_syntax(kind: Any) -> bool:
 
 
 def _file_of_function(function: object) -> str | None:
-    """Return the file of the module that defines a function, or None if it is not a function."""
     module_globals: dict[str, Any] = getattr(function, "__globals__", {})
     return module_globals.get("__file__")
 
@@ -134,7 +133,6 @@ def module_uses_legacy_syntax(name: str) -> bool:
 
 @cached_while_files_unchanged
 def _file_uses_legacy_syntax(file: str | None) -> bool:
-    """Return whether a file uses the legacy syntax; False if there is none or it is unreadable."""
     if not file:
         return False
     try:

@@ -57,7 +57,6 @@ def is_user_function(function: FunctionType) -> bool:
 
 
 def _members_of_class(cls: type) -> list[object]:
-    """Return the methods and class attributes of a class and of all its bases except `object`."""
     return [member for base in cls.__mro__[:-1] for member in vars(base).values()]
 
 

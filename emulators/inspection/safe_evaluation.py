@@ -127,7 +127,6 @@ def _evaluate_all(nodes: list[ast.expr], scope: EvaluationScope) -> list[Any]:
 
 
 def _evaluate_and_or(node: ast.BoolOp, scope: EvaluationScope) -> Any:
-    """Return the value of an ``and`` or ``or`` expression, short-circuiting as Python does."""
     deciding_truth = isinstance(node.op, ast.Or)  # `or` stops at a true value, `and` at a false one
     for operand in node.values[:-1]:
         value = _evaluate(operand, scope)

@@ -152,11 +152,9 @@ class _Extractor:
         return any(self._has_subclass_hook(base) for base in bases)
 
     def _is_in_slice(self, node: ast.stmt) -> bool:
-        """Return whether the slice has a statement, by itself or nested in another statement."""
         return any(inner is node for outer in self._slice.statements for inner in ast.walk(outer))
 
     def _has_subclass_hook(self, base: ast.expr) -> bool:
-        """Return whether the class that an expression names defines ``__init_subclass__``."""
         base_class = self._values.get(ast.unparse(base))
         return "__init_subclass__" in getattr(base_class, "__dict__", ())
 
@@ -214,7 +212,6 @@ class _Extractor:
         return candidates[-1]
 
     def _is_imported_by_star(self, name: str, value: object) -> bool:
-        """Return whether an ``import *`` of the source provides this value under this name."""
         modules = (sys.modules.get(module) for module in self._star_modules)
         return any(getattr(module, name, _UNKNOWN) is value for module in modules)
 
@@ -400,7 +397,6 @@ def _walk_statements(body: list[ast.stmt], scopes: set[str]) -> Iterator[ast.stm
 
 
 def _find_defined_names(node: ast.stmt) -> set[str]:
-    """Return the names that a definition, import or assignment binds; none for other statements."""
     if isinstance(node, (DefinitionNode, ImportNode, ast.Assign, ast.AnnAssign)):
         return find_bound_names(node)
     return set()
@@ -416,13 +412,11 @@ def _is_future_or_star_import(node: ast.ImportFrom) -> bool:
 
 
 def _line_range(node: ast.stmt) -> range:
-    """Return the numbers of the lines that a statement occupies, including its decorators."""
     last_line = node.end_lineno or node.lineno
     return range(first_line(node), last_line + 1)
 
 
 def _functions_of(value: object) -> list[FunctionType]:
-    """Return the plain methods of a class, or the value itself if it is a function."""
     members = vars(value).values() if isinstance(value, type) else [value]
     return [member for member in members if isinstance(member, FunctionType)]
 
@@ -439,5 +433,4 @@ def _is_literal(value: Any) -> bool:
 
 
 def _is_public_constant(name: str, value: object) -> bool:
-    """Return whether a class attribute has a public name, and a literal value other than None."""
     return not name.startswith("_") and _is_literal(value) and value is not None

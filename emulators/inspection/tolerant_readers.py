@@ -68,7 +68,6 @@ def _has_attribute(owner: Any, name: str) -> bool:
 
 
 def _describe_owner(owner: Any) -> str:
-    """Return a module's file name, a class's name, or the class name of any other object."""
     if isinstance(owner, ModuleType):
         return Path(owner.__file__ or owner.__name__).name
     cls = owner if isinstance(owner, type) else type(owner)

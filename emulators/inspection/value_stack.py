@@ -91,7 +91,6 @@ def _stack_address(frame: FrameType) -> int:
 
 
 def _read_stack_words(frame: FrameType, count: int) -> list[int]:
-    """Return the lowest `count` machine words on the stack of a frame."""
     bottom = _stack_address(frame)
     return [_read_word(bottom + index * _WORD_SIZE) for index in range(count)]
 

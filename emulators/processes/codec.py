@@ -99,13 +99,11 @@ class ClassRegistry:
         return cls
 
     def _scan_modules(self) -> None:
-        """Register the classes of the exercise, and of the lecture modules that it imports."""
         exercise_modules = list(self._get_modules())
         for module in exercise_modules + _find_lecture_modules(exercise_modules):
             self._register_classes(vars(module).values(), module.__name__)
 
     def _register_classes(self, values: Iterable[Any], module_name: str) -> None:
-        """Register the sendable classes among `values`, and the classes nested in them."""
         for cls in list(values):
             if not isinstance(cls, type) or cls in self._names:
                 continue
@@ -298,7 +296,6 @@ class Codec:
         return self._make_extension(_COLLECTION, [cls.__name__, option, packed_items])
 
     def _make_extension(self, code: int, payload: Any) -> Ext:
-        """Wrap an already packed value in the MessagePack extension type with this code."""
         return Ext(code, self._encode(payload))
 
     # -- decoding
@@ -331,7 +328,6 @@ class Codec:
         return read(self, data)
 
     def _read_list(self, data: memoryview) -> list[Any]:
-        """Decode the payload of an extension type, which must be a list."""
         payload = self._decode(data)
         if type(payload) is not list:
             raise MalformedMessage("a list is missing")
@@ -406,7 +402,6 @@ _EXTENSION_READERS: dict[int, Callable[[Codec, memoryview], Any]] = {
 
 
 def _check_attribute_name(name: Any) -> None:
-    """Raise `MalformedMessage` if a received name is no string, or special like `__class__`."""
     if type(name) is not str or (name.startswith("__") and name.endswith("__")):
         raise MalformedMessage("a field name is invalid")
 

@@ -272,7 +272,6 @@ class GlobalHistory:
     # -- the order
 
     def _merge_entries(self) -> list[HistoryEntry]:
-        """Return the entries of all devices, with their crashes and restarts, ordered by time."""
         entries = [entry for incarnation in self.incarnations for entry in incarnation.entries]
         entries.extend(self._make_crash_and_restart_entries())
         entries.sort(key=attrgetter("time", "device", "incarnation", "position"))
@@ -376,7 +375,6 @@ class GlobalHistory:
 
 
 def _arrivals_before_crash(receiver: Incarnation) -> dict[MessageId, int]:
-    """Return the arrival times of the messages that reached a device while it was alive."""
     if receiver.kill_time is None:
         return receiver.arrivals
     return {

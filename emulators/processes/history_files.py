@@ -159,7 +159,6 @@ def _replace_journal(path: Path, header: RecordingHeader, history: GlobalHistory
 
 
 def _check_device_count(header: RecordingHeader) -> None:
-    """Raise `UsageError` if a header names more devices than a run can have."""
     input_limits.check_limit(header.devices, input_limits.MAX_DEVICES, "devices")
 
 

@@ -55,7 +55,6 @@ class Hosts:
 
 
 def _check_setting_name(path: Path, name: str) -> None:
-    """Raise `UsageError` if the hosts file at `path` has no setting with this name."""
     if name in _SETTINGS:
         return
     suggestion = closest_match(name, _SETTINGS)
@@ -85,7 +84,6 @@ def _parse_addresses(path: Path, entries: Any) -> list[str]:
 
 
 def _is_address(entry: object) -> bool:
-    """Return whether a value is a string of the form HOST:PORT."""
     if not isinstance(entry, str):
         return False
     host, _, port = entry.rpartition(":")

@@ -91,7 +91,6 @@ class RealTimeScheduler(Scheduler):
         self._pause_rng = random.Random(index)
 
     def _draw_and_log(self, draw: Callable[[], Decision]) -> Decision:
-        """Make a random decision by calling `draw`, and log it for the replay."""
         assert self._log is not None
         decision = draw()
         self._log.log_decision(self.now, decision)
@@ -212,14 +211,12 @@ class RealTimeScheduler(Scheduler):
                 self._schedule_end(pause, time)
 
     def _schedule_end(self, pause: _Pause, time: int) -> None:
-        """Schedule the end of a pause for `time`, replacing any end that was scheduled before."""
         if pause.timer is not None:
             pause.timer.cancel()
         pause.end_time = self.unique_time(time)
         pause.timer = self.call_at(pause.end_time, lambda: self._end_pause(pause))
 
     def _end_pause(self, pause: _Pause) -> None:
-        """Log how long a pause has lasted, and wake its task."""
         self._pauses.remove(pause)
         if self._log is not None:
             self._log.log_duration(pause.decision_number, self.now - pause.start_time)

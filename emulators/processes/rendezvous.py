@@ -106,7 +106,6 @@ class Rendezvous:
         return f"{seconds(self._clock()):.1f} s"
 
     def _note_once(self, text: str) -> None:
-        """Add a line to the report of the run, unless it has been added before."""
         if text not in self._reported_problems:
             self._reported_problems.add(text)
             self._note(text)

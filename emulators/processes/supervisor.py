@@ -248,7 +248,6 @@ class Supervisor:
             self.elapsed = self.now()
 
     def _start_child(self, index: int, incarnation: int = 0, stable_storage: bytes = b"") -> None:
-        """Start or restart the process of a device, and send it its job."""
         child = launch_device_process(self._module, index, incarnation, self._reports)
         self.children[index] = child
         child.stable_storage = stable_storage
@@ -291,7 +290,6 @@ class Supervisor:
                 self._connect(child)
 
     def _order_all(self, order: pipes.SupervisorOrder) -> None:
-        """Send an order to every process."""
         for child in self.children.values():
             child.orders.write(order)
 
@@ -349,7 +347,6 @@ class Supervisor:
             self._handle_next_report(wake_time - now)
 
     def _carry_out_crash_plan(self, now: float) -> None:
-        """Carry out the planned crashes and restarts that are due."""
         while self._crash_plan and self._crash_plan[0].time <= now:
             step = self._crash_plan.pop(0)
             if step.is_restart:
@@ -373,7 +370,6 @@ class Supervisor:
         return bool(self.stopped_by)
 
     def _find_reached_limit(self) -> str:
-        """Return the name of the limit that the run has reached, or an empty string if none."""
         if self.now() >= self._deadline:
             return self._deadline_reason
         message_count = sum(child.statistics.get("messages", 0) for child in self.children.values())
@@ -447,7 +443,6 @@ class Supervisor:
         self._add_to_journal(child.index, child.incarnation, crash_time)
 
     def _restart(self, crash: PlannedCrash) -> None:
-        """Start a new process for a device that was killed as planned."""
         child = self.children[crash.index]
         while not child.has_exited:  # it may have been killed only just now
             self._handle_next_report(POLL_SECONDS)
@@ -619,7 +614,6 @@ class Supervisor:
             self._handle_next_report(deadline - running_time())
 
     def _report_unstoppable(self, child: ChildProcess) -> None:
-        """Add a failure for a process that ignored the order to stop."""
         self.failures.append(
             Failure(
                 device=child.index,
@@ -667,7 +661,6 @@ class Supervisor:
 
 
 def _write_device_output(text: str, is_error: bool) -> None:
-    """Write what a device has printed to our standard output or standard error."""
     # Flush the other stream first, so that the two appear in the right order.
     if is_error:
         sys.stdout.flush()
@@ -680,7 +673,6 @@ def _write_device_output(text: str, is_error: bool) -> None:
 
 
 def _print_fault(kind: str, index: int) -> None:
-    """Print a line that says that device `index` crashes or restarts, as `kind` selects."""
     sentence = WORDINGS[kind].sentence.format(device=f"Device {index}")
     _print_line(f"\t{sentence}")
 

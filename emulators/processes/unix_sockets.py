@@ -265,7 +265,6 @@ class SocketTransport:
         return frames
 
     def _handle_ready_sockets(self, timeout: float | None) -> None:
-        """Wait at most `timeout` seconds for sockets to become ready, and call their handlers."""
         for key, _ in self._selector.select(timeout):
             handler = key.data
             handler()
@@ -277,12 +276,10 @@ class SocketTransport:
             self._wakeup_sender.send(b"!")
 
     def _drain_wakeups(self) -> None:
-        """Discard the bytes that `wake` has sent."""
         with contextlib.suppress(BlockingIOError):
             self._wakeup_receiver.recv(_MAX_WAKEUP_BYTES)
 
     def _accept_connection(self, listener: socket.socket) -> None:
-        """Accept a new connection, and start to read from it."""
         try:
             connection, _ = listener.accept()
         except OSError:
@@ -392,7 +389,6 @@ def _open_listener(
 
 
 def _open_connection(address: str) -> socket.socket:
-    """Connect to an address that `_open_listener` has returned."""
     if address.startswith(_TCP):
         port = int(address.removeprefix(_TCP))
         connection = socket.create_connection(("127.0.0.1", port), _CONNECT_TIMEOUT)

@@ -124,7 +124,6 @@ class ZeroMQTransport:
         return socket
 
     def _create_incoming_socket(self, address: str) -> zmq.Socket[bytes]:
-        """Create the socket that receives from all other devices."""
         socket = self._create_socket(zmq.PULL, address)
         socket.maxmsgsize = MAX_FRAME_BYTES + _INDEX_BYTES
         socket.rcvhwm = 0  # no limit, because a socket that stops reading stops its heartbeats too
@@ -162,7 +161,6 @@ class ZeroMQTransport:
             self._open_outgoing(index, address)
 
     def _open_outgoing(self, index: int, address: str) -> None:
-        """Create and connect the socket that sends to device `index`."""
         socket = self._create_socket(zmq.PUSH, address)
         # Store it before anything can fail: `close` would wait forever for a socket that it missed.
         self._outgoing[index] = socket

@@ -46,7 +46,6 @@ def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]
 
 
 def _first_todo_location(run: Simulation) -> SourceLocation | None:
-    """Return the line of the first unfinished part that the run reached, if it is known."""
     for observer in run.observers:
         if isinstance(observer, FirstTodoObserver):
             return observer.location

@@ -200,7 +200,6 @@ def _affects_non_victim(action: Action, victims: set[int], device_count: int) ->
 
 
 def _max_devices_down(trace: Trace) -> int:
-    """Return the largest number of devices that were down at the same time."""
     down: set[int] = set()
     max_down = 0
     for event in trace.of("crash", "restart"):
@@ -221,7 +220,6 @@ def _count_losses(actions: list[Action], trace: Trace) -> int:
 
 
 def _ends_partitioned(trace: Trace) -> bool:
-    """Return whether some partition has not healed by the end of the trace."""
     counts = Counter(event.kind for event in trace.of("partition", "heal"))
     return counts["partition"] > counts["heal"]
 

@@ -370,7 +370,6 @@ def lecture_of(number: int) -> Lecture:
 
 
 def _require_exercise(lecture: Lecture) -> Lecture:
-    """Return the lecture, or raise `UsageError` if it has no exercise."""
     if not lecture.file:
         raise UsageError(f"{lecture} has no exercise in this framework: {lecture.title}")
     return lecture

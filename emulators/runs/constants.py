@@ -43,7 +43,6 @@ def _set_constant(modules: list[ModuleType], name: str, value: Any) -> None:
 
 
 def _unknown_constant_error(modules: list[ModuleType], name: str) -> UsageError:
-    """Return the error for an unknown constant, which suggests the most similar name."""
     constants = [
         global_name
         for module in modules
@@ -84,7 +83,6 @@ def _convert_value(name: str, value: Any, old_value: Any) -> Any:
 
 
 def _find_all_owners(modules: list[ModuleType], name: str) -> list[Any]:
-    """Return all modules and classes of the exercise that define a constant with this name."""
     return [owner for module in modules for owner in find_constant_owners(module, name)]
 
 

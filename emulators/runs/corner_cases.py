@@ -139,12 +139,10 @@ def undeclared_corner_cases(config: RunConfig) -> list[str]:
 
 
 def _declared_assumptions(config: RunConfig) -> Assumptions:
-    """Return the assumptions that the lecture declares for the algorithm, or the defaults."""
     return config.declared_algorithm.assumes or Assumptions()
 
 
 def _has_explicit_limits(config: RunConfig) -> bool:
-    """Return whether a configuration sets any limit itself, rather than using the lecture's."""
     limits = (config.max_rounds, config.max_time, config.max_messages)
     return any(limit is not None for limit in limits)
 

@@ -86,7 +86,6 @@ class CurrentDescriber:
 
 
 def _declared_name(device: Device, picture: Picture) -> str:
-    """Return the name from a device's `appearance` or the lecture's `marks`, or ""."""
     with only_reading(device):
         name = _name_in_appearance(type(device).appearance, device)
     if not name and picture.marks is not None:
@@ -97,7 +96,6 @@ def _declared_name(device: Device, picture: Picture) -> str:
 def _name_in_appearance(
     get_appearance: Callable[[Any], Mapping[str, Any] | None], device: Device
 ) -> str:
-    """Return the entry "name" of `get_appearance(device)`, or "" if it is missing or raises."""
     try:
         appearance = get_appearance(device) or {}
         name = appearance.get("name")

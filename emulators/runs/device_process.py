@@ -165,7 +165,6 @@ class DeviceProcess:
         return self._timing.scheduler.clock() if self._timing is not None else 0
 
     def _forward_output(self, job: pipes.DeviceJob) -> None:
-        """Replace standard output and standard error by streams that go to the supervisor."""
         stdout = ForwardedOutput(self._reports, is_error=False, color=job.color)
         stderr = ForwardedOutput(self._reports, is_error=True, color=job.color)
         stdout.other_stream = stderr
@@ -345,7 +344,6 @@ class DeviceProcess:
         self._reports.write(pipes.FailedReport(failure))
 
     def _report_end(self) -> None:
-        """Tell the supervisor that the device has ended, after sending its pending output."""
         _flush_output()
         self._reports.write(pipes.EndedReport())
 

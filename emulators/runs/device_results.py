@@ -27,7 +27,6 @@ def capture_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
 
 
 def _capture_lines(print_output: Callable[[], None]) -> list[str]:
-    """Call a function, and return the lines that it prints to standard output."""
     capture = TextCapture()
     with redirect_output(capture):
         print_output()

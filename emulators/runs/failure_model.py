@@ -146,7 +146,6 @@ def _choose_victims(
 
 
 def _read_constant(config: RunConfig, name: str, default: Any) -> Any:
-    """Return the value that a constant of the exercise has in this run, or else the default."""
     value = config.settings[name] if name in config.settings else constant_of(config, name)
     return default if value is None else value
 

@@ -37,13 +37,11 @@ def _is_in_solutions_folder(file: Path) -> bool:
 
 
 def _is_course(folder: Path) -> bool:
-    """Return whether a folder is a root of the current course, or holds another course."""
     roots = [Path(root).resolve() for root in current_course().roots]
     return folder in roots or course_folders.defines_lectures(str(folder))
 
 
 def _is_copy_of_solution(file: Path, lecture: int) -> bool:
-    """Return whether a file has the same content as the reference solution of a lecture."""
     course = current_course()
     if lecture not in course:
         return False
@@ -55,7 +53,6 @@ def _is_copy_of_solution(file: Path, lecture: int) -> bool:
 
 
 def _read_normalized(file: Path) -> bytes:
-    """Return the content of a file with Unix line endings, or b"" if it cannot be read."""
     try:
         return file.read_bytes().replace(b"\r\n", b"\n")
     except OSError:

@@ -101,7 +101,6 @@ def execution_error(path: Path, error: BaseException) -> UnloadableFile:
 
 
 def _import_hint(error: BaseException) -> str:
-    """Return advice on an import that failed, or an empty string if there is none."""
     if shadowing_file := find_file_shadowing_stdlib(error):
         return f"rename {shadowing_file}: Python has a module with the same name"
     if not isinstance(error, ModuleNotFoundError) or not error.name:
@@ -173,7 +172,6 @@ def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
 
 
 def _find_lecture_with_class(name: str, config: RunConfig) -> Lecture | None:
-    """Return another lecture whose exercise file has a class with this name, or None."""
     for lecture in current_course().valid_lectures():
         path = config.exercises / f"{lecture.file}.py"
         if lecture.file and lecture.number != config.lecture and path.is_file():
@@ -184,7 +182,6 @@ def _find_lecture_with_class(name: str, config: RunConfig) -> Lecture | None:
 
 
 def _shorten_path(path: Path) -> str:
-    """Return a path relative to the working directory if it lies inside, and else unchanged."""
     try:
         return path.resolve().relative_to(Path.cwd()).as_posix()
     except ValueError:

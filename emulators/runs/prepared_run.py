@@ -211,7 +211,6 @@ class Run:
             raise UsageError(f"the recording could not be written: {self.recorder.write_error}")
 
     def _report_write_errors(self) -> None:
-        """Add a failure to the run if its recording or its log files could not be written."""
         if self.recorder is not None:
             report_recording_error(self.emulator, self.recorder.write_error)
         for observer in self.emulator.observers:
@@ -219,7 +218,6 @@ class Run:
                 report_recording_error(self.emulator, observer.write_error)
 
     def _describe_end(self, interrupted: bool) -> str:
-        """Return how the run ended, as the text for `Result.ended`."""
         if interrupted:
             return "interrupted"
         if self.emulator.failures:

@@ -188,7 +188,6 @@ def _create_isolated_factory(
 
 
 def _declared_requirement(config: RunConfig) -> Callable[[int, ModuleType], str] | None:
-    """Return the lecture's test of whether a number of devices suits the algorithm, if any."""
     algorithms = current_course().get(config.lecture, Lecture()).algorithms
     return algorithms.get(config.algorithm, Algorithm()).requires
 

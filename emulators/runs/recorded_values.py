@@ -56,7 +56,6 @@ def _format_nested(value: Any, parents: tuple[object, ...], max_length: int) -> 
 
 
 def _format_collection_or_repr(value: Any, parents: tuple[object, ...], max_length: int) -> str:
-    """Format a dictionary, list, tuple or set item by item, and any other value with `repr`."""
     cls = type(value)
     if cls is not dict and cls not in _BRACKETS:
         return repr(value)
@@ -83,7 +82,6 @@ def _format_collection_or_repr(value: Any, parents: tuple[object, ...], max_leng
 
 
 def _join_until_full(items: Iterator[str], max_length: int) -> str:
-    """Join items with commas, and stop as soon as the text is longer than `max_length`."""
     included = []
     length = 0
     for item in items:
@@ -99,7 +97,6 @@ def _are_all_scalars(values: Iterable[Any]) -> bool:
 
 
 def _is_too_deep_or_cyclic(value: object, parents: tuple[object, ...]) -> bool:
-    """Return whether a value inside `parents` is at the depth limit, or contains itself."""
     return len(parents) == _MAX_DEPTH or any(parent is value for parent in parents)
 
 

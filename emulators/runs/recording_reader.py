@@ -60,7 +60,6 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
 
 
 def _validate_header(recorded: Recorded, path: Path) -> None:
-    """Raise `UsageError` if the header of a recording does not describe a valid run."""
     try:
         network = config_of(recorded.header, default_exercises_folder()).network
         if network is not None:

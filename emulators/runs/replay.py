@@ -114,7 +114,6 @@ class Replay(Observer):
         return self._adds_conclusions and (line.d is None or line.e == "lose")
 
     def _peek_event(self) -> RecordingLine | None:
-        """Return the next recorded event without consuming it, or None at the end."""
         while not self._expected_events:
             if not self._read_line():
                 return None

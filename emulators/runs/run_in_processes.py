@@ -357,7 +357,6 @@ class RealRun:
         self.statistics.restarts = len(supervisor.replaced_children)
 
     def _describe_end(self, interrupted: bool) -> str:
-        """Return how the run ended, as the text for `Result.ended`."""
         if interrupted:
             return "interrupted"
         if self.failures:
@@ -560,7 +559,6 @@ def _ignore(*arguments: object) -> None:
 
 
 def _has_chosen_checks(config: RunConfig) -> bool:
-    """Return whether the user has named properties to check."""
     return bool(config.checks) and config.checks != (NO_CHECKS,) and not config.uses_default_checks
 
 

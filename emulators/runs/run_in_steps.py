@@ -159,7 +159,6 @@ def config_of_branch(
 
 
 def _has_actions_after_stop(config: RunConfig) -> bool:
-    """Return whether a run has actions beyond the step at which it stops."""
     if config.steps is None:
         return False
     return any(action.step > config.steps for action in config.actions)

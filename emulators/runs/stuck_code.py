@@ -115,7 +115,6 @@ def redirect_output(stream: TextIO) -> Iterator[None]:
 
 
 def _stuck_code_failure(emulator: Simulation, location: SourceLocation) -> Failure:
-    """Return the failure for an endless loop at this line, blamed on the running device, if any."""
     # The owner of the running task is the port of a device. There may be neither task nor device.
     owner = getattr(emulator.scheduler.current, "owner", None)
     return Failure(

@@ -145,7 +145,6 @@ def _requested_faults(config: RunConfig) -> set[str]:
 
 
 def _faults_in_scenario(network: Network) -> Iterator[str]:
-    """Yield the names of the faults that a scenario sets, for the whole network or for a link."""
     if network.loss or any(link.loss for link in network.links):
         yield "loss"
     if network.duplicate or any(link.duplicate for link in network.links):
@@ -180,7 +179,6 @@ def _faults_in_attack(attack: Attack, byzantine_devices: Collection[int]) -> Ite
 
 
 def _faults_with_own_clocks(config: RunConfig, statistics: Statistics) -> Iterator[str]:
-    """Yield the names of the faults of a run in which each device has its own clock."""
     yield "delay"  # Without a common clock, any message may be late.
     # After a crash, the lost messages may be just those that were sent to the crashed device.
     if statistics.lost and not statistics.crashes:

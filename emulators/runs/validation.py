@@ -41,7 +41,6 @@ def validate_config(config: RunConfig) -> None:
 
 
 def _validate_file(config: RunConfig, path: Path, source: bytes) -> None:
-    """Raise `UsageError` if an exercise file is empty, cannot be parsed, or lacks the algorithm."""
     if not source.strip(_BLANK_BYTES):
         raise empty_file_error(path)
     try:

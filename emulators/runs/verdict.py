@@ -112,7 +112,6 @@ def verdict_of(result: Result) -> RunVerdict:
 
 
 def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
-    """Return a verdict whose texts call the devices by their names."""
     name_devices = result.name_devices_in
     return replace(
         verdict,
@@ -229,7 +228,6 @@ def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
 def _unfinished_verdict(
     result: Result, judgements: Sequence[PropertyVerdict], todos: Sequence[str]
 ) -> RunVerdict:
-    """Return the verdict of a run whose exercise still has the unfinished parts `todos`."""
     headline = format_not_implemented(*todos)
     if not result.failures:
         return RunVerdict(OPEN, headline, [], judgements)
@@ -521,7 +519,6 @@ class _JudgementAdjuster:
         return self._has_todos or violation.at_end
 
     def _why_program_is_broken(self) -> str:
-        """Return the reason if the program is unfinished or a device failed, or an empty string."""
         if self._has_todos:
             return PROGRAM_NOT_IMPLEMENTED
         if _failed_devices(self._result):
@@ -529,7 +526,6 @@ class _JudgementAdjuster:
         return ""
 
     def _why_run_is_incomplete(self) -> str:
-        """Return the reason if the run could not reach its natural end, or an empty string."""
         problems = [failure.problem for failure in self._result.failures]
         if self._is_deadlock or DEADLOCK_PROBLEM in problems:
             return "the devices wait forever"
@@ -539,7 +535,6 @@ class _JudgementAdjuster:
 
 
 def _mark_not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
-    """Return a verdict saying that the same property was not checked, and why."""
     return PropertyVerdict(judgement.name, judgement.sentence, NOT_JUDGED, reason)
 
 
@@ -579,7 +574,6 @@ def violation_order(violation: Violation) -> tuple[bool, bool]:
 
 
 def _explain_lack_of_checks(config: RunConfig) -> str:
-    """Return the reason why a run has checked no property."""
     if config.checks == (NO_CHECKS,):
         return f"--check {NO_CHECKS}"
     if not config.promises:
@@ -638,7 +632,6 @@ def _is_cut_short(result: Result) -> bool:
 
 
 def _failed_devices(result: Result) -> set[int]:
-    """Return the indices of the devices that a failure has stopped."""
     return {
         failure.device
         for failure in result.failures
@@ -696,7 +689,6 @@ def _limit_hint(result: Result) -> str:
 
 
 def _with_limit_hint(outcome: str, result: Result) -> str:
-    """Return the outcome, with a hint on how to change the limit if a limit ended the run."""
     hint = _limit_hint(result)
     return f"{outcome} ({hint})" if hint else outcome
 

@@ -253,7 +253,6 @@ def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[i
 
 
 def _index_sides(sides: Sequence[Sequence[int]]) -> dict[int, int]:
-    """Map each device that a partition names to the index of its side."""
     return {device: index for index, side in enumerate(sides) for device in side}
 
 

@@ -192,7 +192,6 @@ class Attack(NamedTuple):
         return max(self._named_devices(), default=0) < number_of_devices
 
     def _named_devices(self) -> list[int]:
-        """Return the devices that this attack's cues, faults, steps and forged messages name."""
         devices = [cue.device for cue in self.cues]
         for fault in self.faults:
             for group in fault.groups:

@@ -42,7 +42,6 @@ def _read_values(value: Any) -> FieldValues:
 
 
 def _read_class(value: Any) -> type | str:
-    """Check that a value is a class or a text of the form ``module:Class``, and return it."""
     if isinstance(value, type):
         return value
     if isinstance(value, str):

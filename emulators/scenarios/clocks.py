@@ -48,7 +48,6 @@ class ClockRule(ConfigTable):
 
 
 def _draw_number(value: float | NumberRange, rng: Random) -> float:
-    """Draw a number from a range. A single number is returned as it is."""
     if isinstance(value, tuple):
         low, high = value
         return rng.uniform(low, high)

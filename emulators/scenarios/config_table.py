@@ -95,12 +95,10 @@ class ConfigTable:
 
 
 def _fields_by_key(table_class: type) -> dict[str, Field[Any]]:
-    """Return the fields that a class declares with `config_field`, by their key in the file."""
     return {config_key(declared): declared for declared in fields(table_class) if declared.metadata}
 
 
 def _reject_unknown_keys(table: Mapping[Any, Any], known_keys: Collection[str], where: str) -> None:
-    """Raise `UsageError` for the first key of a table that is not among `known_keys`."""
     for key in table:
         if key not in known_keys:
             hint = closest_match(str(key), known_keys)

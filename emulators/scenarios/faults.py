@@ -87,7 +87,6 @@ def _read_groups(value: Any) -> str | DeviceGroups:
 
 
 def _read_link(value: Any) -> tuple[int, int]:
-    """Read a pair of two different devices."""
     if isinstance(value, (list, tuple)) and len(value) == 2:
         first, second = value
         if first != second:
@@ -204,7 +203,6 @@ def _make_hashable(value: Any) -> Any:
 
 
 def _read_values(value: Any) -> tuple[Any, ...]:
-    """Read the non-empty list of values that a corrupted field can get."""
     if not isinstance(value, (list, tuple)) or not value:
         raise InvalidValue("a list of at least one value")
     return tuple(map(_make_hashable, value))

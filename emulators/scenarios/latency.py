@@ -106,7 +106,6 @@ class Latency(ConfigTable):
         return draw_whole_rounds
 
     def _make_constant_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a sampler that always gives `value`. Unlike the others, it needs no `choices`."""
         value = self._field_in_ticks("value", in_rounds)
         return lambda: value
 
@@ -139,7 +138,6 @@ class Latency(ConfigTable):
         return draw
 
     def _make_sometimes_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a sampler that gives `delay` with some `probability`, and else `otherwise`."""
         delay = self._field_in_ticks("delay", in_rounds)
         usual_latency = self._field_in_ticks("otherwise", in_rounds)
         probability = 0.0 if self.probability is None else self.probability

@@ -171,7 +171,6 @@ _DEFAULT_BY_KEY = {
 
 
 def _flatten(groups: Iterable[Sequence[int] | None]) -> list[int]:
-    """Return the devices of several groups in one list, skipping groups that are None."""
     return [device for group in groups if group is not None for device in group]
 
 

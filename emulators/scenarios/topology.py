@@ -88,20 +88,17 @@ def circle(count: int) -> Iterator[tuple[float, float]]:
 
 
 def _line_layout(graph: TopologyGraph) -> Iterator[_Position]:
-    """Yield evenly spaced positions on a horizontal line."""
     gaps = max(1, graph.devices - 1)
     for device in range(graph.devices):
         yield device / gaps, 0.5
 
 
 def _star_layout(graph: TopologyGraph) -> Iterator[_Position]:
-    """Yield the center for device 0, and positions on a circle around it for the others."""
     yield 0.5, 0.5
     yield from circle(graph.devices - 1)
 
 
 def _grid_layout(graph: TopologyGraph) -> Iterator[_Position]:
-    """Yield the positions of a grid that fills the unit square, row by row."""
     columns = _grid_columns(graph.devices)
     rows = math.ceil(graph.devices / columns)
     for device in range(graph.devices):
@@ -141,7 +138,6 @@ def _read_edges(value: Any) -> tuple[Edge, ...]:
 
 
 def _read_edge(pair: Any) -> Edge:
-    """Read a pair of two different devices. Raises `UsageError` for anything else."""
     try:
         first, second = map(read_index, pair)
     except (InvalidValue, TypeError, ValueError):
@@ -228,7 +224,6 @@ def _grid_columns(devices: int) -> int:
 
 
 def _grid_edges(devices: int) -> Iterator[Edge]:
-    """Yield the edges from each device of a grid to its neighbors on the right and below."""
     columns = _grid_columns(devices)
     for device in range(devices):
         right = device + 1

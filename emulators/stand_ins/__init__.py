@@ -78,7 +78,6 @@ class StandInModules:
 
 @cached_while_files_unchanged
 def _globals_without_dunders(module: ModuleType) -> dict[str, Any]:
-    """Return a module's globals, except those whose names begin with two underscores."""
     names = list(vars(module))
     return {name: getattr(module, name) for name in names if not name.startswith("__")}
 

@@ -64,7 +64,6 @@ hash64: Callable[[Any], int] = hash if sys.hash_info.width == 64 else emulate_ha
 
 
 def _current_device_index() -> int | None:
-    """Return the index of the running device, or None if no device is running."""
     emulator = active_emulator()
     if emulator is None or emulator.scheduler is None:
         return None

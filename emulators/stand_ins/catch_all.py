@@ -23,7 +23,6 @@ _MAY_CATCH_ALL = re.compile(rb"\bexcept[\s\\]*:|\bBaseException\b")
 
 
 def _raise_if_force_killed() -> None:
-    """Raise `Killed` if the scheduler is forcing the running task to end."""
     if thread_state.is_force_killing:
         raise Killed
 
@@ -62,7 +61,6 @@ def _insert_checks(tree: ast.Module) -> None:
 
 
 def _add_checks_after_with(block: list[ast.stmt]) -> list[ast.stmt]:
-    """Return the statements of a block, with a check for `Killed` after each ``with``."""
     statements = []
     for statement in block:
         statements.append(statement)

@@ -141,7 +141,6 @@ class _TimeStamps(_Time):
 
 
 def _nanoseconds(ticks: int) -> int:
-    """Convert ticks of the virtual clock to nanoseconds."""
     return ticks * (1_000_000_000 // TICKS_PER_SECOND)
 
 

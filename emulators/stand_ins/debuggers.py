@@ -109,7 +109,6 @@ def stand_in(name: str) -> ModuleType | None:
 
 @cache  # a search compares modules by identity
 def _stand_in_module(name: str) -> ModuleType:
-    """Return the stand-in for the debugger module with this name."""
     module = ModuleType(name)
     vars(module).update(_REPLACEMENTS[name], __getattr__=partial(_look_up_other_attribute, name))
     return module

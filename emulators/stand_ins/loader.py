@@ -375,7 +375,6 @@ class Loader:
         return self._import(name, {"__file__": importer}, fromlist=["__name__"])
 
     def _exercises_package(self) -> ModuleType:
-        """Return the package ``exercises`` of this run, which contains the imported modules."""
         if _EXERCISES_PACKAGE not in self._packages:
             package = ModuleType(_EXERCISES_PACKAGE)
             package.__path__ = [str(self.folder), *map(str, self._course_folders)]
@@ -534,7 +533,6 @@ class Loader:
         return None if _is_installed(top_package) else folder
 
     def _namespace_package(self, folder: str, name: str) -> ModuleType:
-        """Return this run's package for a folder that has no ``__init__.py``."""
         if folder not in self._packages:
             package = ModuleType(name)
             package.__package__ = name
@@ -566,13 +564,11 @@ _resolve_path = cached_while_files_unchanged(Path.resolve)
 
 @lru_cache(maxsize=256)
 def _stem_in(folder: Path | str, module: str) -> str:
-    """Return the path of a module in a folder, without a suffix."""
     return os.path.join(folder, *module.split("."))
 
 
 @cached_while_files_unchanged
 def _file_of_module(stem: str) -> Path | None:
-    """Return the file of the module or package at a path without a suffix, or None."""
     for file in (f"{stem}.py", os.path.join(stem, "__init__.py")):
         if os.path.isfile(file):
             return Path(file)

@@ -213,7 +213,6 @@ def _swaps_in_module(module: ModuleType, stand_ins: StandInResolver) -> Iterator
 
 
 def _has_global_from(module: ModuleType, library: ModuleType) -> bool:
-    """Return whether a global of `module` is `library`, or something that `library` defines."""
     return any(_defining_module(value) is library for _, value in _global_items(module))
 
 
@@ -283,7 +282,6 @@ def _imported_student_modules(module: ModuleType, seen: set[ModuleType]) -> Iter
 
 
 def _global_items(module: ModuleType) -> list[tuple[str, Any]]:
-    """Return the global names of a module with their values."""
     items = []
     for name in list(vars(module)):
         try:
@@ -294,7 +292,6 @@ def _global_items(module: ModuleType) -> list[tuple[str, Any]]:
 
 
 def _extends_framework_class(value: Any) -> bool:
-    """Return whether a value is a class with a base in the framework, as a device class is."""
     for base in getattr(value, "__mro__", ()):
         if is_framework_file(_file_of(_defining_module(base))):
             return True
@@ -312,7 +309,6 @@ def _defining_module(value: Any) -> ModuleType | None:
 
 
 def _file_of(module: ModuleType | None) -> str:
-    """Return the path of a module's file, or "" if there is none."""
     return str(getattr(module, "__file__", None) or "")
 
 
@@ -321,7 +317,6 @@ def _folder_of(module: ModuleType) -> str:
 
 
 def _is_student_file(module: ModuleType) -> bool:
-    """Return whether a module is the student's, rather than the framework's or a library's."""
     file = _file_of(module)
     if not file:  # what is typed at a prompt or into a notebook
         return module.__name__ == "__main__"

@@ -35,7 +35,6 @@ _OUTSIDE_TASKS = "outside"
 
 
 def _require_scheduler() -> Scheduler:
-    """Return the active scheduler. Raise `StudentError` outside a run."""
     scheduler = active_scheduler()
     if scheduler is None:
         raise StudentError(

@@ -358,7 +358,6 @@ def _is_smaller(model: FailureModel, other: FailureModel) -> bool:
 
 
 def _with_few_messages(model: FailureModel) -> FailureModel:
-    """Return the model with a message limit of at most `_MAX_CANDIDATE_MESSAGES`."""
     limit = min(_MAX_CANDIDATE_MESSAGES, model.config.limits.messages or _MAX_CANDIDATE_MESSAGES)
     return replace(model, config=replace(model.config, max_messages=limit))
 

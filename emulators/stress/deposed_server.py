@@ -60,7 +60,6 @@ def can_depose_server(model: FailureModel, calibration: Calibration) -> bool:
 
 
 def _allows_unlimited_loss(model: FailureModel) -> bool:
-    """Return whether the model allows messages to be lost without a limit on their number."""
     return "loss" in model.faults and model.most_losses is None
 
 
@@ -272,7 +271,6 @@ class DeposedServerAdversary(TimedAdversary):
             self._end_attack()
 
     def _end_attack(self) -> None:
-        """Heal the network, unless the fault period is over already."""
         if self._may_start_fault:
             self._end_faults(self.run.scheduler.now)
 

@@ -144,7 +144,6 @@ class ListHistory:
 
 
 def _common_prefix_length(first: list[Any], second: list[Any]) -> int:
-    """Return how many items at the beginning of two lists are equal."""
     for index, (item, other) in enumerate(zip(first, second, strict=False)):
         if item is not other and not safe_equals(item, other):
             return index

@@ -72,7 +72,6 @@ def create_timed_adversary(
 
 
 def _long_outage_faults(model: FailureModel, calibration: Calibration) -> list[str]:
-    """Return the faults with which the model allows a long outage."""
     shortest_outage = min(_OUTAGE_TIMEOUTS) * calibration.timeout
     if model.longest_outage is not None and model.longest_outage < shortest_outage:
         return []
@@ -317,5 +316,4 @@ class LongOutageAdversary(TimedAdversary):
 
 
 def _links_between(side: Collection[int], other_side: Collection[int]) -> set[tuple[int, int]]:
-    """Return all pairs of sender and destination between two groups, in both directions."""
     return set(product(side, other_side)) | set(product(other_side, side))

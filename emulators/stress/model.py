@@ -103,7 +103,6 @@ def resolve_check_names(config: RunConfig) -> tuple[str, ...]:
 
 
 def _validate_fault_names(faults: Iterable[str]) -> frozenset[str]:
-    """Return the names of the faults as a set. Raises `UsageError` if one is unknown."""
     names = list(faults)
     for name in names:
         if name not in MODEL_FAULTS:
@@ -116,7 +115,6 @@ def _validate_fault_names(faults: Iterable[str]) -> frozenset[str]:
 
 
 def _default_device_counts(config: RunConfig, assumptions: Assumptions) -> range:
-    """Return the numbers of devices to try if the user has not chosen any."""
     algorithm = config.declared_algorithm
     if assumptions.devices is not None:
         low, high = assumptions.devices
@@ -133,7 +131,6 @@ def _default_device_counts(config: RunConfig, assumptions: Assumptions) -> range
 def _candidate_configs(
     config: RunConfig, assumptions: Assumptions, devices: Iterable[int], types: Iterable[str]
 ) -> list[RunConfig]:
-    """Return a configuration for each number of devices, set of constants and type of network."""
     candidates = []
     combinations = product(sorted(devices), _settings_to_try(config, assumptions), types)
     for count, settings, network_type in combinations:
@@ -161,7 +158,6 @@ def _settings_to_try(config: RunConfig, assumptions: Assumptions) -> list[dict[s
 
 
 def _with_assumed_limits(config: RunConfig, assumptions: Assumptions) -> RunConfig:
-    """Return the configuration with the assumed limits in place of those that it does not set."""
     limits = assumptions.limits
     if limits is None:
         return config

@@ -315,7 +315,6 @@ class MoveRecorder(Observer):
         self._last_content[origin.channel_and_kind] = content
 
     def _record_send(self, device: int, envelope: RawEnvelope) -> None:
-        """Attribute a new message to the current move of its sender."""
         self._sends_in_move[device] += 1
         origin = self._origins.assign(envelope, self._latest_move[device])
         self._origin_by_serial[serial_of(envelope)] = origin
@@ -499,7 +498,6 @@ def _group_joint_arrivals(moves: Iterable[Move]) -> list[list[Move]]:
 
 
 def _arrives_together(previous: Move, move: Move) -> bool:
-    """Return whether two consecutive moves bring their messages to one device at the same time."""
     # The move that originally came before may have been removed, so the flag alone is not enough.
     return (
         move.arrives_with_previous and previous.kind == "receive" and previous.device == move.device

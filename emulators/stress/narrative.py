@@ -212,7 +212,6 @@ class _Narrator(Observer):
             self._last_ran_at[device] = now
 
     def _record_state_change(self, device: int, time: int) -> None:
-        """If the state of a device has changed, show the new one at its current step."""
         state = self._describe_state(device)
         if state != self._states[device]:
             self._states[device] = state
@@ -369,7 +368,6 @@ class _Narrator(Observer):
         return self._originals.get(serial, serial)
 
     def _is_held(self, serial: int) -> bool:
-        """Return whether the attack has held a message back."""
         if self._run is None or self._run.attack_injector is None:
             return False
         return self._run.attack_injector.message_names[serial] in self._held_names
@@ -472,14 +470,12 @@ def _format_send_group(class_name: str, destinations: list[int], fate: str, name
 
 
 def _describe_changed_fields(sent: dict[str, Any], received: dict[str, Any]) -> Iterator[str]:
-    """Yield a phrase with the original value of each field that was changed in transit."""
     for name, value in sent.items():
         if received.get(name) is not value:
             yield f"a lie: {name.lstrip('_')} was {format_value(value)}"
 
 
 def _one_line(text: str) -> str:
-    """Collapse all whitespace in a text, and shorten it with an ellipsis if it is too long."""
     text = " ".join(text.split())
     if len(text) <= _MAX_TEXT_LENGTH:
         return text

@@ -128,7 +128,6 @@ def _summarize_failure(failure: FoundFailure, counterexample: StressCounterexamp
 
 
 def _explain_unknown(outcome: StressOutcome) -> str:
-    """Return the reason why a search could not check anything."""
     if not outcome.tally.runs:
         return "there was no time for a single run"
     runs = plural(outcome.tally.runs, "run")
@@ -242,7 +241,6 @@ def _describe_run(
 
 
 def _format_setup(config: RunConfig) -> str:
-    """Return a run's number of devices, its constants, and the corner cases of its workload."""
     settings = [f"{name}={value!r}" for name, value in config.settings.items()]
     setup = listed([f"{config.devices} devices", *settings])
     if mix := describe_mix(config.mix):
@@ -345,7 +343,6 @@ def _format_duration(duration: int) -> str:
 
 
 def _describe_bounds(model: FailureModel) -> Iterator[str]:
-    """Yield a phrase for each bound of a model that applies to one of its faults."""
     faults = model.faults
     if faults & {"partition", "crash", "restart", "byzantine"}:
         yield f"victims {','.join(map(str, model.victims)) or 'none'}"
@@ -366,7 +363,6 @@ def _describe_bounds(model: FailureModel) -> Iterator[str]:
 
 
 def _requested_checks(outcome: StressOutcome) -> list[str]:
-    """Return the names of the properties that the search was asked to check."""
     return [name for name in outcome.models[0].config.checks if name != NO_CHECKS]
 
 

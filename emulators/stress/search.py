@@ -77,7 +77,6 @@ def stress(
 
 
 def _ends_search(result: SeriesResult) -> bool:
-    """Return whether a series has found a failing run, or an unfinished part of the exercise."""
     return result.failure is not None or bool(result.tally.todos)
 
 
@@ -162,7 +161,6 @@ class _Search:
             self._outcome.found = result.failure
 
     def _take_series(self) -> Series | None:
-        """Return the next series to start, or None if no more should be started."""
         if self._is_stopped or self._decisive_result is not None:
             return None
         return next(self._unstarted, None)

@@ -185,7 +185,6 @@ class Shrinker:
     shortened = shrink  # its name in earlier releases
 
     def _remove_corner_cases(self, run: FailingRun) -> FailingRun:
-        """Return the run without the corner cases that its defect does not need."""
         for name in run.config.mix:
             variant = without_corner_case(run.config, name)
             if variant is run.config or not self._should_continue():
@@ -292,7 +291,6 @@ class Shrinker:
         return _Reproduction(failing_run, draws.by_owner, moves, _faulty_messages(trial))
 
     def _may_continue(self) -> bool:
-        """Return whether there is budget left, and the caller still wants more variants."""
         return self._budget > 0 and self._should_continue()
 
     def _within_budget(self, reduction: _Reduction) -> _Reduction:

@@ -100,7 +100,6 @@ class SizeObserver(Observer):
         self._count_message_fault("byzantine", envelope)
 
     def _count_message_fault(self, kind: str, envelope: RawEnvelope) -> None:
-        """Record a fault of this `kind`, with the sender and serial number of its message."""
         self._message_faults.append((kind, envelope[SENDER]))
         self.faulty_serials.append(envelope[SERIAL])
 

@@ -545,7 +545,6 @@ class StepAdversary(Observer):
             yield from self._deliver(envelope)
 
     def _first_message_for_client(self) -> RawEnvelope | None:
-        """Return the oldest new message that is addressed to a client, or None."""
         for envelope in self._new_messages:
             if destination_of(envelope) in self._clients:
                 return envelope
@@ -587,7 +586,6 @@ class StepAdversary(Observer):
         return self._run.ports[device].arriving
 
     def _requests_for(self, device: int) -> list[RawEnvelope]:
-        """Return the messages from clients that are in transit to a device."""
         in_transit = self._in_transit_to(device)
         return [envelope for envelope in in_transit if sender_of(envelope) in self._clients]
 
@@ -682,11 +680,9 @@ class StepAdversary(Observer):
         return 0
 
     def _may_crash(self, device: int) -> bool:
-        """Return whether a device is a running victim, and the model allows one more crash."""
         return device in self._model.victims and self._channels.may_crash(device)
 
     def _restart(self, device: int) -> StepIterator:
-        """Restart a device if it has crashed and the model allows restarts."""
         has_crashed = self._run.ports[device].main_task is None
         if has_crashed and "restart" in self._model.faults:
             yield from self._take_step(AttackStep("restart", device))

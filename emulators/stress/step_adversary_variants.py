@@ -166,7 +166,6 @@ class RandomWalkAdversary(StepAdversary):
             yield from self._deliver(envelope)
 
     def _time_out_or_restart(self, device: int) -> StepIterator:
-        """Let a running device time out, or restart one that has crashed."""
         if self._is_running(device):
             yield from self._wake(device, min_seconds=4 * self._calibration.timeout)
         else:

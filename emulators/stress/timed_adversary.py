@@ -279,7 +279,6 @@ class TimedAdversary(Adversary):
 
     @property
     def _max_messages(self) -> int:
-        """The number of messages after which the fault period ends early."""
         return max(_MAX_MESSAGES_WITH_FAULTS, 2 * self._calibration.messages)
 
     # -- the course of the run
@@ -314,7 +313,6 @@ class TimedAdversary(Adversary):
             self.after(seconds(self._faults_start) + wait, self._continue_random_outages)
 
     def _plan_healing(self) -> None:
-        """Schedule the end of the fault period."""
         self._heal_at(ticks(self._fault_seconds))
 
     def _heal_at(self, time: int) -> None:
@@ -403,7 +401,6 @@ class TimedAdversary(Adversary):
             self._end_faults(now)
 
     def _is_outage_pending(self) -> bool:
-        """Return whether a device is waiting for its restart, or a partition has yet to heal."""
         return bool(self.run.lifecycle.pending_restarts or self._injector.open_faults("cut"))
 
     def _end_faults(self, now: int) -> None:
@@ -556,7 +553,6 @@ class TimedAdversary(Adversary):
                 self._repeat_if_allowed(rng.choice((newest_event, any_event)))
 
     def _repeat_if_allowed(self, send_event: RawEvent) -> None:
-        """Duplicate an old message, unless the copy would exceed the model's longest delay."""
         _, sent_at, _, _ = send_event
         max_delay = self._model.longest_delay
         if max_delay is None or self.run.scheduler.now - sent_at < ticks(max_delay):
@@ -618,7 +614,6 @@ class TimedAdversary(Adversary):
             self.crash(device, restart_after=downtime if fault == "restart" else None)
 
     def _may_crash(self, device: int) -> bool:
-        """Return whether a device is running, and the model allows one more faulty device."""
         is_running = device not in self._crashed and not self.run.ports[device].ended
         faulty_count = len(self._crashed) + len(self._byzantine_devices) + self._calibration.crashes
         return is_running and faulty_count < self._model.most_crashes

@@ -257,7 +257,6 @@ def _needs_complete_run(checker: Property) -> bool:
 
 
 def _slowness_defect() -> Defect:
-    """Return the defect of a run that has exceeded its processor time."""
     violation = Violation(
         EFFORT_PROPERTY,
         sentence="A run reaches its end or its limit within reasonable time and memory.",
@@ -268,7 +267,6 @@ def _slowness_defect() -> Defect:
 
 
 def _defect_from_failure(failure: Failure) -> Defect:
-    """Return the defect for an exception, an endless loop or a deadlock in the program."""
     if failure.problem == DEADLOCK_PROBLEM:
         reason = "the devices wait forever"
     elif failure.place is None:

@@ -196,7 +196,6 @@ class ClusterPool(ThreadPool):
             self._client.run(function, self._pool_id, *arguments, on_error="ignore")
 
     def _check_connection(self) -> None:
-        """Raise `UsageError` if the scheduler no longer answers."""
         self._count_threads()  # any question to the scheduler would do
 
     def _count_threads(self) -> int:
@@ -209,7 +208,6 @@ class ClusterPool(ThreadPool):
         )
 
     def _job_failed_error(self, cause: BaseException) -> UsageError:
-        """Return the error that says that the cluster cannot do the command's work, and why."""
         text = self._error_text
         return _ClusterError(
             f"the cluster at {self._address} cannot {text.verb}, see {text.manual_page}: "
@@ -217,7 +215,6 @@ class ClusterPool(ThreadPool):
         )
 
     def _cluster_lost_error(self, problem: str) -> UsageError:
-        """Return the error for a lost cluster, with the command's hint on how to recover."""
         hint = self._error_text.recovery_hint
         return _ClusterError(f"{problem}; {hint}" if hint else problem)
 
@@ -248,7 +245,6 @@ def _connect(address: str) -> Iterator[Any]:
 
 @contextlib.contextmanager
 def _logging_disabled() -> Iterator[None]:
-    """Switch off all logging for the duration of the block."""
     previous_level = logging.root.manager.disable
     logging.disable()
     try:
@@ -264,7 +260,6 @@ _supervisors: dict[str, WorkerSupervisor] = {}
 
 
 def _supervisor_of(pool_id: str) -> WorkerSupervisor:
-    """Return the supervisor of a pool's processes on this machine, creating it on first use."""
     return _supervisors.setdefault(pool_id, WorkerSupervisor())
 
 
@@ -279,10 +274,8 @@ def _run_job(
 
 
 def _stop_jobs(pool_id: str, numbers: list[int]) -> None:
-    """Make the pool's jobs with these numbers stop, if they are on this machine."""
     _supervisor_of(pool_id).stop(numbers)
 
 
 def _close_supervisor(pool_id: str) -> None:
-    """End the pool's worker processes on this machine."""
     _supervisor_of(pool_id).close()

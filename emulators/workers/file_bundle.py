@@ -167,7 +167,6 @@ def _parse_file_checks(config: RunConfig) -> dict[str, PropertyReference]:
 
 
 def _generates_data(config: RunConfig) -> bool:
-    """Return whether the lecture of a configuration generates data files before it runs."""
     course = current_course()
     return config.lecture in course and course[config.lecture].prepare is not None
 
@@ -234,7 +233,6 @@ class BundleSender:
         return True
 
     def _may_send(self, path: Path) -> bool:
-        """Return whether a path lies in one of the folders whose files may be sent to workers."""
         return any(folder in self._sendable_folders for folder in (path, *path.parents))
 
     def _extend_bundle(self, paths: set[Path]) -> None:

@@ -186,7 +186,6 @@ class WorkerSupervisor:
         return reply
 
     def _send_job(self, worker: _Worker, request: JobRequest, initializer: Initializer) -> None:
-        """Send a job to a worker, preceded by the initializer if the worker still needs it."""
         if worker.needs_initializer:
             worker.send(initializer)
             worker.needs_initializer = False
@@ -246,7 +245,6 @@ def _dismiss_workers(workers: list[_Worker]) -> None:
 
 
 def _cannot_start_reply(reason: str) -> JobReply:
-    """Return the reply for a job for which no worker process could be started."""
     return JobReply.from_error(UsageError(f"no process can be started: {reason}; try --jobs 1"))
 
 
@@ -296,7 +294,6 @@ class LocalPool(ThreadPool):
             super().shutdown(cancel_futures=cancel_futures)
 
     def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        """Return a function that runs a job in a worker process and returns its result."""
 
         def run_in_worker() -> Any:
             request = JobRequest(number, pickle.dumps(job))

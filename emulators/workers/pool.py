@@ -171,7 +171,6 @@ class ThreadPool(Pool):
         return job
 
     def _running_futures(self) -> list[Future[Any]]:
-        """Return the futures of the jobs that have started and not finished."""
         # Iterate over a copy, because other threads remove jobs as they finish.
         return [future for future in list(self._unfinished) if future.running()]
 

@@ -131,6 +131,5 @@ class ForkedProcess:
 
 
 def _open_pipe() -> tuple[IO[bytes], IO[bytes]]:
-    """Create a pipe, and return its reading and writing ends as binary files."""
     read_fd, write_fd = os.pipe()
     return os.fdopen(read_fd, "rb"), os.fdopen(write_fd, "wb")

@@ -221,7 +221,6 @@ class PoolWorker:
             self._current_job = None
 
     def _exit_because_stuck(self, location: SourceLocation) -> None:
-        """End the process, because the job is stuck in code that cannot be interrupted."""
         self.exit_with_error(WorkerLost(describe_stuck_code(location), location))
 
     def _send_reply(self, reply: JobReply, is_last: bool = False) -> None:

@@ -226,7 +226,6 @@ def _grade_once(job: GradingJob) -> GradingRecord:
 
 
 def _create_empty_record(job: GradingJob) -> GradingRecord:
-    """Return a record with what is known about a submission before it is graded."""
     entry = job.entry
     return GradingRecord(
         entry.name,
@@ -277,7 +276,6 @@ def _get_course(job: GradingJob) -> Course:
 
 
 def _prepare_folder(folder: Path, job: GradingJob, course: Course) -> None:
-    """Write the files of a submission, and the data of its lecture, into a worker's folder."""
     for name in ("submission", "work", "recordings"):
         (folder / name).mkdir()
     job.entry.write(folder / "submission")
@@ -331,7 +329,6 @@ def _list_import_folders() -> list[str]:
 
 
 def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -> bytes:
-    """Return the line of JSON that a worker reads from its standard input."""
     request = {
         "secret": secret,
         "lecture": job.lecture,

@@ -138,7 +138,6 @@ def _build_mounts_to_hide_temporary_files(course: Path) -> list[str]:
 
 
 def _build_mounts_to_hide_secrets(hidden: Iterable[Path], course: Path) -> list[str]:
-    """Return bubblewrap's options to cover the solutions and the `hidden` files and folders."""
     course_solutions = [course / name for name in SOLUTION_SUBFOLDERS]
     paths = [*SOLUTION_FOLDERS, *course_solutions, *hidden]
     options = []
@@ -153,7 +152,6 @@ def _build_mounts_to_hide_secrets(hidden: Iterable[Path], course: Path) -> list[
 
 
 def _can_hide_folder(path: Path, course: Path) -> bool:
-    """Return whether a path is a folder that contains neither the framework nor the course."""
     if not path.is_dir():
         return False
     folder = path.resolve()

@@ -150,7 +150,6 @@ def _wait_for_exit(process: subprocess.Popen[bytes]) -> tuple[int, float]:
 
 
 def _clean_up(process: subprocess.Popen[bytes]) -> None:
-    """Kill whatever is left of a process, and close its pipes."""
     _kill(process)
     process.wait()
     for stream in (process.stdin, process.stdout):

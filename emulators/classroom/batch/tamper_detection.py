@@ -198,7 +198,6 @@ def _is_imported_class(value: Any, module_name: str) -> bool:
 
 
 def _probe_modules() -> Iterator[Probe]:
-    """Yield the probes for all watched modules that have been imported."""
     visited_ids: set[int] = set()
     for name, module in list(_modules.items()):
         package, _, _ = name.partition(".")

@@ -114,7 +114,6 @@ def _list_disk_folder(folder: Path, follows_links: bool) -> list[DownloadItem]:
 
 
 def _sort_without_junk(items: Iterable[DownloadItem]) -> list[DownloadItem]:
-    """Sort files and folders by name, without those that operating systems and editors add."""
     return sorted((item for item in items if not is_clutter(item.name)), key=lambda item: item.name)
 
 
@@ -124,7 +123,6 @@ def _normalize_name(name: str) -> str:
 
 
 def _replace_undecodable(name: str) -> str:
-    """Return a file name with a replacement character wherever it is not valid UTF-8."""
     return os.fsencode(name).decode("utf-8", "replace")
 
 

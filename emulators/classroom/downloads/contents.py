@@ -168,7 +168,6 @@ def _is_nonempty_archive(item: DownloadItem) -> bool:
 
 
 def _is_zip_without_suffix(file: DownloadFile) -> bool:
-    """Return whether a file has no suffix, but begins like a zip archive."""
     if "." in file.name:
         return False
     first_bytes = replace(file, size=len(_ZIP_SIGNATURE)).read()

@@ -220,7 +220,6 @@ def _list_folder_or_archive(
 def _replace_wrappers(
     items: list[DownloadItem], items_by_wrapper: dict[str, list[DownloadItem]]
 ) -> list[DownloadItem]:
-    """Return `items`, with each folder or archive that holds a download replaced by its items."""
     unwrapped_items = []
     for item in items:
         if inner_items := items_by_wrapper.get(item.name):
@@ -278,12 +277,10 @@ def _is_plausible_class(submissions: list[DownloadItem], is_on_disk: bool) -> bo
 
 
 def _is_single_submission(items: list[DownloadItem]) -> bool:
-    """Return whether the items of a folder look like the work of one student."""
     return any(_SINGLE_SUBMISSION_MARKER.fullmatch(item.name) for item in items)
 
 
 def _may_hold_program(item: DownloadItem) -> bool:
-    """Return whether an item may be a student's Python file, notebook, folder or archive."""
     if not folders.is_handed_in(item):
         return False
     return _is_folder_or_archive(item) or is_python(PurePosixPath(item.name))

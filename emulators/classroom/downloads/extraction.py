@@ -130,7 +130,6 @@ def _load_program(
 
 
 def _is_device_program(program: SubmittedProgram, template: ExerciseTemplate) -> bool:
-    """Return whether a text defines a device class, and is valid Python."""
     if not template.find_device_classes(program.text):
         return False
     return sources.try_parse(program.source) is not None

@@ -117,7 +117,6 @@ class ProgramPackage:
 
 
 def _describe_omissions(notebook: SubmittedProgram) -> str:
-    """Return a note that quotes the first few statements of a notebook that are not run."""
     quotes = [
         textwrap.shorten(line, _MAX_QUOTE_LENGTH, placeholder=" …")
         for line in notebook.omitted_lines[:_MAX_QUOTED_LINES]
@@ -262,7 +261,6 @@ def _name_nearby_files(
 
 
 def _is_document_or_media(path: PurePosixPath) -> bool:
-    """Return whether a file is a document, a sound or a video, which no exercise reads."""
     return bool(_DOCUMENT_OR_MEDIA_SUFFIX.fullmatch(path.suffix))
 
 

@@ -91,7 +91,6 @@ class SubmittedProgram:
 
 @lru_cache(maxsize=64)  # Every student of a class hands in the same provided files.
 def _compute_fingerprint(source: bytes) -> str | bytes:
-    """Return the `loose_fingerprint` of a source, or the source itself if it cannot be parsed."""
     tree = sources.try_parse(source)
     if tree is None:
         return source
@@ -163,14 +162,12 @@ def load_template(file: str) -> ExerciseTemplate:
 
 
 def _find_template_named_like(name: str) -> ExerciseTemplate | None:
-    """Return the exercise file of the course that a student's file name refers to, if any."""
     if match := EXERCISE_NUMBER.search(name):
         return _find_template(f"exercise{match['number']}.py")
     return _find_template(name)
 
 
 def _find_template(name: str) -> ExerciseTemplate | None:
-    """Return the course's exercise file with this name, or None if there is no valid one."""
     for root in current_course().roots:
         with contextlib.suppress(OSError, ValueError, SyntaxError):
             path = Path(root, "exercises", name)
@@ -181,7 +178,6 @@ def _find_template(name: str) -> ExerciseTemplate | None:
 
 @lru_cache(maxsize=64)
 def _analyze_template(path: Path, source: bytes) -> ExerciseTemplate:
-    """Return the template at a path, with the names of its device classes and of their bases."""
     algorithms = frozenset(find_algorithms(path))
     bases_by_class = find_bases(path)
     bases = set()

@@ -43,7 +43,6 @@ def make_paths_portable(files: Mapping[str, bytes]) -> tuple[dict[str, bytes], d
 
 
 def _make_parts_portable(path: str, separator: str) -> str:
-    """Make each part of a file's path, or of a module's dotted name, portable."""
     return separator.join(make_portable(part) for part in path.split(separator))
 
 
@@ -71,7 +70,6 @@ def _rewrite_source(source: bytes, new_names: Mapping[str, str]) -> bytes:
 
 
 def _find_replacements(node: ast.AST, new_names: Mapping[str, str]) -> Iterator[_Replacement]:
-    """Yield a replacement for each string and import that refers to a renamed file."""
     match node:
         case ast.Constant(value=str(text)):
             if new_names.get(text, text) != text:

@@ -45,7 +45,6 @@ def convert_to_utf8(content: bytes) -> bytes:
 
 
 def _detect_utf16(content: bytes) -> str | None:
-    """Return the variant of UTF-16 in which a text is encoded, or None if it is in none."""
     if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return "utf-16"
     # Without a byte order mark, every other byte is zero in the first few characters of a program.

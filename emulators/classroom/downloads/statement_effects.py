@@ -115,7 +115,6 @@ class StatementEffects:
     # -- what variables stand for
 
     def _record_bindings(self, nodes: list[ast.AST], bound_names: set[str]) -> None:
-        """Record what the global variables `bound_names` refer to after a statement's `nodes`."""
         self._imports |= _find_imports(nodes)
         for node in nodes:
             if isinstance(node, DefinitionNode) and node.name in bound_names:
@@ -326,7 +325,6 @@ def _find_store_targets(nodes: Iterable[ast.AST]) -> set[str]:
 
 
 def _find_assignments(nodes: Iterable[ast.AST]) -> Iterator[tuple[str, ast.expr]]:
-    """Yield each variable that some nodes assign, with the expression that provides its value."""
     for node in nodes:
         for target, value in _list_targets_and_values(node):
             for name in find_bound_names(target):

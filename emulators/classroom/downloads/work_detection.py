@@ -154,7 +154,6 @@ class _WorkSearch:
     def _select_by_fit(
         self, programs: list[SubmittedProgram], worst_fit: LectureFit
     ) -> list[SubmittedProgram]:
-        """Return the programs that fit the lecture at least as well as `worst_fit`."""
         return [program for program in programs if self._fits[program.path] <= worst_fit]
 
     def _is_untouched(self, program: SubmittedProgram) -> bool:
@@ -198,7 +197,6 @@ class _WorkSearch:
         return False
 
     def _remove_duplicates(self, programs: list[SubmittedProgram]) -> list[SubmittedProgram]:
-        """Keep only the first of any programs that have the same code and the same helpers."""
         programs_by_code: dict[object, SubmittedProgram] = {}
         for program in programs:
             helpers = find_helpers(program, self._programs)
@@ -224,7 +222,6 @@ class _WorkSearch:
     def _explain_rejection(
         self, program: SubmittedProgram, versions: list[SubmittedProgram]
     ) -> str:
-        """Return why a candidate is not among the `versions` that are graded."""
         if self._is_untouched(program):
             return "the untouched template"
         if program.is_old:
@@ -301,7 +298,6 @@ class _WorkSearch:
         return Entry(self._submission_name, problem=f"it has no file {exercise_file}: {details}")
 
     def _leave_undecided(self, problem: str) -> Entry:
-        """Return an entry without files, which a person has to look at."""
         return Entry(self._submission_name, problem=problem, undecided=True)
 
     # -- explanations

@@ -172,7 +172,6 @@ class ClassGrader:
 
     @contextlib.contextmanager
     def _translate_write_errors(self) -> Generator[None]:
-        """Turn an `OSError` into a `UsageError` that says how to resume."""
         try:
             yield
         except OSError as error:

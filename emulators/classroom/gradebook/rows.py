@@ -84,7 +84,6 @@ def _join_notes(notes: list[str]) -> str:
 
 
 def _use_student_paths(text: str, record: GradingRecord) -> str:
-    """Replace the grader's paths in a text with those that the student knows."""
     return StudentProject(record.lecture, record.file).rewrite_text(text)
 
 
@@ -185,7 +184,6 @@ def _describe_first_cause(report: Report) -> str:
 
 
 def _compose_comment(record: GradingRecord, report: Report) -> str:
-    """Return a few sentences for the student: the points, and why some are missing."""
     reasons = _list_reasons(record, report) if record.verdicts else [record.problem]
     sentences = [format_total(report)]
     sentences.extend(_capitalize_first_word(reason) for reason in reasons)
@@ -194,7 +192,6 @@ def _compose_comment(record: GradingRecord, report: Report) -> str:
 
 
 def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
-    """Return one line for each cause of lost points."""
     verdicts = [cause.verdict for cause in group_by_cause(report.verdicts)]
     return [
         f"{verdict.outcome.label}: {_shorten_reason(verdict.happened_with_names, record)}"
@@ -203,7 +200,6 @@ def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
 
 
 def _capitalize_first_word(line: str) -> str:
-    """Capitalize the first word of a line, unless it looks like the name of a file."""
     first_word, space, rest = line.partition(" ")
     if "." in first_word:
         return line

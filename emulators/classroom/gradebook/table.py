@@ -79,7 +79,6 @@ def write_table(path: Path, text: str) -> None:
 def _build_rows(
     grades: Iterable[Grade], cases: Sequence[Case], lecture: int
 ) -> Iterator[list[CellValue]]:
-    """Yield the header of the gradebook, and then a row for each grade."""
     case_names = [case.name for case in cases]
     yield [*LEADING_COLUMNS, *case_names, *_TRAILING_COLUMNS]
     for grade in grades:
@@ -110,7 +109,6 @@ def _format_csv(rows: Iterable[list[CellValue]], separator: str = ",") -> str:
 
 
 def _format_cell(value: CellValue) -> str:
-    """Return the text of a cell, escaped if a spreadsheet could take it for a formula."""
     if value is None:
         return ""
     if isinstance(value, str):

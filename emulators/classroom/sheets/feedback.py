@@ -154,14 +154,12 @@ def _name_moodle_folder(student: Student) -> str | None:
 
 
 def _name_ilias_folder(student: Student, archive_path: Path) -> str | None:
-    """Return the folder for a student in a new ILIAS archive, or None without a user id."""
     if not student.submission.endswith(f"_{_get_user_id(student)}"):
         return None
     return f"{archive_path.stem}/{student.submission}/"
 
 
 def _get_user_id(student: Student) -> str:
-    """Return a student's id in ILIAS, or an empty string if the download does not show it."""
     if student.number:
         return student.number
     match = _TRAILING_USER_ID.search(student.submission)

@@ -208,7 +208,6 @@ class FilledSheet:
         return min(total, round(reduced_maximum, _CONVERTED_DECIMALS))
 
     def _clamp(self, total: float) -> float:
-        """Round a total as course systems do, and limit it to the range from 0 to the maximum."""
         points = max(0.0, round(total, GRADE_DECIMALS))
         return points if self._maximum is None else min(points, self._maximum)
 
@@ -255,7 +254,6 @@ class FilledSheet:
         return f"{grade.comment} Here that is {points:g} of {self._maximum:g}."
 
     def _enter_comment(self, row: StudentRow, comment: str) -> None:
-        """Put a comment into a row's comment cell, unless that is locked or has it already."""
         sheet = self._sheet
         column = sheet.comment_column
         if column is None or row.is_locked or not comment.strip():
@@ -311,7 +309,6 @@ class FilledSheet:
             yield f"Save the workbook as CSV before you upload it to {system}."
 
     def _describe_counts(self) -> str:
-        """Return how many rows are filled, and who is only in the download or only in the sheet."""
         noun = "row" if self._filled_count == 1 else "rows"
         filled_rows = f"{self._filled_count} {noun} of the worksheet filled"
         download_only = [_describe_student(grade.student) for grade in self._grades_without_row]

@@ -204,7 +204,6 @@ def _is_same_person(download_name: str, full_name: str) -> bool:
 
 
 def _has_different_name(student: Student, row: StudentRow) -> bool:
-    """Return whether a row has names, and none of them can be the student's."""
     if not row.names:
         return False
     return not any(are_names_compatible(student.name, name) for name in row.names)
@@ -232,7 +231,6 @@ def _normalize_key(text: str) -> str:
 
 
 def _get_download_name(student: Student) -> str:
-    """Return the name of a student or group as a download has it, folded."""
     return fold_as_file_name(student.name or student.group)
 
 

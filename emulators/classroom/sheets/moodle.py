@@ -162,7 +162,6 @@ class _Worksheet:
         return grade_columns
 
     def _find_user_fields(self, later_columns: Sequence[SheetColumn]) -> Sequence[SheetColumn]:
-        """Return the columns between the identifier and the first of `later_columns`."""
         if not later_columns:
             return []
         return self._columns[self._identifier.index + 1 : later_columns[0].index]
@@ -288,7 +287,6 @@ def _has_timestamps(column: SheetColumn) -> bool:
 
 
 def _is_timestamp(cell: str) -> bool:
-    """Return whether a cell has a date with a time, or the dash that Moodle writes for none."""
     if cell == "-":
         return True
     if len(cell) >= _TIMESTAMP_LENGTH_LIMIT:

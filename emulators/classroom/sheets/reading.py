@@ -154,7 +154,6 @@ def _trim_rows(rows: Sequence[Sequence[str]]) -> dict[int, list[str]]:
 
 
 def _measure_used_width(row: Sequence[str]) -> int:
-    """Return the number of cells in a row, without the empty ones at its end."""
     width = len(row)
     while width > 0 and not row[width - 1].strip():
         width -= 1
@@ -218,7 +217,6 @@ class _ColumnChooser:
         return Assignment(column, column.header, layout.maximum, layout.scale_steps)
 
     def _find_default_assignment(self, lecture_title: str) -> Assignment | None:
-        """Return the sheet's only assignment, or the only one that is named after the lecture."""
         assignments = self._layout.assignments
         if len(assignments) == 1:
             candidates = assignments

@@ -70,7 +70,6 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
 
 
 def _find_canvas_id_column(columns: Sequence[SheetColumn]) -> SheetColumn | None:
-    """Return the column of user ids, which follows the one or two columns of the name."""
     candidates = find_columns(columns, "id")
     if not candidates:
         candidates = [column for column in columns[1:3] if column.is_mostly(str.isdigit)]
@@ -78,7 +77,6 @@ def _find_canvas_id_column(columns: Sequence[SheetColumn]) -> SheetColumn | None
 
 
 def _list_rows_before_first_value(column: SheetColumn) -> list[int]:
-    """Return the indices of the rows above a column's first value, or none if it has no value."""
     empty_rows: list[int] = []
     for row_index, cell in column.cells.items():
         if cell:
@@ -99,7 +97,6 @@ def _read_canvas_maxima(preamble: Sequence[SheetColumn]) -> dict[int, float]:
 
 
 def _read_canvas_titles(columns: Sequence[SheetColumn]) -> dict[int, str]:
-    """Return the titles in the headers that are written as Canvas does, by the column's index."""
     titles = {}
     for column in columns:
         if match := _CANVAS_ASSIGNMENT.fullmatch(column.header):
@@ -112,7 +109,6 @@ def _has_remark(column: SheetColumn) -> bool:
 
 
 def _has_canvas_traits(preamble: Sequence[SheetColumn], has_titles: bool, has_maxima: bool) -> bool:
-    """Return whether a table has enough of the traits of Canvas's gradebook to count as one."""
     preamble_cells = [fold_text(cell) for column in preamble for cell in column.values]
     has_preamble = any(cell == "points possible" or cell.startswith("(") for cell in preamble_cells)
     has_sis_headers = bool(find_columns(preamble, "sis user id", "sis login id"))
@@ -177,7 +173,6 @@ def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | No
 def _has_blackboard_traits(
     columns: Sequence[SheetColumn], grade_headers: Mapping[SheetColumn, re.Match[str]]
 ) -> bool:
-    """Return whether a table has Blackboard's grade headers, with points or its other headers."""
     if not grade_headers:
         return False
     if any(_BLACKBOARD_POINTS.search(header["details"] or "") for header in grade_headers.values()):
@@ -337,7 +332,6 @@ _KEY_HEADER = re.compile(
 
 
 def _find_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
-    """Return the columns that together make up a student's name, going by their headers."""
     first_name = find_column(columns, *_FIRST_NAME_HEADERS)
     last_name = find_column(columns, *_LAST_NAME_HEADERS)
     if first_name and last_name:
@@ -352,12 +346,10 @@ def _find_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
 
 
 def _guess_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
-    """Return the first two columns whose cells mostly begin with a letter."""
     return [column for column in columns if column.is_mostly(lambda cell: cell[0].isalpha())][:2]
 
 
 def _find_key_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
-    """Return the columns with email addresses, logins and student numbers."""
     key_columns = [column for column in columns if _KEY_HEADER.fullmatch(fold_text(column.header))]
     email_columns = [column for column in columns if column.is_mostly(lambda cell: "@" in cell)]
     if email_columns and email_columns[0] not in key_columns:
@@ -370,7 +362,6 @@ def _build_rows(
     key_columns: Sequence[SheetColumn],
     id_column: SheetColumn | None = None,
 ) -> list[StudentRow]:
-    """Return a student for each row that has a name, a key, or the system's id for them."""
     identifying_columns = [*name_columns, *key_columns]
     if not identifying_columns:
         return []

@@ -196,7 +196,6 @@ class WorkbookTable:
 
 
 def _detect_suffix(archive: zipfile.ZipFile) -> str:
-    """Return the suffix that fits a workbook's content, which may have macros or be a template."""
     content_types = archive.read("[Content_Types].xml").decode()
     for content_type, suffix in _SUFFIXES_BY_CONTENT_TYPE.items():
         if content_type in content_types:

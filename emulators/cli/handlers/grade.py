@@ -107,7 +107,6 @@ def build_parser() -> CommandParser:
 
 
 def _list_declared_options() -> list[Option]:
-    """Return the options for a submission and for a class, with the most important ones first."""
     option_by_name = options_of(GradeRequest) | options_of(ClassRequest)
     leading_options = [option_by_name.pop(name) for name in ("lecture", "algorithm", "exercises")]
     return [*leading_options, *option_by_name.values()]
@@ -128,7 +127,6 @@ def execute(options: argparse.Namespace) -> CommandResult | int:
 
 
 def _refuse_class_options(options: argparse.Namespace, class_request: ClassRequest) -> None:
-    """Raise `UsageError` if the user has passed an option that only applies to a whole class."""
     for name in class_request.given_options():
         if name not in options_of(GradeRequest):
             raise UsageError(
@@ -197,7 +195,6 @@ def _grade_submission(options: argparse.Namespace, request: GradeRequest) -> Gra
 
 
 def _write_reports(result: GradeResult, options: argparse.Namespace) -> None:
-    """Print the JSON for ``--json``, and write a file for each report format that names one."""
     if options.json:
         format_json = REPORT_FORMATS["json"]
         print(format_json(result.grading_report).rstrip())

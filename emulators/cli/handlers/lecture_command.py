@@ -94,7 +94,6 @@ class LectureCommandHandler:
 
 
 def _print_report(result: CommandResult) -> None:
-    """Print a result's own report, or else its table."""
     if result.report:
         print(*result.report, sep="\n")
     elif result.table is not None:

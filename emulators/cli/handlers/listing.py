@@ -57,7 +57,6 @@ def print_choices_if_asked(options: argparse.Namespace) -> bool:
 
 
 def _build_config(options: argparse.Namespace) -> RunConfig:
-    """Return a minimal run configuration that only identifies the chosen algorithm."""
     from emulators.runs.config import RunConfig
 
     folder = options.exercises or current_course().exercises_folder
@@ -109,7 +108,6 @@ def _print_lecture(lecture: Lecture, folder: str, may_use_template: bool) -> Non
 
 
 def _print_classes(lecture: Lecture, path: str) -> None:
-    """Print the algorithms in an exercise file, followed by its roles and base classes."""
     file_name = os.path.basename(path)
     try:
         class_names = find_algorithms(path)
@@ -157,7 +155,6 @@ def _group_classes(
 
 
 def _print_algorithm_details(config: RunConfig) -> None:
-    """Print what a lecture declares about one algorithm, such as its properties and limits."""
     from emulators.runs.unsuitable_runs import describe_role_only
     from emulators.runs.validation import validate_config
 

@@ -92,7 +92,6 @@ def _read_folder_manifest(folder: StudentFolder, package: UpdateSource) -> Manif
 
 
 def _write_missing_files(folder: StudentFolder, package: UpdateSource, names: list[str]) -> None:
-    """Copy the named files from the package to a folder, and add settings for editors."""
     try:
         for name in names:
             target = folder.path / name
@@ -141,7 +140,6 @@ def _save_manifest(manifest: Manifest, folder: StudentFolder) -> None:
 def _print_copy_report(
     options: argparse.Namespace, folder: StudentFolder, package: UpdateSource, copied_count: int
 ) -> None:
-    """Print how many files were copied, what each subfolder is for, and a first command to try."""
     absolute_path = folder.path.resolve()
     existing_count = len(package.contents) - copied_count
     print_unless_quiet(
@@ -159,7 +157,6 @@ def _print_copy_report(
 
 
 def _describe_subfolders(package: UpdateSource) -> dict[str, str]:
-    """Return the purpose of each top-level folder that a student gets, by the folder's name."""
     purposes = dict(_PURPOSE_BY_FOLDER)
     for number in BUILTIN_COURSE:
         for file_name in BUILTIN_COURSE.data_files(number):

@@ -86,7 +86,6 @@ def _choose_course_folder() -> Path:
 
 
 def _check_arguments(number: int, title: str) -> None:
-    """Raise `UsageError` for an invalid lecture number or title, or in a student's handout."""
     if not title.strip() or not title.isprintable():
         example = command("new", "--lecture", number, "The largest number")
         raise UsageError(f"new: a lecture needs a one-line title, as in: {example}")
@@ -135,13 +134,11 @@ def _render_files(number: int, title: str) -> dict[str, _LectureFile]:
 
 
 def _render_template(name: str, number: int, **values: str) -> str:
-    """Fill in a template of the example lecture with a lecture number and further values."""
     template = Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8"))
     return template.substitute(number=number, page=f"{number:02}", **values)
 
 
 def _check_number_is_free(number: int, folder: Path, files: dict[str, _LectureFile]) -> None:
-    """Raise `UsageError` if a course folder has one of `files`, or declares lecture `number`."""
     conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
     for declared_number, declaration in declarations_in(str(folder)):
         if declared_number == number:

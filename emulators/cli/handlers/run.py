@@ -104,7 +104,6 @@ def _run_and_print(request: RunRequest, options: argparse.Namespace) -> CommandR
 
 
 def _run_twice_and_compare(request: RunRequest, options: argparse.Namespace) -> CommandResult:
-    """Handle ``--check-determinism``, and print whether both runs had the same events."""
     from emulators.commands.determinism import check_determinism
 
     result = check_determinism(request, _RunPrinter(options, scratch=None))
@@ -132,7 +131,6 @@ def _switch_to_stepping(request: RunRequest, options: argparse.Namespace) -> Run
 
 
 def _check_option_combinations(options: argparse.Namespace) -> None:
-    """Raise `UsageError` for options that exclude each other, or that need another one."""
     for name, conflicting_names in _CONFLICTING_OPTIONS.items():
         for other_name in conflicting_names:
             if getattr(options, name) and getattr(options, other_name):
@@ -146,7 +144,6 @@ def _check_option_combinations(options: argparse.Namespace) -> None:
 
 
 def _check_real_process_options(options: argparse.Namespace) -> None:
-    """Raise `UsageError` if a run in real processes has an option that needs the simulator."""
     if options.type not in REAL_PROCESS_TYPES or options.replay:  # a replay is always simulated
         return
     for name, reason in _SIMULATION_ONLY_OPTIONS.items():

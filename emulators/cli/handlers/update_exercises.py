@@ -170,7 +170,6 @@ def _build_no_handout_error(options: argparse.Namespace) -> UsageError:
 
 
 def _warn_of_modified_handout(handout: Path, source: UpdateSource) -> None:
-    """Warn if files of a handout, whose contents are in `source`, differ from its manifest."""
     manifest_files = source.manifest.files
     missing_names = [name for name in manifest_files if name not in source.contents]
     changed_names = [
@@ -221,7 +220,6 @@ def print_available_updates(
 
 
 def _format_update_command(options: argparse.Namespace) -> str:
-    """Return the `new` command that the user has typed, with ``--update`` added."""
     arguments = ["new", "--update"]
     if options.source:
         arguments += ["--from", options.source]
@@ -272,5 +270,4 @@ def _format_outcomes(outcomes: Sequence[FileOutcome]) -> list[str]:
 
 
 def _get_folder_arguments(options: argparse.Namespace) -> list[str]:
-    """Return the folder that the user has typed, if any, to repeat it in a suggested command."""
     return [options.folder] if options.folder else []

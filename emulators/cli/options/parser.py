@@ -175,7 +175,6 @@ class CommandParser(argparse.ArgumentParser):
         return "\n".join(["Examples:", *example_lines, "", super().format_help()])
 
     def _format_examples(self) -> list[str]:
-        """Return this command's examples as complete command lines for the current course."""
         _, graded_run = find_example_runs()
         templates = collect_commands()[self._command].examples
         if not templates:
@@ -282,13 +281,11 @@ def _check_outputs(used_actions: list[argparse.Action], options: argparse.Namesp
 
 
 def _was_passed(action: argparse.Action, options: argparse.Namespace) -> bool:
-    """Return whether the user has passed an option, judging by a value other than the default."""
     value = getattr(options, action.dest, action.default)
     return bool(value != action.default)
 
 
 def _get_label(action: argparse.Action) -> str:
-    """Return the flag of an option, or the metavar of a positional argument."""
     return action.option_strings[0] if action.option_strings else str(action.metavar)
 
 

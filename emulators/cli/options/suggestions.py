@@ -54,7 +54,6 @@ def suggest_correction(typed: str, known: Collection[str]) -> str:
 
 
 def _find_ignoring_dashes(word: str, known_words: Collection[str]) -> str:
-    """Return the flag or command that equals `word` except for leading dashes, or else ""."""
     for known_word in known_words:
         if known_word.lstrip("-") == word:
             return known_word

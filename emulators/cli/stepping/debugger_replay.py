@@ -66,7 +66,6 @@ def _mentions_debugger(config: RunConfig) -> bool:
 
 
 def _run_once(config: RunConfig, recording: Path | None, is_quiet: bool) -> None:
-    """Do a run, or replay a recording, without stepping and without a report."""
     with contextlib.ExitStack() as stack:
         replay = None
         if recording is not None:

@@ -130,7 +130,6 @@ def complete_command(terminal: TerminalStepper, line: str) -> str:
 
 
 def _find_common_prefix(texts: list[str]) -> str:
-    """Return the longest text with which all of these begin, or "" if there are none."""
     prefix = min(texts, key=len, default="")
     while not all(text.startswith(prefix) for text in texts):
         prefix = prefix[:-1]

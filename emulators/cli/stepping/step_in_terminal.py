@@ -156,7 +156,6 @@ def _step_and_finish(
 
 
 def _show_replay_position(terminal: TerminalStepper) -> None:
-    """Go back to the failure of a replay, if it has one, and say where the run now is."""
     stepper = terminal.stepper
     verdict = verdict_of(build_current_result(terminal.config, stepper.emulator))
     if verdict.tone == BAD and terminal.go_to_failure():

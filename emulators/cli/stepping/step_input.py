@@ -138,7 +138,6 @@ class KeyDispatcher:
             return
 
     def _handle_key(self, key: str) -> None:
-        """Do what a key stands for, or print why that is not possible."""
         handler = self._handlers.get(key)
         if handler is not None:
             try:

@@ -204,7 +204,6 @@ class TerminalStepper:
     # -- output
 
     def _showing_progress(self) -> Progress:
-        """Context manager: show the current step in the status line if the block takes long."""
         return Progress("Running", details=lambda: f"step {self.stepper.position:,}")
 
     @contextlib.contextmanager
@@ -236,7 +235,6 @@ class TerminalStepper:
                     output.end()
 
     def _describe_position(self) -> str:
-        """Say where the run is: the number of the step, its time and its event."""
         stepper = self.stepper
         if stepper.position == 0:
             return "the beginning"
@@ -411,7 +409,6 @@ class TerminalStepper:
         return event.device
 
     def _resolve_device(self, index: int | None) -> int:
-        """Return the index that the user has typed, if it is valid, or else the acting device's."""
         if index is None:
             return self.get_acting_device()
         self._check_device(index)

@@ -107,7 +107,6 @@ class StepPrinter:
         self._last_key_moment = moment
 
     def _shows_change_of(self, view: DeviceView) -> bool:
-        """Return whether a device has changed in its step, and the filter lets it be shown."""
         if self.filter.device not in (NOBODY, view.index):
             return False
         return bool(view.changes) or any(mark.changed for mark in view.marks)
@@ -125,7 +124,6 @@ class StepPrinter:
             print(line)
 
     def _print_location(self, view: DeviceView, name: str) -> None:
-        """Print the line of code at which a device is waiting, or why there is none."""
         emulator = self._stepper.emulator
         port = emulator.ports[view.index]
         if port.ended or "ended" in view.flags:
@@ -191,7 +189,6 @@ def _format_pending_message(
 
 
 def _describe_arrival(message: PendingMessage, emulator: SteppingEmulator) -> str:
-    """Say when a message arrives, or why it does not."""
     if emulator.ports[message.envelope.destination].ended:
         return "its device has ended"
     if message.is_held:

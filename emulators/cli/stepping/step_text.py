@@ -64,7 +64,6 @@ def format_annotations(view: DeviceView) -> str:
 
 
 def _summarize_device(view: DeviceView) -> str:
-    """Return the marks of a device. If it has none, return the changes to its variables."""
     if marks := format_annotations(view):
         return marks
     return "; ".join(_highlight_change(change) for change in view.changes)
@@ -101,7 +100,6 @@ def format_state_lines(view: DeviceView, names: Names = NO_NAMES) -> Iterator[st
 
 
 def _format_state_line(line: StateLine, names: Names) -> str:
-    """Return one indented line of a device's state: a variable, or the heading of a function."""
     value = name_devices_in_route(line.text, names)
     text = " = ".join(part for part in (line.name, value) if part)
     if line.is_function:

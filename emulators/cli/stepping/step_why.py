@@ -77,7 +77,6 @@ class WhyCommand:
         return subject
 
     def _list_hints(self, why: Why, origin: int) -> list[str]:
-        """Say how to go on from an answer, and how to return to the step of the question."""
         hints = []
         if why.message:
             hints.append(f"why again follows message {why.message} to its sender")
@@ -98,7 +97,6 @@ class WhyCommand:
         return []
 
     def _format_answer(self, subject: Subject | None, why: Why) -> list[str]:
-        """Return the lines of an answer, without its code if that is hidden."""
         if self._printer.shows_code:
             return _format_with_step_numbers(why)
         lines = _format_with_step_numbers(self._printer.inquiry.retell(subject, why))

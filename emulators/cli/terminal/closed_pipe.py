@@ -59,7 +59,6 @@ def _is_pipe(stream: Any) -> bool:
 
 
 def _reopen_stream(stream: Any, pipe_class: type[_TolerantPipe]) -> io.TextIOWrapper:
-    """Return a text stream like `stream`, which writes to its descriptor through `pipe_class`."""
     stream.flush()
     pipe = pipe_class(stream.fileno(), "w", closefd=False)
     return io.TextIOWrapper(

@@ -72,7 +72,6 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
 
 
 def _print_sections(result: RunResult, show_all: bool) -> None:
-    """Print the sections "Results", "Statistics" and, if there is anything in it, "Properties"."""
     print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
     print(colorize("Statistics", "bold", sys.stdout))
     if result.run.config.type in REAL_PROCESS_TYPES:
@@ -135,5 +134,4 @@ def _print_lines(lines: Iterable[str], stream: TextIO) -> None:
 
 
 def _list_headlines(failures: Iterable[Failure]) -> list[str]:
-    """Return the headlines of some failures in order, without duplicates."""
     return list(dict.fromkeys(failure.headline for failure in failures))

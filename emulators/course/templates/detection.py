@@ -197,12 +197,10 @@ def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) ->
 
 
 def _current_editions(lecture: int) -> list[Traits]:
-    """Return the traits of each edition of this course's template."""
     return [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
 
 
 def _original_editions(lecture: int) -> list[Traits]:
-    """Return the traits of each edition of a lecture's original template, if it had one."""
     file = _traits_file(lecture)
     return [] if file is None else _parse_editions(file.read_bytes())
 
@@ -217,7 +215,6 @@ def _traits_file(lecture: int) -> Path | None:
 
 
 def _parse_editions(content: bytes) -> list[Traits]:
-    """Parse a `TRAITS_FILE`, which has space-separated hashes by class name for each edition."""
     return [
         {name: set(hashes.split()) for name, hashes in edition.items()}
         for edition in json.loads(content)
@@ -276,5 +273,4 @@ def _node_types(node: ast.AST) -> list[str]:
 
 
 def _hash_trait(trait: str) -> str:
-    """Hash a trait to four hexadecimal digits, the form in which `TRAITS_FILE` stores it."""
     return f"{zlib.crc32(trait.encode()) & 0xFFFF:04x}"

@@ -156,7 +156,6 @@ def _current_text(name: str, file: Path | str, roots: Sequence[str]) -> bytes | 
 
 
 def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:
-    """Return the text of an exercise file from a manifest, or None if either is unavailable."""
     try:
         entries = _decode_entries(manifest_path.read_bytes())
     except (OSError, ValueError):
@@ -233,7 +232,6 @@ def template_edition_paths(course: Course, lecture: int) -> list[Path]:
 
 @cache
 def _write_temporary_copy(name: str, text: bytes) -> Path:
-    """Write the text of a template to a temporary file that has its `name`."""
     copy = folder_for_copies() / content_digest(text) / name
     copy.parent.mkdir(exist_ok=True)
     write_atomically(copy, text)  # Forked workers share the folder, and may be reading the file.

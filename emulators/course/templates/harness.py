@@ -141,7 +141,6 @@ def identifiers(trees: list[ast.AST]) -> set[str]:
 
 
 def _defined_names(tree: ast.AST) -> set[str]:
-    """Return the names of the classes, functions and attributes that some code defines."""
     names = {node.name for node in find_nodes(ast.ClassDef, tree)}
     names |= {node.name for node in find_nodes(ast.FunctionDef, tree)}
     attributes = find_nodes(ast.Attribute, tree)
@@ -231,7 +230,6 @@ class _Restorer:
                     return
 
     def _insert_before_use(self, name: str, statements: list[ast.stmt]) -> None:
-        """Insert statements before the first top-level statement that reads `name`, if any."""
         body = self.file.tree.body
         for index, statement in enumerate(body):
             if any(name in names_read(inner) for inner in _statements_in(statement)):
@@ -240,19 +238,16 @@ class _Restorer:
 
 
 def _restore_header(definition: ast.ClassDef, original: ast.ClassDef) -> None:
-    """Give a class the bases, keywords and decorators of the template's class."""
     header = _copy_to_line([original], definition)[0]
     for field in ("bases", "keywords", "decorator_list"):
         setattr(definition, field, getattr(header, field))
 
 
 def _statements_in(statement: ast.stmt) -> list[ast.stmt]:
-    """Return a statement itself and, for a class, the statements of its body."""
     return [statement, *statement.body] if isinstance(statement, ast.ClassDef) else [statement]
 
 
 def _single_import(name: str, statement: ast.Import | ast.ImportFrom) -> ast.stmt:
-    """Return a copy of an import statement that binds only `name`."""
     narrowed = copy.copy(statement)
     narrowed.names = [alias for alias in statement.names if _bound_name(alias) == name]
     return narrowed

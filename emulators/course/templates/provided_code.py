@@ -117,7 +117,6 @@ class ProvidedCode:
         ]
 
     def _is_provided_form(self, part: str, fingerprint: str) -> bool:
-        """Return whether some edition of the template has a part with this fingerprint."""
         # The other editions are parsed only if this one does not match.
         editions = chain([self.template], map(self.parse_parts, self._editions))
         return any(
@@ -298,7 +297,6 @@ class ProvidedCode:
         return _is_listed(part, self.harness) or self._replaces_harness(part, file)
 
     def _replaces_harness(self, part: str, file: FileParts) -> bool:
-        """Return whether a part patches the harness in a module, or overrides a harness member."""
         is_patched = any(binding.is_patch for binding in file.bindings.get(part, ()))
         if is_patched and _is_listed(part, self._harness_in_modules):
             return True
@@ -415,7 +413,6 @@ def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:
 
 
 def _is_dependency(file: FileParts, name: str) -> bool:
-    """Return whether a top-level name is neither a class nor a function left to students."""
     if name in file.classes:
         return False
     return not any(map(is_left_to_student, _functions_named(file, name)))
@@ -427,7 +424,6 @@ def _functions_named(file: FileParts, name: str) -> list[FunctionNode]:
 
 @lru_cache(maxsize=64)
 def _members_of(definition: ast.ClassDef) -> list[str]:
-    """Return the names of the members that a class defines."""
     module = ast.Module(body=[definition], type_ignores=[])
     parts = FileParts(module, template_name="")
     return [_member(part) for part in parts.members(definition.name)]
@@ -444,7 +440,6 @@ def _member(part: str) -> str:
 
 
 def _is_listed(part: str, names: Collection[str]) -> bool:
-    """Return whether a part, or the class that it belongs to, is among the names."""
     return part in names or _owner(part) in names
 
 

@@ -222,7 +222,6 @@ def _provided_classes(template: Path) -> dict[str, ast.ClassDef]:
 
 
 def _only_base_name(definition: ast.ClassDef) -> str:
-    """Return the name of a class's base if it has exactly one, or else an empty string."""
     match definition.bases:
         case [ast.Name(id=name)]:
             return name
@@ -334,7 +333,6 @@ def is_left_to_student(function: FunctionNode) -> bool:
 
 
 def _methods_with_todo(template: Path) -> set[str]:
-    """Return the qualified names of a template's methods that call `todo`."""
     methods = methods_by_qualified_name(classes_in(template))
     return {name for name, method in methods.items() if _calls_todo(method)}
 
@@ -370,7 +368,6 @@ def _calls_todo(function: ast.AST) -> bool:
 
 
 def _is_empty_function(node: ast.AST) -> bool:
-    """Return whether a node is a function that does nothing except perhaps print."""
     if not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
         return False
     return all(is_noop_or_print(statement) for statement in node.body)

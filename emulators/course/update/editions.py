@@ -30,7 +30,6 @@ class EditionHistory:
         self._base = self._closest_to(own, default=recorded or self._new)
 
     def _closest_to(self, text: bytes, default: bytes) -> bytes:
-        """Return the edition that `text` most resembles, or `default` if no edition is closer."""
         if not self._editions:
             return default
         return closest_edition(self._name, text, default, self._editions)

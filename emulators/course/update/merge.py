@@ -148,7 +148,6 @@ def _check_names(base: bytes, own: bytes, new: bytes, merged: bytes) -> None:
 
 
 def _global_names(source: bytes) -> set[str]:
-    """Return the names that a file defines, assigns or imports at its top level."""
     symbols = symbol_table_of(source).get_symbols()
     return {symbol.get_name() for symbol in symbols if symbol.is_assigned() or symbol.is_imported()}
 

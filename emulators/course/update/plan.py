@@ -239,11 +239,9 @@ class UpdatePlan:
         return bool(old.beside) and self._folder.exists(old.beside)
 
     def _has_untouched_side_copy(self, old: ProvidedFile) -> bool:
-        """Return whether there is a side copy that can be replaced without losing work."""
         return bool(old.beside) and self._is_untouched(old.beside, old)
 
     def _is_untouched(self, name: str, old: ProvidedFile) -> bool:
-        """Return whether a path is a regular file with the content that the manifest records."""
         return self._folder.digest(name) == old.digest and not self._folder.is_link(name)
 
     def _is_same_file(self, name: str, other: str | None) -> bool:

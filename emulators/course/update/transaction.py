@@ -46,7 +46,6 @@ def _commit(folder: Path, staged: Mapping[Path, Path | None]) -> None:
 
 @contextmanager
 def _reporting_write_errors(target: Path, consequence: str) -> Iterator[None]:
-    """Turn an `OSError` into a `UsageError` that also tells the student the `consequence`."""
     try:
         yield
     except OSError as error:
@@ -54,7 +53,6 @@ def _reporting_write_errors(target: Path, consequence: str) -> Iterator[None]:
 
 
 def _check_writable(target: Path) -> None:
-    """Raise `PermissionError` if a file or its folder exists and is not writable."""
     for path in (target, target.parent):
         if path.exists() and not os.access(path, os.W_OK):
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
@@ -92,7 +90,6 @@ def _discard_folder(folder: Path) -> None:
 
 
 def _remove_with_empty_parents(file: Path, root: Path) -> None:
-    """Remove a file, and any folders below `root` that this leaves empty."""
     file.unlink(missing_ok=True)
     for parent in file.relative_to(root).parents[:-1]:  # The last parent is the root itself.
         _discard_folder(root / parent)
@@ -100,7 +97,6 @@ def _remove_with_empty_parents(file: Path, root: Path) -> None:
 
 @contextmanager
 def _ignoring_ctrl_c() -> Iterator[None]:
-    """Ignore Ctrl-C for the duration of a `with` block."""
     with ExitStack() as stack:
         with suppress(ValueError):  # Only the main thread can set handlers or be interrupted.
             previous_handler = signal.signal(signal.SIGINT, signal.SIG_IGN)

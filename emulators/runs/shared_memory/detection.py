@@ -211,7 +211,6 @@ class _Watcher(Observer):
                 self._changed.add(variable.name)
 
     def _record_changes(self, variables: list[_WatchedVariable]) -> None:
-        """Add the names of those `variables` that have changed to the set of changed variables."""
         for watched in variables:
             if watched.variable.name not in self._changed and watched.has_changed():
                 self._changed.add(watched.variable.name)

@@ -187,7 +187,6 @@ class SeparateMemory(Observer):
 
     @contextmanager
     def _memory_of(self, device: int | None) -> Iterator[None]:
-        """Switch to the variables of a device for the duration of the block."""
         previous_device = self._current_device
         self._switch(device)
         try:
@@ -303,5 +302,4 @@ def _memo_of_constants(program: ProgramVariables, separated: Sequence[ProgramVar
 
 
 def _equals_only_itself(value: object) -> bool:
-    """Return whether a value is compared by identity, because its class defines no `__eq__`."""
     return class_attribute(type(value), "__eq__") is object.__eq__

@@ -149,7 +149,6 @@ def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
 
 
 def _per_run_sources_or_empty(template: bytes) -> list[bytes]:
-    """Return the source code of the provided modules that a template imports."""
     try:
         return per_run_sources(template)
     except SyntaxError:  # A broken template is reported when it is loaded.
@@ -169,12 +168,10 @@ def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str
 
 
 def _non_constant_names(statements: list[ast.stmt]) -> set[str]:
-    """Return the names to which some statements assign anything but a literal constant."""
     return {name for name, value in _assignments(statements).items() if not _is_constant(value)}
 
 
 def _assignments(statements: list[ast.stmt]) -> dict[str, ast.expr]:
-    """Return the expression that some statements assign to each name."""
     values: dict[str, ast.expr] = {}
     for statement in statements:
         if isinstance(statement, ast.Assign):

@@ -74,12 +74,10 @@ def _parse_serial(words: list[str]) -> _ActionFields:
 
 
 def _parse_optional_serial(words: list[str]) -> _ActionFields:
-    """Parse the number of a message, if there is one."""
     return _parse_serial(words) if words else {}
 
 
 def _parse_no_arguments(words: list[str]) -> _ActionFields:
-    """Raise `ValueError` if any words follow the keyword."""
     if words:
         raise ValueError(words)
     return {}
@@ -411,7 +409,6 @@ def parse_action(line: str, step: int = 0) -> Action:
 
 
 def _describe_arguments(syntax: ActionSyntax) -> str:
-    """Say which arguments an action takes, for an error message."""
     if syntax.usage in _NUMERIC_USAGES:
         return "a number"
     return syntax.usage or "no argument"

@@ -40,7 +40,6 @@ def violated_property_names(emulator: SteppingEmulator) -> list[str]:
 
 
 def _envelope_field_resolver(field: str) -> NameResolver:
-    """Return a resolver for a field of the event's envelope, which is `MISSING` without one."""
 
     def resolve(emulator: SteppingEmulator, event: Event | None) -> Any:
         envelope = event.envelope if event is not None else None
@@ -165,7 +164,6 @@ class BreakCondition:
         self._validate_attributes(emulator, message_classes.values())
 
     def _validate_device_indices(self, emulator: SteppingEmulator) -> None:
-        """Raise `UsageError` if the condition names a device that the run does not have."""
         ids = emulator.ids
         for index in self._expression.device_indices:
             if index not in ids:
@@ -175,7 +173,6 @@ class BreakCondition:
                 )
 
     def _validate_message_types(self, known_types: Collection[str]) -> None:
-        """Raise `UsageError` if the condition compares `message.type` with an unknown name."""
         unknown_types = self._expression.message_types - set(known_types)
         if not unknown_types:
             return
@@ -221,7 +218,6 @@ def find_message_classes() -> dict[str, type]:
 
 
 def _all_subclasses(cls: type) -> Iterator[type]:
-    """Yield the direct and indirect subclasses of a class."""
     subclass: type
     for subclass in cls.__subclasses__():
         yield subclass
@@ -245,7 +241,6 @@ def _possible_attribute_names(classes: Iterable[type]) -> set[str]:
 
 
 def _device_attribute_names(emulator: SteppingEmulator) -> list[str]:
-    """Return the names of the attributes that the devices have now, without duplicates."""
     names = [name for device in emulator.devices for name in variables_of(device)]
     return list(dict.fromkeys(names))
 
@@ -266,7 +261,6 @@ def parse_condition(
 
 
 def _expand_shorthand(text: str) -> str:
-    """Return the expression that a shorthand stands for. Any other text is returned unchanged."""
     if text in ("True", "False", "None"):  # These would be taken for types of messages.
         return text
     for pattern, template in _SHORTHANDS:

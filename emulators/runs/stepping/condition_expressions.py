@@ -135,7 +135,6 @@ class ConditionExpression:
             raise UsageError("the condition is nested too deeply") from None
 
     def _error_at(self, node: ast.AST, problem: str, suggestion: str = "") -> UsageError:
-        """Return an error that points to the column of a node, for the caller to raise."""
         column = getattr(node, "col_offset", 0) + 1
         message = f"the condition {self._text}, column {column}: {problem}"
         if suggestion:
@@ -177,7 +176,6 @@ class ConditionExpression:
         return lambda evaluation: value
 
     def _compile_name(self, node: ast.Name, loop_variables: frozenset[str]) -> Evaluator:
-        """Compile a loop variable or one of the allowed names, and reject any other name."""
         name = node.id
         if name in loop_variables:
             return lambda evaluation: evaluation.values[name]
@@ -223,7 +221,6 @@ class ConditionExpression:
         return evaluate_attribute
 
     def _compile_subscript(self, node: ast.Subscript, loop_variables: frozenset[str]) -> Evaluator:
-        """Compile `owner[key]`."""
         if isinstance(node.slice, ast.Slice):
             raise self._error_at(node, f"a slice is not allowed; {_ALLOWED_SYNTAX_HINT}")
         evaluate_owner = self._compile(node.value, loop_variables)
@@ -285,7 +282,6 @@ class ConditionExpression:
         return evaluate_until_decided
 
     def _compile_unary(self, node: ast.UnaryOp, loop_variables: frozenset[str]) -> Evaluator:
-        """Compile `not x` or `-x`."""
         if isinstance(node.op, (ast.Invert, ast.UAdd)):
             raise self._error_at(node, f"this operator is not allowed; {_ALLOWED_SYNTAX_HINT}")
         evaluate_operand = self._compile(node.operand, loop_variables)
@@ -385,14 +381,12 @@ class ConditionExpression:
     def _compile_list_comprehension(
         self, node: ast.ListComp, loop_variables: frozenset[str]
     ) -> Evaluator:
-        """Compile `[element for name in items]`."""
         generate_elements = self._compile_comprehension(node, loop_variables)
         return lambda evaluation: list(generate_elements(evaluation))
 
     def _compile_collection(
         self, node: ast.List | ast.Tuple | ast.Set, loop_variables: frozenset[str]
     ) -> Evaluator:
-        """Compile a literal list, tuple or set."""
         elements = [self._compile(element, loop_variables) for element in node.elts]
         collection_class = {ast.List: list, ast.Tuple: tuple, ast.Set: set}[type(node)]
 

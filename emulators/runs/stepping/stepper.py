@@ -103,7 +103,6 @@ RESTART_NOTE = "The run starts over, without the work that the program generates
 
 
 def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: ProgramCode) -> bool:
-    """Return whether a branch is the run that this seed, these actions and this program produce."""
     return branch.seed == seed and branch.actions == actions and branch.program == program
 
 
@@ -156,7 +155,6 @@ class Stepper:
         return branch
 
     def _start_emulator(self) -> None:
-        """Start a new emulator for the current branch, at step 0 and with an empty trace."""
         self._was_interrupted = False
         self.trace = Trace()
         self.emulator = self.new_emulator(self.trace)
@@ -349,7 +347,6 @@ class Stepper:
         self.emulator.scheduler.interrupt()
 
     def _record_progress(self) -> None:
-        """Update the furthest position that the current branch has reached."""
         self.branch.steps = max(self.branch.steps, self.position)
 
     # -- acting
@@ -507,7 +504,6 @@ class Stepper:
         return self.emulator.workload().needs_restart
 
     def _actions_so_far(self) -> list[Action]:
-        """Return the actions of the current branch, up to and including the current position."""
         return [action for action in self.branch.actions if action.step <= self.position]
 
     def undo(self) -> Action:

@@ -141,7 +141,6 @@ class UndoHistory:
         self._undone.clear()
 
     def _replace_bookmark(self, old: Bookmark | None, new: Bookmark | None) -> None:
-        """Remove the bookmark `old` and add the bookmark `new`. Either may be None."""
         if old is not None:
             self._stepper.bookmarks.remove(old)
         if new is not None:

@@ -130,7 +130,6 @@ class MessageTamperer:
             yield Fault("repeat", at=sent_at + ROUND, message=name)
 
     def _draw_tampering(self) -> _Tampering:
-        """Draw what happens to a new group of messages."""
         rng = self._rng
         salt = None
         if rng.random() < self._change_rate:

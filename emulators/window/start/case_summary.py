@@ -69,7 +69,6 @@ class CaseSummary:
         )
 
     def _format_title(self) -> str:
-        """Return the sentence that describes the case, with a prefix if it is in another task."""
         outline = self._work.outline
         title = strip_markdown(outline.cases[self._name].sentence)
         task = outline.find_task(self._name)
@@ -78,7 +77,6 @@ class CaseSummary:
         return title
 
     def _describe_status(self, result: CaseResult) -> str:
-        """Return the text beside the title: the progress, the points, or the state in words."""
         if self._progress:
             return self._progress
         was_tested = result.state in ("passed", "failed")

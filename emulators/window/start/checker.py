@@ -141,7 +141,6 @@ class Checker(QObject):
         spare.write_line(str(work.lecture.number))
 
     def _ensure_spare(self) -> JobProcess:
-        """Return the spare process. Start a new one if it is missing, dead or out of date."""
         if self._spare is None or not self._spare.is_running or self._is_spare_outdated():
             self._discard_spare()
             self._preloaded_digests = {}
@@ -150,7 +149,6 @@ class Checker(QObject):
         return self._spare
 
     def _is_spare_outdated(self) -> bool:
-        """Return whether a lecture has been edited since the spare process imported it."""
         return any(
             compute_lecture_digest(work.lecture, work.file) != digest
             for work, digest in self._preloaded_digests.items()

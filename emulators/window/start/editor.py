@@ -50,7 +50,6 @@ class EditorLauncher(QObject):
             self._poll_timer.start(_POLL_INTERVAL_MS)
 
     def _poll_processes(self) -> None:
-        """Forget the editors that have exited, and report those that exited with an error."""
         for process, file in list(self._files_by_process.items()):
             status = process.poll()
             if status is None:
@@ -63,7 +62,6 @@ class EditorLauncher(QObject):
 
 
 def _open_with_windows_editor(file: Path) -> bool:
-    """Try the editor that Windows has registered for a file, and return whether that worked."""
     if sys.platform == "win32":
         try:
             os.startfile(file, "edit")

@@ -108,7 +108,6 @@ class _LectureRowDelegate(QStyledItemDelegate):
         painter.restore()
 
     def _paint_selection(self, painter: QPainter, row: QRect) -> None:
-        """Paint the frame of the selected row. It is highlighted while the list has the focus."""
         theme = self._view.theme
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if self._view.hasFocus():
@@ -121,7 +120,6 @@ class _LectureRowDelegate(QStyledItemDelegate):
 
 
 def _compute_title_area(row: QRect, metrics: QFontMetrics, score: LectureScore | None) -> QRect:
-    """Return the part of a row that is left for the title, between the number and the points."""
     number_width = metrics.horizontalAdvance("00  ")
     score_width = 0 if score is None else metrics.horizontalAdvance(f" {score}")
     return row.adjusted(_SIDE_PADDING + number_width, 0, -_SIDE_PADDING - score_width, 0)

@@ -103,7 +103,6 @@ class OutputView(OutputText):
 
 
 def _break_line(match: re.Match[str]) -> str:
-    """Break the matched line into lines of the maximum length."""
     line = match.group()
     starts = range(0, len(line), _MAX_LINE_LENGTH)
     return "\n".join(line[start : start + _MAX_LINE_LENGTH] for start in starts)

@@ -160,7 +160,6 @@ class ResultCard(QWidget):
         self.body.setVisible(bool(html))
 
     def _format_body(self) -> str:
-        """Return the HTML of the body: description, slip, hint, steps and footnote."""
         content = self.content
         html = ""
         if content.description:

@@ -153,7 +153,6 @@ class RunForm(QWidget):
         self._update_network_type()
 
     def _choose_algorithm(self, work: StudentWork, algorithms: list[str]) -> str:
-        """Return which of the file's algorithms to select, or an empty string if none fits."""
         task_class = work.task.algorithm
         # A task may be about one role, such as a server, which only runs as part of an algorithm.
         algorithm_of_role = roles_in(work.lecture, work.file).get(task_class, "")
@@ -238,12 +237,10 @@ class RunForm(QWidget):
 
     @property
     def _device_count(self) -> int | None:
-        """The selected number of devices, or None for as many as needed."""
         count = self.devices.value()
         return None if count == _AS_MANY_AS_NEEDED else count
 
     def _build_basic_config(self, work: StudentWork) -> RunConfig:
-        """Return a configuration for the selected algorithm, with defaults for everything else."""
         return RunConfig(work.lecture.number, self.algorithm.currentText(), exercises=work.program)
 
     def parse_extra_options(self) -> list[str]:

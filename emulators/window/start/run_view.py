@@ -204,7 +204,6 @@ class RunView(QWidget):
         self.card.show_content(content, self.theme, is_unfolded=not self._is_folded)
 
     def _build_card_content(self) -> CardContent:
-        """Describe the command's progress, its verdict, or how it ended without a verdict."""
         status = self.status
         if status is None and self.process.is_stop_requested:
             return CardContent("Stopping …")
@@ -272,5 +271,4 @@ class RunView(QWidget):
 
     @property
     def _has_code_lines(self) -> bool:
-        """Whether the card has lines of the program to explain its verdict."""
         return bool(self.card.content.why.lines)

@@ -120,7 +120,6 @@ class StartWindow(WindowLayout):
             QShortcut(QKeySequence(key), self).activated.connect(partial(self.focus_field, field))
 
     def _create_menu(self) -> QMenu:
-        """Create the menu of the button "More"."""
         menu = QMenu(self)
         recording_keys = describe_keys("ask_for_recording")
         menu.addAction(f"Open a &recording…\t{recording_keys}", self.ask_for_recording)
@@ -234,7 +233,6 @@ class StartWindow(WindowLayout):
         self._update_display()
 
     def _update_display(self) -> None:
-        """Show the current task and the scores of all lectures, as they were last read."""
         if self.work is not None:
             self.show_work(self.work)
         for row, lecture in enumerate(self.lectures.lectures):
@@ -417,7 +415,6 @@ class StartWindow(WindowLayout):
             self.show_page(self.tabs)
 
     def _get_visible_run(self) -> RunView | None:
-        """Return the run that the user is looking at, or None if another page is shown."""
         view = self.tabs.currentWidget()
         if self.is_showing(self.tabs) and isinstance(view, RunView):
             return view
@@ -477,7 +474,6 @@ class StartWindow(WindowLayout):
         self._ask_for_path("Open a recording", self.replay, _RECORDING_FILTERS)
 
     def _toggle_lecture_text(self) -> None:
-        """Show the lecture's text, or return to the task if that text is shown already."""
         text_file = self.course.text_path(self.lecture.number)
         if self.work is not None and self.is_showing(self.text) and self.text.file == text_file:
             self.show_page(self.page)
@@ -592,7 +588,6 @@ class StartWindow(WindowLayout):
 
 
 def _parse_lecture_option(options: list[str]) -> int:
-    """Return the number after ``--lecture``, or `NO_LECTURE` if it is missing or invalid."""
     value_index = options.index("--lecture") + 1
     if value_index == len(options):
         return NO_LECTURE

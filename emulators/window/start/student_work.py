@@ -129,7 +129,6 @@ class StudentWork:
 
     @cached_property
     def _lecture_digest(self) -> str:
-        """A hash of the lecture's files as they were last read."""
         return compute_lecture_digest(self.lecture, self.file)
 
     @cached_property
@@ -294,7 +293,6 @@ def _build_settings_key(lecture: Lecture, program: Path) -> str:
 
 
 def _load_stored_work(key: str) -> _StoredWork:
-    """Read stored results from the settings. Start afresh if they are missing or damaged."""
     try:
         return msgspec.json.decode(str(open_settings().value(key, "{}")), type=_StoredWork)
     except msgspec.MsgspecError:

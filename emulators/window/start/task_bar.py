@@ -147,7 +147,6 @@ class TaskBar(QTabBar):
                 self._paint_tab(painter, index)
 
     def _paint_tab(self, painter: QPainter, index: int) -> None:
-        """Paint the text of a tab above a line, which is thick and colored for the current one."""
         theme = self._theme
         tone = self._tabs[index].tone
         area = self.tabRect(index)

@@ -214,7 +214,6 @@ class TaskPage(QScrollArea):
         return min(priorities, key=lambda name: priorities[name], default="")
 
     def _toggle_card(self, case_name: str) -> None:
-        """Fold the card of a case, or unfold it and fold the others."""
         assert self._work is not None
         self._chosen_case = "" if self.cards[case_name].is_unfolded else case_name
         self._follows_verdict = True
@@ -278,7 +277,6 @@ class TaskPage(QScrollArea):
         scroll_bar.setValue(min(offset, card_top))
 
     def _find_verdict_card(self) -> ResultCard | None:
-        """Return the unfolded card of a case, or else the summary if it is shown."""
         for card in self.cards.values():
             if card.is_unfolded:
                 return card

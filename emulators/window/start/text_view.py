@@ -179,7 +179,6 @@ class CourseText(TextView):
             self.link_clicked.emit(self._resolve(address))
 
     def _resolve(self, address: QUrl) -> QUrl:
-        """Return the absolute form of an address that may be relative to the text's file."""
         return QUrl.fromLocalFile(str(self.file)).resolved(address)
 
     def _move_cursor_past_link(self, address: str) -> None:

@@ -127,7 +127,6 @@ class WindowLayout(QWidget):
         return sidebar
 
     def _create_title_row(self) -> QHBoxLayout:
-        """Create the top row. It shows either the lecture's title or the drop-down list."""
         self.title = ElidedLabel("title")
         self.lecture_box = self._create_lecture_box()
         self.points = create_label("aside")
@@ -161,7 +160,6 @@ class WindowLayout(QWidget):
         return box
 
     def _create_status_row(self) -> QHBoxLayout:
-        """Create the row that shows the program's file or the progress of a check."""
         self.status = ElidedLabel("aside")
         self._progress_bar = ProgressBar()
         self.stop_button = create_button("Stop", "Stop grading (Esc)")
@@ -182,7 +180,6 @@ class WindowLayout(QWidget):
         return row
 
     def _create_command_row(self) -> QHBoxLayout:
-        """Create the bottom row: the commands on the left, options and output on the right."""
         self.check_button = create_button(
             "&Grade", f"Grade this task, as saving does ({describe_keys('check')})"
         )
@@ -282,7 +279,6 @@ class WindowLayout(QWidget):
         self.watch_button.setVisible(self.course.has_captioned_run(work.lecture.number))
 
     def _update_points(self) -> None:
-        """Show the score in words, or only in figures if the window is narrow."""
         if self._score is None:
             self.points.setText("")
         elif self._is_narrow:
@@ -314,7 +310,6 @@ class WindowLayout(QWidget):
         return f"Grading {subject}: {done_count} of {checker.case_count} done"
 
     def _describe_file(self, work: StudentWork) -> str:
-        """Return the status text that names the program's file, or "" if the lecture has none."""
         if not work.lecture.file:
             return ""
         course_folder = Path(self.course.folder).resolve()
@@ -352,7 +347,6 @@ class WindowLayout(QWidget):
     # -- reacting to the form, the runs and the size of the window
 
     def _update_options_button(self) -> None:
-        """Label the button with as much of the selected options as fits on it."""
         button = self.options_button
         summary = self.form.summary
         metrics = button.fontMetrics()

@@ -96,7 +96,6 @@ class FlatButton(Button):
                 paint_focus_mark(painter, self)
 
     def _choose_colors(self) -> _ButtonColors:
-        """Return the colors for the button's current state."""
         palette = self.palette()
         background = palette.button().color()
         text_color = palette.buttonText().color()

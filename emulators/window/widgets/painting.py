@@ -128,7 +128,6 @@ def _paint_figure(painter: QPainter, kind: str, coordinates: list[float]) -> Non
 
 
 def _to_points(coordinates: list[float]) -> list[QPointF]:
-    """Convert a flat list of alternating x and y values to points."""
     return list(map(QPointF, coordinates[::2], coordinates[1::2]))
 
 
@@ -149,7 +148,6 @@ def _get_font(font: QFont, pixels: float, bold: bool) -> QFont:
 
 @lru_cache(maxsize=512)
 def _get_pen(color: str, opacity: float, width: float, dash: str) -> QPen:
-    """Return a cached pen. It draws nothing if `color` is empty."""
     if not color:
         return QPen(Qt.PenStyle.NoPen)
     return make_pen(make_color(color, opacity), width, _PEN_STYLES[dash])
@@ -157,7 +155,6 @@ def _get_pen(color: str, opacity: float, width: float, dash: str) -> QPen:
 
 @lru_cache(maxsize=512)
 def _get_brush(color: str, opacity: float) -> QBrush:
-    """Return a cached brush. It fills nothing if `color` is empty."""
     if not color:
         return QBrush()
     return QBrush(make_color(color, opacity))

@@ -107,7 +107,6 @@ class TextBlock:
         return layout
 
     def _wrap_lines(self, max_width: float) -> None:
-        """Break the text into lines, and record the block's width and height."""
         self._layout.beginLayout()
         line = self._layout.createLine()
         while line.isValid():

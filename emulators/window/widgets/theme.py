@@ -226,7 +226,6 @@ def apply_theme(application: QApplication, theme: Theme) -> None:
 
 
 def _scale_application_font(application: QApplication, scale: float) -> None:
-    """Set the application's font size to a multiple of the size that it started with."""
     font = application.font()
     base_size = application.property(_BASE_FONT_SIZE_PROPERTY)
     if base_size is None:

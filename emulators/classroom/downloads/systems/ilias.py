@@ -55,7 +55,6 @@ def _list_team_items(item: DownloadItem, sibling_count: int) -> list[DownloadIte
 
 
 def _collect_team_files(team_items: list[DownloadItem]) -> list[DownloadItem]:
-    """Return the items in a team's folder, with each member's folder replaced by its contents."""
     files = []
     for item in team_items:
         if _is_student_folder(item):
