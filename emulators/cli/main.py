@@ -140,8 +140,10 @@ class _Dispatcher:
             return self._list_or_run(command_arguments)
         if name in COMMANDS:
             module_name, _, attribute = COMMANDS[name].home.partition(":")
-            module = self._import_module(f"emulators.cli.handlers.{module_name}")
-            handler = getattr(module, attribute) if attribute else module
+            handler = self._import_module(f"emulators.cli.handlers.{module_name}")
+            if attribute:  # the module is shared, so it has not imported this command's own code
+                handler = getattr(handler, attribute)
+                self._import_module(handler.command_module)
             return self._call_handler(handler, name, command_arguments)
         return self._run_lecture_command(name, command_arguments)
 

@@ -32,6 +32,8 @@ _IGNORED_OPTIONS = tuple(name for name in IGNORED_IN_MANY_RUNS if name != "show_
 class SearchHandler(NamedTuple):
     """The handler for one search, with the same interface as the modules beside this one."""
 
+    command_module: str
+    """The module that does the work. `main` imports it in advance, without garbage collection."""
     build_parser: Callable[[], CommandParser]
     search: Callable[[argparse.Namespace], CommandResult]
 
@@ -134,5 +136,5 @@ def _stress(options: argparse.Namespace) -> CommandResult:
     return result
 
 
-EXPLORE = SearchHandler(build_explore_parser, _explore)
-STRESS = SearchHandler(build_stress_parser, _stress)
+EXPLORE = SearchHandler("emulators.commands.explore", build_explore_parser, _explore)
+STRESS = SearchHandler("emulators.commands.stress", build_stress_parser, _stress)
