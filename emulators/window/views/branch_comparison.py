@@ -58,6 +58,7 @@ def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[Ev
 
 
 def _make_match_key(event: EventRow) -> tuple[str, int | None, str]:
+    """Return a key that is equal for events that differ only in time and message number."""
     return event.kind, event.device, format_event_row(event)
 
 
