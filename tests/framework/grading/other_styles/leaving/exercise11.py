@@ -3,7 +3,7 @@
 import random
 
 from emulators.Device import Device
-from tests.framework.grading.strangers import exercise11 as stranger
+from tests.framework.grading.other_styles import exercise11 as stranger
 
 PutMessage, QuitMessage = stranger.PutMessage, stranger.QuitMessage
 StartJoinMessage = stranger.StartJoinMessage
