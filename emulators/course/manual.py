@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Iterable
+from collections.abc import Iterable
 from pathlib import Path
 
 from emulators.base.clutter import find_paths
@@ -69,6 +69,7 @@ Anyone can install the package, so it has no page that contains answers or needs
 """
 _CONTENTS_ENTRY = re.compile(r"- \[.*?\]\((?P<target>.*?)\)")
 _LECTURE_HEADING = re.compile(r"Lecture (?P<number>\d+)$", re.MULTILINE)
+_LECTURE_LINK = re.compile(r"\]\(#lecture-(\d+)\)")
 
 FORMER_PAGES = {
     "course-systems": "reference/course-systems.md",
@@ -129,14 +130,19 @@ def _find_files(root: Path, patterns: Iterable[str]) -> dict[str, Path]:
     return {file.relative_to(root).as_posix(): file for file in files if file.is_file()}
 
 
-def reduce_to_lectures(page: str, numbers: Container[int]) -> str:
-    """Return a page without its sections "Lecture N" about lectures other than `numbers`."""
+def reduce_to_lectures(page: str, numbers: Iterable[int]) -> str:
+    """Return a page without its sections "Lecture N" about lectures other than `numbers`.
+
+    A section stays if a later one that stays refers to it for the description of a property.
+    """
+    needed_numbers = set(numbers)
     sections = []
-    for section in page.split("\n## "):
+    for section in reversed(page.split("\n## ")):
         heading = _LECTURE_HEADING.match(section)
-        if heading is None or int(heading["number"]) in numbers:
+        if heading is None or int(heading["number"]) in needed_numbers:
             sections.append(section)
-    return "\n## ".join(sections)
+            needed_numbers.update(map(int, _LECTURE_LINK.findall(section)))
+    return "\n## ".join(reversed(sections))
 
 
 def format_contents(root: Path, paths: Iterable[str]) -> str:

@@ -60,6 +60,12 @@ def test_students_get_only_their_own_pages_about_their_own_lectures():
     assert headings == ["For any program", "Lecture 0", "Lecture 1"]
 
 
+def test_a_property_that_an_earlier_lecture_describes_is_described_in_the_handout():
+    page = collect_student_files([7]).contents["docs/reference/properties.md"].decode()
+    assert "[`leader_known`](#lecture-4)" in page
+    assert re.findall(r"(?m)^## (.*)", page) == ["For any program", "Lecture 4", "Lecture 7"]
+
+
 @slow
 def test_a_reference_page_goes_out_if_a_lecture_links_to_it(course, out):
     text = "[Scripts](../reference/api/scripts.md) and [options](../running.md)"
