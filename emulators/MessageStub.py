@@ -61,9 +61,7 @@ class MessageStub(_Addressed):
     `Vote(source=self.index, destination=0, candidate="Ada")`. For an editor to accept that call,
     declare `source: int` and `destination: int` as the first fields.
 
-    The window and all reports show a message by its fields, as in `Vote(candidate='Ada')`, or by
-    the label that the lecture declares. They never call your `__str__` or `__repr__`. Only the
-    `Send` and `Receive` lines of a plain run, and files for other programs, use `str(message)`.
+    `docs/how-to/debug.md` says how reports show a message, and where your `__str__` applies.
 
     Like a device, a message can have an `appearance()` method, with the keys `holds` and `dots`.
     """

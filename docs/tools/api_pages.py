@@ -115,8 +115,7 @@ class ApiPageRenderer:
         anchor = self._property_sections.get(definition.path)
         if anchor is None:
             return f"{entry.description} Its name is `{name}`."
-        summary, _, _details = entry.description.partition("\n\n")
-        return f"{summary} See [`{name}`](../properties.md#{anchor})."
+        return f"Checks [`{name}`](../properties.md#{anchor})."
 
     def _render_item(self, entry: ApiEntry, heading: str, docstring: str) -> str:
         """Return the list item for a member of a class, or for a name in a namespace."""

@@ -3,8 +3,7 @@ and provided code.
 
 A namespace is imported like any other name, and used with a dot, as in `textbook.Fifo`.
 
-Most lectures need only `Lecture`, `Property`, `Event` and `Limits` from this page. The
-[API for suites](suites.md) opens with the twelve names that most authors need.
+Most lectures need only `Lecture`, `Property`, `Event` and `Limits` from this page.
 """
 
 from typing import TYPE_CHECKING

@@ -26,8 +26,7 @@ The **options** are keyword arguments named after the flags, as in `max_rounds=5
   `run` and `explore` do not copy the script's enums and plain message classes. For any other class,
   compare names, as in `event.envelope.is_a("Vote")` or `device.role.name == "LEADER"`. An observer,
   property or invariant that uses a copied class is rejected.
-- The commands cannot load code that was typed at the `>>>` prompt or passed to `python3 -c`. Define
-  devices in a file or a notebook.
+- The commands cannot load code from the `>>>` prompt or from `python3 -c`.
 """
 
 from typing import TYPE_CHECKING

@@ -1,7 +1,6 @@
 """Everything that you need to program a device.
 
-Extend `Device`, write its `run` method, and exchange messages through `self.medium`. You can also
-import the same objects from modules that are named after them, as in
+You can also import these objects from modules that are named after them, as in
 `from emulators.Device import Device`. Those modules are public too.
 """
 

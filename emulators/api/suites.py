@@ -1,8 +1,6 @@
 """Everything that you need to write a test suite: test cases, runs, stories, searches and their
 outcomes.
 
-A suite is the file `tests/lectures/test_lectureN.py`. Each function decorated with `case` receives
-a `Submission`, requests runs from it, and states what those runs must satisfy.
 Most authors need only these twelve names. The last four come from `emulators.api.lectures`.
 
 - `case` makes a function a test case, with its points.

@@ -47,8 +47,8 @@ class Assumptions(NamedTuple):
     """The bounds on the faults that an algorithm `survives`, and the runs in which to test the
     algorithm.
 
-    `assumes=Assumptions(most_crashes=1, longest_delay=0.2)` says how far `stress` and the suites
-    may go. Durations are in virtual seconds. Unless a field says otherwise, None means no bound.
+    They say how far `stress` and the suites may go. Durations are in virtual seconds. Unless a
+    field says otherwise, None means no bound.
     """
 
     victims: Callable[[int, Constant], Iterable[int]] | tuple[str, ...] | None = None
@@ -345,8 +345,7 @@ class Picture(NamedTuple):
 class Command(NamedTuple):
     """A command that a lecture adds to the command line.
 
-    Declare it as `commands={"often": Command("command:Often", "count the runs that pass")}`, in a
-    lecture whose declaration is a folder.
+    The lecture's declaration must be a folder. `docs/how-to/courses.md` has an example.
     """
 
     home: str
@@ -385,9 +384,7 @@ class Lecture(NamedTuple):
     a run has 3 devices, or the nearest number in this range.
     """
     limits: Limits = DEFAULT_LIMITS
-    """Where to stop a run that does not end by itself. The default is 1,000 rounds, 100 virtual
-    seconds and 100,000 messages. A limit that is None keeps its default.
-    """
+    """Where to stop a run that does not end by itself. A limit that is None keeps its default."""
     properties: DeclaredProperties = ()
     """The lecture's own properties, each as described for `Declared`. They can then be used by
     name, and replace general properties of the same name. To keep plain runs fast, pass a function
@@ -441,16 +438,13 @@ class Lecture(NamedTuple):
     workload: DeclaredWorkload = None
     """The lecture's `Workload`, or a function that imports and returns it."""
     harness: tuple[str, ...] = ()
-    """The provided clients, gateways and applications that students must leave alone, as in
-    `("Client", "Node.work")`. The constants and functions that they use are included. If a
-    submission has changed any of them, a case must also pass with the template's version. `"*"`
-    stands for all classes and functions in which students have nothing to do, and for the inputs:
-    the attributes in `reads` that a constructor of the template draws at random.
+    """The provided code that students must leave alone, as in `("Client", "Node.work")`, with the
+    constants and functions that it uses. If a submission has changed it, a case must also pass with
+    the template's version. `docs/how-to/suites.md` explains `"*"`.
     """
     editable: tuple[str, ...] = ()
     """The provided classes, methods, functions, constants and inputs that the tasks allow students
-    to change. Changes to them are neither noted nor undone. You need not list a class with a `todo`
-    or a message class, nor a device class that a case awards points for unless `harness` has `"*"`.
+    to change. Changes to them are neither noted nor undone.
     """
 
     def __str__(self) -> str:

@@ -38,9 +38,9 @@ class EarlierTemplates(NamedTuple):
     the student.
     """
     not_asked: Mapping[str, str] = _EMPTY
-    """The cases that the original course does not require, by name, each with the reason. A file
-    that is based on the original template earns the points for these cases (except bonus points)
-    once the cases that they need have passed.
+    """The cases that the original course does not require, by name, each with the reason. Their
+    outcome is *not asked* for a file that is based on the original template, once the cases that
+    they need have passed.
     """
     sentences: Mapping[str, str] = _EMPTY
     """The cases that require less of a file based on the original template, by name, each with the

@@ -65,10 +65,9 @@ class Turn(NamedTuple):
 class KeyMoments:
     """Finds the key moments of a run. Extend it, and pass your class as `Picture.key_moments`.
 
-    The sentence of a key moment is the headline of its step, and stays visible until the next key
-    moment, except beside a failure. Each run gets a new instance, which sees every turn from the
-    start, so it can remember earlier turns in its attributes. Keep both methods quick, since they
-    also run during a jump.
+    A key moment's sentence stays visible until the next one, except beside a failure. Each run gets
+    a new instance, which sees every turn from the start, so it can remember earlier turns in its
+    attributes. Keep both methods quick, since they also run during a jump.
 
     The program may be any student's. Read it with `peek`, describe only what the turn proves, and
     otherwise say nothing.

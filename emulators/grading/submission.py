@@ -75,12 +75,8 @@ def _apply_defaults(method: _Method) -> _Method:
 class Submission(StudentProgram):
     """One student's work for a lecture, as it is passed to a test case.
 
-    A case first describes what to try, and then calls `satisfy` on the result to check it, as in
-    `submission.runs(devices=(3, 5)).satisfy("termination")`. There are three ways to try a program:
-
-    - `runs` performs ordinary runs with many seeds. A scenario or a story can add faults.
-    - `stress` performs runs against an adversary, which injects the faults by itself.
-    - `schedules` searches all orders of messages among a few devices.
+    A case describes what to try with `runs`, `stress` or `schedules`, and calls `satisfy` on the
+    result, as in `submission.runs(devices=(3, 5)).satisfy("termination")`.
 
     All three use the algorithm of the case, unless you pass the published name of another. They
     raise `NotYetImplemented` if the file has no such class, and `CouldNotRun` if it cannot be read.

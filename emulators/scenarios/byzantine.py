@@ -22,10 +22,8 @@ class Liar:
     """The base class of Byzantine behaviors, which alter what a student's device sends.
 
     Extend it and override `sends`. The student's code runs unchanged, and is unaware of the
-    alterations. Name your class in a scenario with `class = "module:Class"`; the module must be
-    importable, or be in the folder of the exercises. In a script or a suite, pass the class itself,
-    as in `{"byzantine": [{"device": 0, "class": Boaster}]}`. If you name a subclass of `Device`
-    there instead, it replaces the student's device.
+    alterations. Name your class in a scenario with `class = "module:Class"`. In a script or a
+    suite, pass the class itself, as in `{"byzantine": [{"device": 0, "class": Boaster}]}`.
     """
 
     probability = 1.0

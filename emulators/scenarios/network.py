@@ -39,9 +39,8 @@ class Network(ConfigTable):
     """A scenario: the topology, latency and faults of a network.
 
     Create one with `load` or `parse`, and pass it to `run` or to an emulator as `network=`.
-    `Network()` is a reliable network in which all devices are connected. A message from a device to
-    itself is never lost or changed, and takes as long as any other unless the scenario sets
-    `delay_self` to false.
+    `Network()` is a reliable network in which all devices are connected.
+    `docs/reference/scenarios.md` describes the keys.
     """
 
     title: str = config_field(read_string, "")

@@ -1,8 +1,7 @@
 """Ready-made Byzantine devices for any algorithm whose messages carry a vote.
 
 They set the `value` field to 0 or 1. If the scenario has `values`, they use the fields named there
-instead, with the first or the last value listed. In a scenario file, refer to one of these classes
-as in `class = "emulators.network.byzantine:TwoFaced"`.
+instead, with the first or the last value listed.
 """
 
 from typing import TYPE_CHECKING

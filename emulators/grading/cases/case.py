@@ -76,10 +76,9 @@ def case(
 ) -> Callable[[CaseFunction], CaseFunction]:
     """Decorate a test function to make it a test case of the suite.
 
-    The function receives a `Submission`, and passes if it returns. The first paragraph of its
-    docstring is the sentence that the student reads, so state what must hold rather than what is
-    tested. The function must be at the top level of the file, and have a unique name that starts
-    with `test_`.
+    The function receives a `Submission`, and passes if it returns. The student reads the first
+    paragraph of its docstring, so state what must hold rather than what is tested. The function
+    must be at the top level of the file, and have a unique name that starts with `test_`.
 
     - `of`: the name of the class to check, as the lecture publishes it. A tuple of names creates
       one case for each, and `{algorithm}` in the docstring stands for the name.

@@ -62,11 +62,7 @@ class NothingToJudge:
 
 @dataclass
 class GradedRun:
-    """One finished run of a submission, as a check or a loop over runs receives it.
-
-    A check looks at the events in `trace`, at the `messages`, or at the `results` that the
-    devices have printed, and says with `assert` what must hold.
-    """
+    """One finished run of a submission, as a check or a loop over runs receives it."""
 
     config: RunConfig
     """The configuration of the run."""

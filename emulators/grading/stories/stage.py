@@ -37,10 +37,9 @@ _Result = TypeVar("_Result")
 class Stage:
     """The object that a story uses to direct a run. The function passed as `story=` receives one.
 
-    A story is a scripted scenario in which each step depends on the one before: wait until there is
-    a leader, crash it, and expect a new one. Its calls block, just as a device's calls do. Times
-    are in virtual seconds, and a round lasts 0.1 seconds. You can pass either a device or its
-    index. A `which` argument is a function that takes a message, and returns whether it is meant.
+    A story's calls block, just as a device's calls do. Times are in virtual seconds, and a round
+    lasts 0.1 seconds. You can pass either a device or its index. A `which` argument is a function
+    that takes a message, and returns whether it is meant.
 
     The report builds its sentences from your strings, so write each one as **a clause in the
     present tense**, without a capital letter or a period: `"a leader is elected"`.

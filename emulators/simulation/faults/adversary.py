@@ -33,15 +33,7 @@ class Adversary(Observer):
     Extend it, and define methods such as `on_send(self, event)` for the kinds of `Event` that you
     need. A fault takes effect as soon as the running device waits. In `on_send`, a fault can also
     affect the message itself, or occur right after the message is sent. Durations are in virtual
-    seconds. For example::
-
-        class CrashTheFirstVoter(Adversary):
-            has_struck = False
-
-            def on_send(self, event):
-                if event.envelope.is_a("Vote") and not self.has_struck:
-                    self.has_struck = True
-                    self.crash(event.device, restart_after=0.5)
+    seconds. `docs/how-to/faults.md` has an example.
 
     Pass an instance to `run` as `adversary=`, or the class to `Submission.runs`. Where a method
     takes a `message`, pass the event in which the message is sent or received. An exception in an
