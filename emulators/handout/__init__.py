@@ -15,7 +15,6 @@ missing_files     finds files that a lecture uses but students would not get
 task_texts        extracts the tasks from the text of a lecture
 template_lines    finds the line of a template at which the work on a task begins
 site_tasks        pairs tasks with their cases, for a website and the start window
-site_entries      summarizes each lecture for a website's list of lectures
 site_content      collects what a website shows of the lectures
 site_python       packs Python for browsers together with the course
 site_edition      versions the files of a website, and writes their folder

@@ -120,7 +120,10 @@ class FileSelection:
                 self.warnings.append(f"{name} is data of {lecture}, but is never handed out")
             else:
                 self._add_file(name, file)
-        self._check_captioned_run(number)
+        try:
+            load_captioned_run(lecture)
+        except UsageError as error:
+            self.warnings.append(f"students cannot watch {lecture}: {error}")
 
     def add_data_of_suites(self) -> None:
         """Add the data files beside the course's own suites, for a grader's copy.
@@ -161,7 +164,6 @@ class FileSelection:
         return files
 
     def _list_declaration_files(self, number: int) -> Iterator[tuple[str, Path]]:
-        """Yield the name and path of a lecture's declaration, and of the files that go with it."""
         declaration = self._course.declaration_path(number)
         if declaration is None:
             return
@@ -186,14 +188,6 @@ class FileSelection:
             files += [package / f"{module_path}.py", package / f"{module_path}/__init__.py"]
         return files
 
-    def _check_captioned_run(self, number: int) -> None:
-        """Add a warning if the command `watch` would fail for a lecture."""
-        lecture = self._course[number]
-        try:
-            load_captioned_run(lecture)
-        except UsageError as error:
-            self.warnings.append(f"students cannot watch {lecture}: {error}")
-
     # -- a file and its dependencies
 
     def _add_file(self, name: str, file: Path) -> None:
@@ -211,7 +205,11 @@ class FileSelection:
         self.sources[name] = file
 
         if name.startswith("exercises/"):
-            self._add_released_editions(name.removeprefix("exercises/"))
+            # Work that was begun on an earlier edition of a template is compared with that edition.
+            template = name.removeprefix("exercises/")
+            editions = editions_for_updates(template, self._course.roots)
+            if editions is not None:
+                self.contents[editions_file_name(template)] = editions
         if name.endswith(".py"):
             for module in imports_of(name, content, file, self.roots):
                 self._add_imported_module(module, importer=name)
@@ -220,8 +218,27 @@ class FileSelection:
             if not name.startswith(_MANUAL_FOLDERS):
                 self._add_linked_pages(name)
 
+    def _warn_if_from_other_lecture(self, name: str) -> None:
+        for lecture in self._course.valid_lectures():
+            template = f"exercises/{lecture.file}.py"
+            suite = f"{_SUITES_FOLDER}/test_lecture{lecture.number}.py"
+            if name in (template, suite) and lecture.number not in self._numbers:
+                self.warnings.append(
+                    f"{name} of {lecture} is included too: another lecture needs it"
+                )
+
+    def _check_single_declaration(self, name: str) -> None:
+        number = _get_declared_lecture(name)
+        if number is None:
+            return
+        for other_name in self.contents:
+            if _get_declared_lecture(other_name) == number:
+                raise UsageError(
+                    f"{name} and {other_name} are both needed, and both declare lecture {number}; "
+                    "import from a module beside a declaration instead"
+                )
+
     def _read_for_students(self, name: str, file: Path) -> bytes:
-        """Return the content that a file has in the handout."""
         if _is_suite(name) and not self._with_hidden:
             return remove_hidden_cases(file)
         if name == manual.PROPERTIES_PAGE:
@@ -230,12 +247,6 @@ class FileSelection:
             # If the command `new` has written the text, its links need to be adapted.
             return with_links_to_modules(file.read_bytes())
         return file.read_bytes()
-
-    def _add_released_editions(self, template: str) -> None:
-        """Add the earlier editions of a template, for comparing work that was begun on them."""
-        editions = editions_for_updates(template, self._course.roots)
-        if editions is not None:
-            self.contents[editions_file_name(template)] = editions
 
     def _add_imported_module(self, module: ImportedFile, importer: str) -> None:
         """Add a module that the file `importer` imports. Raises `UsageError` for a solution."""
@@ -264,17 +275,15 @@ class FileSelection:
             if os.path.isfile(file) and not is_media_file(path):
                 continue  # Written as a picture, any file could be handed out by accident.
             if path.startswith("../"):
-                self.warnings.append(
-                    f"{name} shows {path}, which lies outside the course and is not handed out"
-                )
+                problem = "which lies outside the course and is not handed out"
             elif self._is_secret(file):
-                self.warnings.append(
-                    f"{name} shows {path}, which is a solution and is not handed out"
-                )
-            elif os.path.isfile(file):
-                self._add_file(path, file)
+                problem = "which is a solution and is not handed out"
+            elif not os.path.isfile(file):
+                problem = "but there is no such file"
             else:
-                self.warnings.append(f"{name} shows {path}, but there is no such file")
+                self._add_file(path, file)
+                continue
+            self.warnings.append(f"{name} shows {path}, {problem}")
 
     def _add_linked_pages(self, name: str) -> None:
         """Add the reference pages and the moved pages of the manual that a text links to."""
@@ -289,28 +298,6 @@ class FileSelection:
                 if not is_user_defined:
                     self.contents[path] = page.encode()
                     self._add_linked_pages(path)
-
-    def _warn_if_from_other_lecture(self, name: str) -> None:
-        """Add a warning if a file is the template or suite of a lecture that is not handed out."""
-        for lecture in self._course.valid_lectures():
-            template = f"exercises/{lecture.file}.py"
-            suite = f"{_SUITES_FOLDER}/test_lecture{lecture.number}.py"
-            if name in (template, suite) and lecture.number not in self._numbers:
-                self.warnings.append(
-                    f"{name} of {lecture} is included too: another lecture needs it"
-                )
-
-    def _check_single_declaration(self, name: str) -> None:
-        """Raise `UsageError` if a file declares a lecture that another selected file declares."""
-        number = _get_declared_lecture(name)
-        if number is None:
-            return
-        for other_name in self.contents:
-            if _get_declared_lecture(other_name) == number:
-                raise UsageError(
-                    f"{name} and {other_name} are both needed, and both declare lecture {number}; "
-                    "import from a module beside a declaration instead"
-                )
 
 
 def _list_secret_paths(course: Course) -> Iterator[Path]:

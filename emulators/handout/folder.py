@@ -40,6 +40,9 @@ class HandoutChanges(NamedTuple):
     """The files that somebody has edited there. They need no update, and stay as they are."""
 
 
+# -- planning, which changes nothing
+
+
 def plan_changes(folder: Path, files: Mapping[str, bytes]) -> HandoutChanges:
     """Return the changes that turn a folder into a handout with these files.
 
@@ -68,9 +71,12 @@ def plan_changes(folder: Path, files: Mapping[str, bytes]) -> HandoutChanges:
     # An edited file is a problem only if the new handout changes or removes that file.
     conflicts = [name for name in edited_files if old_digests.get(name) != new_digests.get(name)]
     if conflicts:
+        listing = ", ".join(conflicts[:_MAX_LISTED_CONFLICTS])
+        if len(conflicts) > _MAX_LISTED_CONFLICTS:
+            listing += f" and {len(conflicts) - _MAX_LISTED_CONFLICTS} more"
         raise UsageError(
             f"nothing was written, because work in {folder} would be lost: "
-            f"{_format_conflicts(conflicts)}. Move it away, or name a new folder"
+            f"{listing}. Move it away, or name a new folder"
         )
     return HandoutChanges(
         files_to_write=[name for name in outdated_files if name in files],
@@ -79,31 +85,7 @@ def plan_changes(folder: Path, files: Mapping[str, bytes]) -> HandoutChanges:
     )
 
 
-def _format_conflicts(names: list[str]) -> str:
-    text = ", ".join(names[:_MAX_LISTED_CONFLICTS])
-    if len(names) > _MAX_LISTED_CONFLICTS:
-        text += f" and {len(names) - _MAX_LISTED_CONFLICTS} more"
-    return text
-
-
-def write_handout(folder: Path, files: Mapping[str, bytes], changes: HandoutChanges) -> None:
-    """Apply the changes from `plan_changes`, and update the manifest. Raises `OSError`."""
-    for name in changes.files_to_remove:
-        _remove_file(folder, name)
-    # If only the case of a name has changed, removing the old file may have removed the new one.
-    missing_files = [name for name in files if not os.path.lexists(folder / name)]
-    for name in dict.fromkeys(changes.files_to_write + missing_files):
-        file = folder / name
-        file.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(file, files[name])
-        _remove_bytecode(file)
-    has_changes = changes.files_to_write or changes.files_to_remove
-    if has_changes or _read_manifest_digests(folder) != _compute_digests(files):
-        write_manifest(folder, files)
-
-
 def _check_location(folder: Path) -> None:
-    """Raise `UsageError` if a handout in this folder would replace a file or the course itself."""
     if os.path.lexists(folder) and not folder.is_dir():
         raise UsageError(f"{folder} is a file; a handout needs a folder")
     real_folder = folder.resolve()
@@ -126,7 +108,6 @@ def _check_no_foreign_files(folder: Path, names: Iterable[str]) -> None:
 
 
 def _read_manifest_digests(folder: Path) -> dict[str, str]:
-    """Return the hash of each file of the earlier handout in a folder, if there is one."""
     path = folder / MANIFEST_NAME
     if not path.is_file():
         return {}
@@ -150,6 +131,25 @@ def _hash_existing_file(folder: Path, name: str) -> str | None:
     if file.is_file():
         return content_digest(file.read_bytes())
     return _NOT_A_PLAIN_FILE if file.exists() else None
+
+
+# -- writing
+
+
+def write_handout(folder: Path, files: Mapping[str, bytes], changes: HandoutChanges) -> None:
+    """Apply the changes from `plan_changes`, and update the manifest. Raises `OSError`."""
+    for name in changes.files_to_remove:
+        _remove_file(folder, name)
+    # If only the case of a name has changed, removing the old file may have removed the new one.
+    missing_files = [name for name in files if not os.path.lexists(folder / name)]
+    for name in dict.fromkeys(changes.files_to_write + missing_files):
+        file = folder / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        write_atomically(file, files[name])
+        _remove_bytecode(file)
+    has_changes = changes.files_to_write or changes.files_to_remove
+    if has_changes or _read_manifest_digests(folder) != _compute_digests(files):
+        write_manifest(folder, files)
 
 
 def _remove_file(folder: Path, name: str) -> None:

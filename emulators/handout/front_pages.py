@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
@@ -12,6 +13,7 @@ from emulators.course.catalog import Course
 from emulators.grading.cases.suites import load_cases
 
 LECTURE_INDEX = "docs/lectures/README.md"
+LECTURE_TEXT_PATH = re.compile(r"docs/lectures/\d+\.md")
 DEFAULT_TITLE = "Distributed systems"
 
 _README = """# {title}
@@ -31,9 +33,6 @@ of `python3`. Where the lectures and the manual put `$` before a command, do not
 Exercise Runner, in the folder `emulators`, is under [the MIT license](emulators/LICENSE).
 """
 _GRADER_NOTICE = "**This copy has the hidden cases. It is for a grader, not for students.**"
-_PYTEST_INI = "[pytest]\npythonpath = .\naddopts = --import-mode=importlib -ra\n"
-_GITIGNORE = ".venv/\n__pycache__/\n.pytest_cache/\n/grading/\n"
-_INDEX_HEADER = "# The lectures\n\n| Lecture | Topic | File to work in |\n| --- | --- | --- |"
 
 
 def build_front_pages(
@@ -44,15 +43,12 @@ def build_front_pages(
     `numbers` are its lectures, and `files` are all its other files. `with_hidden` is true for a
     grader's copy, which includes the hidden cases.
     """
-    readme = _format_readme(course, numbers)
-    if with_hidden:
-        readme = f"{_GRADER_NOTICE}\n\n{readme}"
     return {
-        "README.md": readme,
+        "README.md": _format_readme(course, numbers, with_hidden),
         LECTURE_INDEX: _format_lecture_index(course, numbers, files),
         COURSE_SETTINGS_FILE: _format_course_settings(course, numbers, with_hidden),
-        "pytest.ini": _PYTEST_INI,
-        ".gitignore": _GITIGNORE,
+        "pytest.ini": "[pytest]\npythonpath = .\naddopts = --import-mode=importlib -ra\n",
+        ".gitignore": ".venv/\n__pycache__/\n.pytest_cache/\n/grading/\n",
     }
 
 
@@ -61,29 +57,15 @@ def is_for_a_grader(readme: bytes) -> bool:
     return readme.startswith(_GRADER_NOTICE.encode())
 
 
-def find_first_algorithm(course: Course, number: int) -> str:
-    """Return the algorithm with which a lecture begins, or ``""`` if it has none."""
-    algorithms, _ = list_algorithms_and_parts(course, number)
-    return roles.default_algorithm(course[number], algorithms)
-
-
-def list_algorithms_and_parts(course: Course, number: int) -> tuple[list[str], list[str]]:
-    """Return the device classes in a lecture's template that can be run, and all the others."""
-    template = course.template_path(number)
-    if not template.is_file():
-        return [], []
-    return roles.algorithms_and_parts(course[number], template)
-
-
-def _format_readme(course: Course, numbers: Sequence[int]) -> str:
+def _format_readme(course: Course, numbers: Sequence[int], with_hidden: bool) -> str:
     examples = _list_example_commands(course, numbers)
-    rows = [f"| {purpose} | `{command}` |" for command, purpose in examples]
-    return _README.format(
+    readme = _README.format(
         title=course.title or DEFAULT_TITLE,
         index=LECTURE_INDEX,
-        commands="\n".join(rows),
+        commands="\n".join(f"| {purpose} | `{command}` |" for command, purpose in examples),
         manual=manual.CONTENTS_PAGE,
     )
+    return f"{_GRADER_NOTICE}\n\n{readme}" if with_hidden else readme
 
 
 def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:
@@ -129,9 +111,15 @@ def _format_course_settings(course: Course, numbers: Sequence[int], with_hidden:
 def _format_lecture_index(
     course: Course, numbers: Sequence[int], files: Mapping[str, bytes]
 ) -> str:
-    """Return the Markdown page with the table of the lectures that are handed out."""
-    lines = [_INDEX_HEADER]
-    lines += [_format_lecture_row(course, number, files) for number in numbers]
+    lines = ["# The lectures", "", "| Lecture | Topic | File to work in |", "| --- | --- | --- |"]
+    for number in numbers:
+        topic = course[number].title.replace("|", r"\|")
+        if course.text_path(number).is_file():
+            topic = f"[{topic}]({number:02}.md)"
+        file = f"exercises/{course[number].file}.py"
+        file_link = f"[`{file}`](../../{file})" if file in files else "none"
+        lines.append(f"| {number} | {topic} | {file_link} |")
+
     # The provided page has further sections, such as the books that the lectures cite.
     provided_page = files.get(LECTURE_INDEX, b"").decode()
     _, heading_marker, sections = provided_page.partition("\n## ")
@@ -140,12 +128,18 @@ def _format_lecture_index(
     return "\n".join(lines) + "\n"
 
 
-def _format_lecture_row(course: Course, number: int, files: Mapping[str, bytes]) -> str:
-    """Return a lecture's row in the table, with links to its text and its exercise file."""
-    lecture = course[number]
-    topic = lecture.title.replace("|", r"\|")
-    if course.text_path(number).is_file():
-        topic = f"[{topic}]({number:02}.md)"
-    file = f"exercises/{lecture.file}.py"
-    file_link = f"[`{file}`](../../{file})" if file in files else "none"
-    return f"| {number} | {topic} | {file_link} |"
+# -- the classes of a template, which a site lists too
+
+
+def find_first_algorithm(course: Course, number: int) -> str:
+    """Return the algorithm with which a lecture begins, or ``""`` if it has none."""
+    algorithms, _ = list_algorithms_and_parts(course, number)
+    return roles.default_algorithm(course[number], algorithms)
+
+
+def list_algorithms_and_parts(course: Course, number: int) -> tuple[list[str], list[str]]:
+    """Return the device classes in a lecture's template that can be run, and all the others."""
+    template = course.template_path(number)
+    if not template.is_file():
+        return [], []
+    return roles.algorithms_and_parts(course[number], template)

@@ -1,7 +1,8 @@
 """Removes the hidden cases from the source of a suite, along with all that only they use.
 
-A helper or a constant can reveal as much as the case itself. So we slice the suite twice, for the
-hidden cases and for the visible ones, and drop what is only in the first slice.
+A helper or a constant can reveal as much as the case itself. A slice is a set of statements with
+all that they depend on. We slice the suite twice, for the hidden cases and for the visible ones,
+and drop what is only in the first slice.
 """
 
 from __future__ import annotations
@@ -43,7 +44,9 @@ def test_hidden_cases():
 def remove_hidden_cases(file: Path) -> bytes:
     """Return a suite as students get it. Raises `UsageError` if its cases cannot be separated."""
     suite = load_suite(file)
-    hidden_names = {name for name, value in vars(suite).items() if _has_hidden_case(value)}
+    hidden_names = {
+        name for name, value in vars(suite).items() if any(case.hidden for case in get_cases(value))
+    }
     if not hidden_names:
         return file.read_bytes()
 
@@ -54,7 +57,7 @@ def remove_hidden_cases(file: Path) -> bytes:
         for name, value in vars(suite).items()
         if name.startswith("test_") or is_shared_step(value)
     }
-    public_parts = _SuiteParts(statements).select_public_parts(graded_names, hidden_names, file)
+    public_parts = _select_public_parts(statements, graded_names, hidden_names, file)
     text = _format_public_source(source, statements, public_parts)
 
     cases = collect_cases(suite, parse_lecture_number(file))
@@ -65,10 +68,6 @@ def remove_hidden_cases(file: Path) -> bytes:
     text = text.lstrip()
     _check_remaining_cases(text, file, [case.name for case in cases if not case.hidden])
     return text.encode()
-
-
-def _has_hidden_case(function: object) -> bool:
-    return any(case.hidden for case in get_cases(function))
 
 
 def _check_remaining_cases(text: str, file: Path, visible_cases: list[str]) -> None:
@@ -90,73 +89,68 @@ def _check_remaining_cases(text: str, file: Path, visible_cases: list[str]) -> N
 # -- choosing what stays
 
 
-class _SuiteParts:
-    """The parts of a suite: its top-level statements, with one import for each imported name."""
+def _select_public_parts(
+    statements: list[ast.stmt], graded_names: set[str], hidden_names: set[str], file: Path
+) -> set[ast.stmt]:
+    """Return the parts of a suite that students get.
 
-    def __init__(self, statements: list[ast.stmt]) -> None:
-        self._written_names: dict[ast.stmt, set[str]] = {}
-        imported_names: set[str] = set()
-        for statement in statements:
-            if isinstance(statement, ImportNode):
-                for alias in statement.names:
-                    single_import = _restrict_import(statement, [alias])
-                    self._written_names[single_import] = find_bound_names(single_import)
-                imported_names |= find_bound_names(statement)
-            else:
-                # A call such as `random.seed(1)` is no part of the definition of `random`.
-                mutated_names = set(_find_mutated_names(statement)) - imported_names
-                self._written_names[statement] = find_bound_names(statement) | mutated_names
-        self._parts = list(self._written_names)
-        self._read_names = {part: find_read_names(part) for part in self._parts}
-        self._find_writers = build_writer_lookup(self._written_names)
+    The grader calls the functions with `graded_names`, of which `hidden_names` are hidden. Raises
+    `UsageError`, naming `file`, if a visible case needs a hidden case.
+    """
+    written_names = _split_into_parts(statements)
+    parts = list(written_names)
+    read_names = {part: find_read_names(part) for part in parts}
+    find_writers = build_writer_lookup(written_names)
 
-    def select_public_parts(
-        self, graded_names: set[str], hidden_names: set[str], file: Path
-    ) -> set[ast.stmt]:
-        """Return the statements that students get.
+    def with_dependencies(roots: Iterable[ast.stmt]) -> set[ast.stmt]:
+        code_slice = Slice(find_writers, lambda part: read_names[part])
+        code_slice.add_statements(roots)
+        return set(code_slice.statements)
 
-        The grader calls the functions with `graded_names`, of which `hidden_names` are hidden.
-        A slice is a set of statements with all that they depend on. Whatever is only in the slice
-        of the hidden cases is private. Raises `UsageError`, naming `file`, if a visible case needs
-        a hidden case.
-        """
-        hidden_cases = {part for part in self._parts if self._written_names[part] & hidden_names}
-        graded_parts = {part for part in self._parts if self._written_names[part] & graded_names}
-        visible_slice = self._slice(graded_parts - hidden_cases)
-        self._check_independence(visible_slice, hidden_names, file)
+    hidden_cases = {part for part in parts if written_names[part] & hidden_names}
+    graded_parts = {part for part in parts if written_names[part] & graded_names}
+    visible_slice = with_dependencies(graded_parts - hidden_cases)
+    for part in parts:
+        used_cases = read_names[part] & hidden_names
+        if part in visible_slice and used_cases:
+            problem = f"students get this code, and it uses the hidden case {min(used_cases)}"
+            raise UsageError(format_course_error("suite", str(file), part.lineno, problem))
 
-        private_parts = self._slice(hidden_cases) - visible_slice
-        # An import reveals little, so it may stay if a part that no case uses needs it.
-        private_code = {part for part in private_parts if not isinstance(part, ImportNode)}
-        secrets = hidden_cases | private_code
+    private_parts = with_dependencies(hidden_cases) - visible_slice
+    # An import reveals little, so it may stay if a part that no case uses needs it.
+    private_code = {part for part in private_parts if not isinstance(part, ImportNode)}
+    secrets = hidden_cases | private_code
 
-        # Every other part stays with all that it needs, unless that would include a secret.
-        public_parts: set[ast.stmt] = set()
-        for part in set(self._parts) - private_parts:
-            dependencies = self._slice([part])
-            if dependencies.isdisjoint(secrets):
-                public_parts |= dependencies
-        return public_parts
+    # Every other part stays with all that it needs, unless that would include a secret.
+    public_parts: set[ast.stmt] = set()
+    for part in set(parts) - private_parts:
+        needed_parts = with_dependencies([part])
+        if needed_parts.isdisjoint(secrets):
+            public_parts |= needed_parts
+    return public_parts
 
-    def _slice(self, parts: Iterable[ast.stmt]) -> set[ast.stmt]:
-        """Return some parts, and all parts that they depend on."""
-        dependencies = Slice(self._find_writers, lambda part: self._read_names[part])
-        dependencies.add_statements(parts)
-        return set(dependencies.statements)
 
-    def _check_independence(
-        self, visible_slice: set[ast.stmt], hidden_names: set[str], file: Path
-    ) -> None:
-        """Raise `UsageError` if any code that the visible cases need refers to a hidden case."""
-        for part in self._parts:
-            used_cases = self._read_names[part] & hidden_names
-            if part in visible_slice and used_cases:
-                problem = f"students get this code, and it uses the hidden case {min(used_cases)}"
-                raise UsageError(format_course_error("suite", str(file), part.lineno, problem))
+def _split_into_parts(statements: list[ast.stmt]) -> dict[ast.stmt, set[str]]:
+    """Map each part of a suite to the names that it binds or changes.
+
+    The parts are the top-level statements, with one import for each imported name.
+    """
+    written_names: dict[ast.stmt, set[str]] = {}
+    imported_names: set[str] = set()
+    for statement in statements:
+        if isinstance(statement, ImportNode):
+            for alias in statement.names:
+                single_import = _restrict_import(statement, [alias])
+                written_names[single_import] = find_bound_names(single_import)
+            imported_names |= find_bound_names(statement)
+        else:
+            # A call such as `random.seed(1)` is no part of the definition of `random`.
+            mutated_names = set(_find_mutated_names(statement)) - imported_names
+            written_names[statement] = find_bound_names(statement) | mutated_names
+    return written_names
 
 
 def _restrict_import(statement: ImportNode, aliases: list[ast.alias]) -> ImportNode:
-    """Return a copy of an import statement that imports only some of its names."""
     new_statement = copy.copy(statement)
     new_statement.names = aliases
     return new_statement
@@ -166,21 +160,16 @@ def _find_mutated_names(node: ast.AST) -> Iterator[str]:
     """Yield the variables whose objects a statement changes, as ``SEEDS.append(7)`` does."""
     if isinstance(node, DefinitionNode):
         return
-    target = _get_mutation_target(node)
+    target: ast.expr | None = None
+    match node:
+        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
+            target = node
+        case ast.Expr(value=ast.Call(func=ast.Attribute() | ast.Subscript() as method)):
+            target = method  # A call whose result is not used is there for its effect.
     if target is not None and (variable := find_root_variable(target)):
         yield variable
     for child in ast.iter_child_nodes(node):
         yield from _find_mutated_names(child)
-
-
-def _get_mutation_target(node: ast.AST) -> ast.expr | None:
-    """Return the attribute or item that a node assigns, or calls without using the result."""
-    match node:
-        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store()):
-            return node
-        case ast.Expr(value=ast.Call(func=ast.Attribute() | ast.Subscript() as method)):
-            return method
-    return None
 
 
 # -- writing what stays

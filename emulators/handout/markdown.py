@@ -28,7 +28,6 @@ HTML_ATTRIBUTES = r"""(?:\s(?:[^<>"']|"[^"]*"|'[^']*')*)?"""
 _InlineRule = Callable[[StateInline, bool], bool]
 _POSITION_KEY = "span"
 """The key under which the `meta` of a link's token holds its `_LinkPosition`."""
-_BYTE_ORDER_MARK = "\ufeff"
 _TITLE_TOKEN_TYPES = ("front_matter", "heading_open", "heading_close", "inline")
 
 
@@ -61,24 +60,6 @@ class _LinkPosition(NamedTuple):
     last_character: int
 
 
-def extract_opening_paragraph(source: str) -> str:
-    """Return the plain text of the paragraph right below a text's title, or ``""`` if none is."""
-    for token, next_token in pairwise(_tokenize(source)):
-        if token.type == "paragraph_open":
-            return "".join(_get_plain_text(child) for child in next_token.children or ()).strip()
-        is_part_of_title = token.type in _TITLE_TOKEN_TYPES and token.tag in ("", "h1")
-        if not is_part_of_title:
-            break
-    return ""
-
-
-def _get_plain_text(token: Token) -> str:
-    """Return the text that an inline token displays, or ``""`` if it is only markup."""
-    if token.type in ("softbreak", "hardbreak"):
-        return " "
-    return token.content if token.type in ("text", "code_inline", "math_inline") else ""
-
-
 @lru_cache(maxsize=128)
 def parse_markdown(source: str) -> ParsedMarkdown:
     """Return the links, anchors and code blocks of a text. Do not change the shared result."""
@@ -87,7 +68,7 @@ def parse_markdown(source: str) -> ParsedMarkdown:
     line_starts += [line_break.end() for line_break in re.finditer(r"\r\n?|\n", source)]
     line_starts.append(len(source))
 
-    html = _collect_html(tokens)
+    html = _HtmlLinks(tokens)
     links = list(_find_markdown_links(source, tokens, line_starts)) + html.links
     anchors = set(make_heading_anchors(tokens)) | html.anchors
     code_tokens = [token for token in tokens if token.type in ("fence", "code_block")]
@@ -115,6 +96,23 @@ def make_heading_anchors(tokens: Sequence[Token]) -> Iterator[str]:
         anchor = re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-")
         yield f"{anchor}-{occurrences[anchor]}" if occurrences[anchor] else anchor
         occurrences[anchor] += 1
+
+
+def extract_opening_paragraph(source: str) -> str:
+    """Return the plain text of the paragraph right below a text's title, or ``""`` if none is."""
+    for token, next_token in pairwise(_tokenize(source)):
+        if token.type == "paragraph_open":
+            return "".join(_get_plain_text(child) for child in next_token.children or ()).strip()
+        is_part_of_title = token.type in _TITLE_TOKEN_TYPES and token.tag in ("", "h1")
+        if not is_part_of_title:
+            break
+    return ""
+
+
+def _get_plain_text(token: Token) -> str:
+    if token.type in ("softbreak", "hardbreak"):
+        return " "
+    return token.content if token.type in ("text", "code_inline", "math_inline") else ""
 
 
 # -- links in Markdown
@@ -177,7 +175,6 @@ def _find_paragraph_links(
 
 
 def _find_all(text: str, character: str, start: int, end: int) -> Iterator[int]:
-    """Yield each offset between `start` and `end` at which a character occurs in a text."""
     offset = text.find(character, start, end)
     while offset != -1:
         yield offset
@@ -187,13 +184,19 @@ def _find_all(text: str, character: str, start: int, end: int) -> Iterator[int]:
 # -- links in HTML
 
 
-class _HtmlLinkCollector(HTMLParser):
-    """Collects the links and anchors in pieces of HTML."""
+class _HtmlLinks(HTMLParser):
+    """The links and anchors in all HTML among some tokens and their children."""
 
-    def __init__(self) -> None:
+    def __init__(self, tokens: Sequence[Token]) -> None:
         super().__init__()
         self.links: list[MarkdownLink] = []
         self.anchors: set[str] = set()
+        for block in tokens:
+            children = block.children or []
+            for token in [block, *children]:
+                if token.type in ("html_block", "html_inline"):
+                    self.feed(token.content)
+                    self.reset()  # An unfinished tag must not swallow the next piece.
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         for name, value in attrs:
@@ -203,26 +206,9 @@ class _HtmlLinkCollector(HTMLParser):
                 self.anchors.add(value.lower())
             elif name in ("href", "src", "poster"):
                 self.links.append(MarkdownLink(value, is_embedded=tag != "a"))
-            elif name == "srcset":
-                self._add_source_set(value)
-
-    def _add_source_set(self, source_set: str) -> None:
-        """Add the pictures in an attribute such as ``small.png 1x, large.png 2x``."""
-        for candidate in source_set.split(","):
-            if words := candidate.split():
-                self.links.append(MarkdownLink(words[0], is_embedded=True))
-
-
-def _collect_html(tokens: Sequence[Token]) -> _HtmlLinkCollector:
-    """Return a collector that has read all HTML among some tokens and their children."""
-    collector = _HtmlLinkCollector()
-    for block in tokens:
-        children = block.children or []
-        for token in [block, *children]:
-            if token.type in ("html_block", "html_inline"):
-                collector.feed(token.content)
-                collector.reset()  # An unfinished tag must not swallow the next piece.
-    return collector
+            elif name == "srcset":  # such as "small.png 1x, large.png 2x"
+                addresses = [entry.split()[0] for entry in value.split(",") if entry.strip()]
+                self.links += [MarkdownLink(address, is_embedded=True) for address in addresses]
 
 
 # -- the parser
@@ -236,7 +222,7 @@ class _VerbatimLinkParser(MarkdownIt):
 
 
 def _tokenize(source: str) -> list[Token]:
-    return _build_parser().parse(source.removeprefix(_BYTE_ORDER_MARK))
+    return _build_parser().parse(source.removeprefix("\ufeff"))  # a byte order mark
 
 
 @cache

@@ -10,7 +10,6 @@ from __future__ import annotations
 import contextlib
 import inspect
 import re
-from collections import deque
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -34,10 +33,11 @@ from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import (
     DEFAULT_TITLE,
+    LECTURE_TEXT_PATH,
     find_first_algorithm,
     list_algorithms_and_parts,
 )
-from emulators.handout.site_entries import build_entry
+from emulators.handout.markdown import extract_opening_paragraph
 from emulators.handout.site_tasks import SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.imported_files import imports_of
 from emulators.inspection.source import decode_source_leniently, parse_source
@@ -48,7 +48,9 @@ from emulators.stand_ins.output_capture import suppress_output
 
 _MAX_EXAMPLE_DEVICES = 12
 _EXAMPLE_SEED = 7
-_LECTURE_TEXT_PATH = re.compile(r"docs/lectures/\d+\.md")
+_MAX_SUMMARY_LENGTH = 400
+"""A lecture with a longer introduction gets no summary, since a part would stop in mid-thought."""
+_SENTENCE_BOUNDARY = re.compile(r"(?<=[.?!])\s+(?=[\"“]?[A-Z])")
 
 
 class _NumberField(msgspec.Struct, forbid_unknown_fields=True):
@@ -122,11 +124,7 @@ def collect_site_content(
             files[example_path] = render_page(example).encode()
         lecture = _build_lecture(number, given, example_path)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
-        picture = _find_first_picture(number, given)
-        entry = build_entry(
-            number, lecture.title, lecture.file, lecture.text, lecture.tasks, picture
-        )
-        entries.append(entry)
+        entries.append(_build_entry(lecture, _find_first_picture(number, given)))
     course_data = {
         "title": current_course().title or DEFAULT_TITLE,
         "lectures": entries,
@@ -135,8 +133,30 @@ def collect_site_content(
     return course_data, files
 
 
+def _list_completions(cls: type[Any]) -> list[dict[str, str]]:
+    """Describe the public members of a class, for code completion in the editor."""
+    completions = []
+    for name, member in inspect.getmembers(cls):
+        if name.startswith("_"):
+            continue
+        docstring = inspect.getdoc(member) or ""
+        first_paragraph = docstring.partition("\n\n")[0].replace("\n", " ")
+        signature = ""
+        if inspect.isfunction(member):
+            parameters = list(inspect.signature(member).parameters)[1:]  # without `self`
+            signature = f"({', '.join(parameters)})"
+        completions.append({"label": name, "detail": signature, "info": first_paragraph})
+    return completions
+
+
+def _format_text_path(lecture_number: int) -> str:
+    return f"docs/lectures/{lecture_number:02}.md"
+
+
+# -- a lecture's JSON file
+
+
 def _build_lecture(number: int, handout: Mapping[str, bytes], example_path: str) -> _SiteLecture:
-    """Gather everything that the page needs to show one lecture."""
     course = current_course()
     lecture = course[number]
     template_path = f"exercises/{lecture.file}.py"
@@ -168,19 +188,6 @@ def _build_lecture(number: int, handout: Mapping[str, bytes], example_path: str)
     )
 
 
-def _format_text_path(lecture_number: int) -> str:
-    return f"docs/lectures/{lecture_number:02}.md"
-
-
-def _find_first_picture(lecture_number: int, handout: Mapping[str, bytes]) -> str | None:
-    """Return the site's path of the first picture that students get with a lecture's text."""
-    text_path = _format_text_path(lecture_number)
-    # A picture that the text folds away may be the answer to a question.
-    text = re.sub(rb"(?is)<details\b.*?</details\s*>", b"", handout.get(text_path, b""))
-    pictures = _collect_pictures({text_path: text}, handout)
-    return next((f"pictures/{path}" for path in pictures), None)
-
-
 def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:
     """Return the cases that students get, and a summary of those that are hidden from them."""
     suite_path = current_course().suite_path(lecture_number)
@@ -189,12 +196,10 @@ def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:
     if not hidden_cases.cases:
         # The course may itself be a handout, from which the hidden cases have been removed.
         hidden_cases = read_hidden_cases(lecture_number)
-    visible_cases = [case for case in cases if not case.hidden]
-    return visible_cases, hidden_cases
+    return [case for case in cases if not case.hidden], hidden_cases
 
 
 def _read_controls(declaration_path: Path | None) -> _LectureControls:
-    """Read a lecture's `site.toml`. A lecture without that file has no controls of its own."""
     if declaration_path is None:
         return _LectureControls()
     path = declaration_path / "site.toml"
@@ -231,15 +236,56 @@ def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> li
         return []
     roots = [Path(root) for root in current_course().roots]
     paths = [template_path]
-    pending = deque(paths)
-    while pending:
-        path = pending.popleft()
+    for path in paths:  # The list grows as we go.
         for module in imports_of(path, handout[path], Path(path), roots):
             is_course_file = module.name in handout and not module.name.startswith("emulators/")
             if is_course_file and not module.is_parent_package and module.name not in paths:
                 paths.append(module.name)
-                pending.append(module.name)
     return paths
+
+
+# -- a lecture's entry on the front page, which lists the lectures without loading them
+
+
+def _build_entry(lecture: _SiteLecture, picture: str | None) -> dict[str, Any]:
+    """Return a `LectureEntry` of site/src/course/course.ts."""
+    cases = [case for task in lecture.tasks for case in task.cases]
+    return {
+        "number": lecture.number,
+        "title": lecture.title,
+        "file": lecture.file,
+        "summary": summarize(lecture.text),
+        "picture": picture,
+        "points": sum(case.points for case in cases if not case.bonus),
+        "tasks": [_outline_task(task) for task in lecture.tasks],
+    }
+
+
+def summarize(text: str) -> str:
+    """Return the paragraph that opens a lecture's text, or "" if it cannot stand on its own."""
+    paragraph = extract_opening_paragraph(text)
+    # A sentence that ends in a colon announces something that the summary would lack.
+    sentences = _SENTENCE_BOUNDARY.split(paragraph)
+    summary = " ".join(sentence for sentence in sentences if not sentence.endswith(":"))
+    return summary if len(summary) <= _MAX_SUMMARY_LENGTH else ""
+
+
+def _outline_task(task: SiteTask) -> dict[str, Any]:
+    """Return the fields of a task that the front page needs to count a student's progress."""
+    cases = [{"name": case.name, "points": case.points, "bonus": case.bonus} for case in task.cases]
+    return {"label": task.label, "title": task.title, "bonus": task.bonus, "cases": cases}
+
+
+def _find_first_picture(lecture_number: int, handout: Mapping[str, bytes]) -> str | None:
+    """Return the site's path of the first picture that students get with a lecture's text."""
+    text_path = _format_text_path(lecture_number)
+    # A picture that the text folds away may be the answer to a question.
+    text = re.sub(rb"(?is)<details\b.*?</details\s*>", b"", handout.get(text_path, b""))
+    pictures = _collect_pictures({text_path: text}, handout)
+    return next((f"pictures/{path}" for path in pictures), None)
+
+
+# -- the manual and the pictures
 
 
 def _collect_pages_and_pictures(
@@ -266,7 +312,7 @@ def _find_linked_pages(text_paths: Sequence[str], handout: Mapping[str, bytes]) 
     while pending:
         document = pending.pop()
         for path, _ in links.find_link_targets(document, handout[document]):
-            is_page = path.endswith(".md") and not _LECTURE_TEXT_PATH.fullmatch(path)
+            is_page = path.endswith(".md") and not LECTURE_TEXT_PATH.fullmatch(path)
             if is_page and path in handout and path not in page_paths:
                 page_paths.add(path)
                 pending.append(path)
@@ -276,13 +322,15 @@ def _find_linked_pages(text_paths: Sequence[str], handout: Mapping[str, bytes]) 
 def _collect_pictures(
     documents: Mapping[str, bytes], handout: Mapping[str, bytes]
 ) -> dict[str, bytes]:
-    """Return the files of the handout that some Markdown documents show as pictures."""
     pictures = {}
     for document, content in documents.items():
         for path, is_picture in links.find_link_targets(document, content):
             if is_picture and path in handout:
                 pictures[path] = handout[path]
     return pictures
+
+
+# -- a lecture's example run
 
 
 def _load_or_record_example(lecture_number: int) -> dict[str, Any] | None:
@@ -319,19 +367,3 @@ def _propose_example_configs(lecture_number: int) -> Iterator[RunConfig]:
     network_type = "sync" if algorithm.in_rounds else "async"
     for size in range(first_size, last_size + 1):
         yield RunConfig(lecture_number, name, network_type, size, seed=_EXAMPLE_SEED)
-
-
-def _list_completions(cls: type[Any]) -> list[dict[str, str]]:
-    """Describe the public members of a class, for code completion in the editor."""
-    completions = []
-    for name, member in inspect.getmembers(cls):
-        if name.startswith("_"):
-            continue
-        docstring = inspect.getdoc(member) or ""
-        first_paragraph = docstring.partition("\n\n")[0].replace("\n", " ")
-        signature = ""
-        if inspect.isfunction(member):
-            parameters = list(inspect.signature(member).parameters)[1:]  # without `self`
-            signature = f"({', '.join(parameters)})"
-        completions.append({"label": name, "detail": signature, "info": first_paragraph})
-    return completions

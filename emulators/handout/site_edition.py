@@ -31,7 +31,6 @@ _MANIFEST_FILE = "files.json"
 _FILES_WITH_EDITION_NAME = (_WORKER_FILE, _INDEX_FILE, _COURSE_FILE)
 """These contain the edition's name, which depends on all digests, so they cannot have a digest.
 They are written last, so that an edition is complete by the time that they announce it."""
-_EDITION_PLACEHOLDER = '<script id="edition"></script>'
 _URL_IN_ATTRIBUTE = re.compile(r'(?:(?<= src=")|(?<= href="))[^"]+')
 _SHORT_DIGEST_LENGTH = 16
 """How many characters of a digest go into a URL, or into the name of an edition."""
@@ -59,13 +58,18 @@ def build_edition(course: Mapping[str, object], files: Mapping[str, bytes]) -> d
     for path in _FILES_WITH_EDITION_NAME:
         digests[path] = ""
     script = f"self.EDITION={_encode_for_script({'name': name, 'files': digests})};"
-    urls = {path: _format_url(path, digest or name) for path, digest in digests.items()}
 
-    edition = {
-        path: _stamp_if_html(path, content)
-        for path, content in files.items()
-        if path not in _FILES_WITH_EDITION_NAME
-    }
+    edition = {}
+    for path, content in files.items():
+        if path in _FILES_WITH_EDITION_NAME:
+            continue
+        edition[path] = content
+        # Some servers inject code into HTML, so a browser looks for a comment instead of hashing.
+        if path.endswith(".html"):
+            edition[path] += f"<!--{digests[path]}-->".encode()
+
+    versions = {path: digest[:_SHORT_DIGEST_LENGTH] or name for path, digest in digests.items()}
+    urls = {path: f"{path}?{version}" for path, version in versions.items()}
     edition[_WORKER_FILE] = script.encode() + files[_WORKER_FILE]
     edition[_INDEX_FILE] = _fill_in_index(files[_INDEX_FILE].decode(), script, urls).encode()
     edition[_COURSE_FILE] = msgspec.json.encode({"version": name, "edition": name, **course})
@@ -76,18 +80,14 @@ def _compute_digest(content: bytes) -> str:
     return base64.urlsafe_b64encode(hashlib.sha256(content).digest()).decode()
 
 
-def _format_url(path: str, digest: str) -> str:
-    return f"{path}?{digest[:_SHORT_DIGEST_LENGTH]}"
-
-
-def _stamp_if_html(path: str, content: bytes) -> bytes:
-    """Append the digest of an HTML file to it as a comment. Other files are returned unchanged.
-
-    Some servers inject code into HTML, so a browser looks for the comment instead of hashing it.
-    """
-    if not path.endswith(".html"):
-        return content
-    return content + f"<!--{_compute_digest(content)}-->".encode()
+def _fill_in_index(html: str, script: str, urls: Mapping[str, str]) -> str:
+    """Insert the edition's `script` into the page, and make it load each file from its URL."""
+    html = _URL_IN_ATTRIBUTE.sub(lambda match: urls.get(match[0], match[0]), html)
+    modules = {f"./{path}": f"./{url}" for path, url in urls.items() if path.endswith(".js")}
+    import_map = f'<script type="importmap">{_encode_for_script({"imports": modules})}</script>'
+    return html.replace(
+        '<script id="edition"></script>', f"<script>{script}</script>\n{import_map}"
+    )
 
 
 def _encode_for_script(value: object) -> str:
@@ -96,12 +96,7 @@ def _encode_for_script(value: object) -> str:
     return text.replace("<", "\\u003c").replace(";", "\\u003b")
 
 
-def _fill_in_index(html: str, script: str, urls: Mapping[str, str]) -> str:
-    """Insert the edition's `script` into the page, and make it load each file from its URL."""
-    html = _URL_IN_ATTRIBUTE.sub(lambda match: urls.get(match[0], match[0]), html)
-    modules = {f"./{path}": f"./{url}" for path, url in urls.items() if path.endswith(".js")}
-    import_map = f'<script type="importmap">{_encode_for_script({"imports": modules})}</script>'
-    return html.replace(_EDITION_PLACEHOLDER, f"<script>{script}</script>\n{import_map}")
+# -- the folder of a site
 
 
 def check_folder(folder: Path) -> None:

@@ -32,7 +32,6 @@ PYODIDE = "pyodide@314.0.8"
 MSGSPEC = ("msgspec==0.23.0", "pyemscripten_2026_0_wasm32", "3.14")
 """The only package that the framework needs there: its requirement, and the platform and the
 Python version of its wheel. Both must match `PYODIDE`."""
-_JAVASCRIPT_MODULES = ("pyodide", "pyodide.asm")
 _OMITTED_LIBRARY_PREFIXES = (
     "_pyrepl/",
     "doctest",
@@ -64,56 +63,6 @@ def build_python_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
             pyodide_folder = _fetch_python(folder)
         with Progress("Compressing Python and the course"):
             return _pack_python(given, pyodide_folder)
-
-
-def _pack_python(handout: Mapping[str, bytes], pyodide_folder: Path) -> dict[str, bytes]:
-    """Compress Pyodide, its standard library and the course into the files that a browser loads."""
-    lock = json.loads((pyodide_folder / "pyodide-lock.json").read_text("utf-8"))
-    lock["packages"] = {}  # so that Pyodide never tries to fetch one
-    interpreter = (pyodide_folder / "pyodide.asm.wasm").read_bytes()
-    full_library = (pyodide_folder / "python_stdlib.zip").read_bytes()
-    library = _repack_uncompressed(full_library, _OMITTED_LIBRARY_PREFIXES)
-    framework = _zip_framework(handout, pyodide_folder / "packages")
-
-    files = {}
-    for module in _JAVASCRIPT_MODULES:
-        files[f"{module}.js.xz"] = _compress((pyodide_folder / f"{module}.mjs").read_bytes())
-    files["pyodide-lock.json"] = json.dumps(lock).encode()
-    files["pyodide.asm.wasm.xz"] = _compress(interpreter)
-    files["python_stdlib.zip.xz"] = _compress(library)
-    files["framework.zip.xz"] = _compress(framework)
-    return files
-
-
-def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes:
-    """Return an uncompressed zip archive of the installed packages and the handout's code."""
-    members = {name: content for name, content in handout.items() if _is_needed_to_run(name)}
-    # A student's program overwrites its template, which is still needed to recognize provided code.
-    templates = {
-        name: make_manifest_entry(name, content)
-        for name, content in handout.items()
-        if name.startswith("exercises/")
-    }
-    members[TEMPLATE_MANIFEST] = encode_manifest(Manifest(templates, version=""))
-    for path in find_paths(packages_folder, "**/*"):
-        if path.is_file() and "__pycache__" not in path.parts:
-            members[path.relative_to(packages_folder).as_posix()] = path.read_bytes()
-    buffer = io.BytesIO()
-    with zipfile.ZipFile(buffer, "w") as archive:
-        for name, content in members.items():
-            is_zip = name.endswith(".zip") and zipfile.is_zipfile(io.BytesIO(content))
-            raw_content = _repack_uncompressed(content) if is_zip else content
-            archive.writestr(zipfile.ZipInfo(name), raw_content)
-    return buffer.getvalue()
-
-
-def _is_needed_to_run(name: str) -> bool:
-    """Return whether Python in the browser may need this file of a handout."""
-    is_documentation = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
-    is_captioned_run = name.endswith(("watch.toml", "watch.json"))
-    is_released_template = posixpath.dirname(name) == "lectures/released"
-    is_page_file = name.startswith(PAGE_FOLDER)
-    return not (is_documentation or is_captioned_run or is_released_template or is_page_file)
 
 
 def _fetch_python(folder: Path) -> Path:
@@ -151,6 +100,52 @@ def _download_pyodide(folder: Path) -> Path:
         reason = output.splitlines()[-1] if output else "no reason given"
         raise UsageError(f"npm cannot fetch {PYODIDE}: {reason}")
     return archive
+
+
+def _pack_python(handout: Mapping[str, bytes], folder: Path) -> dict[str, bytes]:
+    """Compress Pyodide, its standard library and the course into the files that a browser loads."""
+    lock = json.loads((folder / "pyodide-lock.json").read_text("utf-8"))
+    lock["packages"] = {}  # so that Pyodide never tries to fetch one
+    full_library = (folder / "python_stdlib.zip").read_bytes()
+    library = _repack_uncompressed(full_library, _OMITTED_LIBRARY_PREFIXES)
+    return {
+        "pyodide.js.xz": _compress((folder / "pyodide.mjs").read_bytes()),
+        "pyodide.asm.js.xz": _compress((folder / "pyodide.asm.mjs").read_bytes()),
+        "pyodide-lock.json": json.dumps(lock).encode(),
+        "pyodide.asm.wasm.xz": _compress((folder / "pyodide.asm.wasm").read_bytes()),
+        "python_stdlib.zip.xz": _compress(library),
+        "framework.zip.xz": _compress(_zip_framework(handout, folder / "packages")),
+    }
+
+
+def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes:
+    """Return an uncompressed zip archive of the installed packages and the handout's code."""
+    members = {name: content for name, content in handout.items() if _is_needed_to_run(name)}
+    # A student's program overwrites its template, which is still needed to recognize provided code.
+    templates = {
+        name: make_manifest_entry(name, content)
+        for name, content in handout.items()
+        if name.startswith("exercises/")
+    }
+    members[TEMPLATE_MANIFEST] = encode_manifest(Manifest(templates, version=""))
+    for path in find_paths(packages_folder, "**/*"):
+        if path.is_file() and "__pycache__" not in path.parts:
+            members[path.relative_to(packages_folder).as_posix()] = path.read_bytes()
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        for name, content in members.items():
+            is_zip = name.endswith(".zip") and zipfile.is_zipfile(io.BytesIO(content))
+            raw_content = _repack_uncompressed(content) if is_zip else content
+            archive.writestr(zipfile.ZipInfo(name), raw_content)
+    return buffer.getvalue()
+
+
+def _is_needed_to_run(name: str) -> bool:
+    is_documentation = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
+    is_captioned_run = name.endswith(("watch.toml", "watch.json"))
+    is_released_template = posixpath.dirname(name) == "lectures/released"
+    is_page_file = name.startswith(PAGE_FOLDER)
+    return not (is_documentation or is_captioned_run or is_released_template or is_page_file)
 
 
 def _repack_uncompressed(archive: bytes, omitted_prefixes: tuple[str, ...] = ()) -> bytes:

@@ -10,7 +10,7 @@ import ast
 import itertools
 import re
 from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+from dataclasses import dataclass
 
 import msgspec
 
@@ -22,7 +22,6 @@ from emulators.handout.template_lines import TemplateLines
 _NAME_IN_BACKTICKS = re.compile(r"`(?:\w+\.)*(\w+)(?:\([^`]*\))?`")
 """Matches code such as `Gossip` or `self.medium.send(message)`, and captures its last name."""
 _TITLE_LINE = re.compile(r"\A\s*# .*")
-_DEFAULT_INSTRUCTIONS = "Read the program, change it, and run it."
 _GIVEN_CODE_TASK = TaskText(
     label="",
     title="The given code still works",
@@ -53,9 +52,8 @@ class SiteTask(msgspec.Struct):
     line: int
 
 
-class _TaskWithCases(NamedTuple):
-    """The text of a task, and the cases that check it."""
-
+@dataclass
+class _TaskWithCases:
     wording: TaskText
     cases: list[Case]
 
@@ -96,7 +94,7 @@ def build_lecture_tasks(
     if not task_texts and not cases:
         instructions = description
         if not instructions and template.body:
-            instructions = _DEFAULT_INSTRUCTIONS
+            instructions = "Read the program, change it, and run it."
         task_texts = [TaskText("1", lecture.title, text=instructions)]
     tasks = build_site_tasks(lecture.number, task_texts, cases, template, algorithms, description)
     return list(tasks)
@@ -154,19 +152,28 @@ def _choose_algorithm(task: _TaskWithCases, lecture_number: int, algorithms: Seq
     The task's cases are the best clue, then the commands in its text, then the names it mentions.
     """
     candidates = [case.algorithm for case in task.main_cases]
-    candidates += _find_algorithms_in_commands(task.wording.text, lecture_number)
+    for line in task.wording.text.splitlines():
+        if re.search(rf"--lecture[ =]{lecture_number}\b", line):
+            candidates += re.findall(r"--algorithm[ =](\w+)", line)
     candidates += [name for name in task.mentioned_names if name in algorithms]
     candidates += algorithms
     return candidates[0] if candidates else ""
 
 
-def _find_algorithms_in_commands(text: str, lecture_number: int) -> list[str]:
-    """Return the algorithms that a text's example commands run for this lecture."""
-    algorithms = []
-    for line in text.splitlines():
-        if re.search(rf"--lecture[ =]{lecture_number}\b", line):
-            algorithms += re.findall(r"--algorithm[ =](\w+)", line)
-    return algorithms
+def _build_checklist(cases: Sequence[Case]) -> list[SiteCase]:
+    """Return a row for each case. If all test the same class, the rows do not repeat its name."""
+    has_one_algorithm = len({case.algorithm for case in cases}) == 1
+    rows = []
+    for case in cases:
+        sentence = " ".join(case.sentence.split())
+        prefix = f"{case.algorithm}: "
+        if has_one_algorithm and sentence.startswith(prefix):
+            sentence = capitalize_sentence(sentence.removeprefix(prefix))
+        rows.append(SiteCase(case.name, sentence, case.points, case.bonus))
+    return rows
+
+
+# -- which case belongs to which task
 
 
 def _assign_cases(
@@ -182,14 +189,14 @@ def _assign_cases(
             task = _TaskWithCases(_make_task_text(case, fallback_text), [])
             tasks.append(task)
         task.cases.append(case)
+
+    used_labels = {task.wording.label for task in tasks}
+    free_labels = (str(number) for number in itertools.count(1) if str(number) not in used_labels)
     for task in tasks:
         task.cases.sort(key=cases.index)
-    return _fill_in_labels(tasks)
-
-
-def _get_task_label(case: Case) -> str:
-    """Return the label of the task that a case names, such as "2b" for "2b.1", or else ""."""
-    return case.task.partition(".")[0]
+        if not task.wording.label:
+            task.wording = task.wording._replace(label=next(free_labels))
+    return tasks
 
 
 def _find_task(case: Case, tasks: Sequence[_TaskWithCases]) -> _TaskWithCases | None:
@@ -223,25 +230,6 @@ def _make_task_text(case: Case, fallback_text: str) -> TaskText:
     return TaskText(label, title, text=fallback_text or f"Make {title} pass these checks.")
 
 
-def _fill_in_labels(tasks: Sequence[_TaskWithCases]) -> list[_TaskWithCases]:
-    """Give each task that has no label the lowest number that is still free."""
-    used_labels = {task.wording.label for task in tasks}
-    free_labels = (str(number) for number in itertools.count(1) if str(number) not in used_labels)
-    labelled_tasks = []
-    for wording, cases in tasks:
-        label = wording.label or next(free_labels)
-        labelled_tasks.append(_TaskWithCases(wording._replace(label=label), cases))
-    return labelled_tasks
-
-
-def _build_checklist(cases: Sequence[Case]) -> list[SiteCase]:
-    """Return a row for each case. If all test the same class, the rows do not repeat its name."""
-    has_one_algorithm = len({case.algorithm for case in cases}) == 1
-    rows = []
-    for case in cases:
-        sentence = " ".join(case.sentence.split())
-        prefix = f"{case.algorithm}: "
-        if has_one_algorithm and sentence.startswith(prefix):
-            sentence = capitalize_sentence(sentence.removeprefix(prefix))
-        rows.append(SiteCase(case.name, sentence, case.points, case.bonus))
-    return rows
+def _get_task_label(case: Case) -> str:
+    """Return the label of the task that a case names, such as "2b" for "2b.1", or else ""."""
+    return case.task.partition(".")[0]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -15,10 +14,8 @@ from emulators.course.catalog import current_course
 from emulators.course.update.student_folder import release_manifests
 from emulators.handout import links
 from emulators.handout.file_selection import FileSelection, is_media_file
-from emulators.handout.front_pages import build_front_pages
+from emulators.handout.front_pages import LECTURE_TEXT_PATH, build_front_pages
 from emulators.handout.leaks import find_leaks
-
-_LECTURE_TEXT_PATH = re.compile(r"docs/lectures/\d+\.md")
 
 
 class StudentFiles(NamedTuple):
@@ -62,27 +59,24 @@ def collect_student_files(numbers: Sequence[int], with_hidden: bool = False) -> 
 
 def _check_links(selection: FileSelection) -> Iterator[str]:
     """Yield a warning for each link from an instructor's text to a file that is not handed out."""
-    provided_docs = Path(PROVIDED_COURSE_DIR, "docs")
+    provided_root = Path(PROVIDED_COURSE_DIR)
     for name, file in selection.sources.items():
-        if not name.endswith(".md") or file.is_relative_to(provided_docs):
+        if not name.endswith(".md") or file.is_relative_to(provided_root / "docs"):
             continue
         for path, is_embedded in links.find_link_targets(name, selection.contents[name]):
             if is_embedded and is_media_file(path):  # The selection has warned about these.
                 continue
             if path in selection.contents:
                 continue
-            if os.path.isfile(selection.locate(path)) and not _is_optional_page(path):
+            # A handout may omit the texts of other lectures, and our own pages.
+            is_provided_page = path.endswith(".md") and os.path.exists(provided_root / path)
+            if is_provided_page or LECTURE_TEXT_PATH.fullmatch(path):
+                continue
+            if os.path.isfile(selection.locate(path)):
                 yield (
                     f"{name} links to {path}, which is not handed out; "
                     "name it in `data` of the lecture's declaration"
                 )
-
-
-def _is_optional_page(path: str) -> bool:
-    """Return whether a path is a lecture's text or one of our pages, which a handout may omit."""
-    if _LECTURE_TEXT_PATH.fullmatch(path):
-        return True
-    return path.endswith(".md") and Path(PROVIDED_COURSE_DIR, path).exists()
 
 
 def _is_false_link(selection: FileSelection, text_path: str, target_path: str) -> bool:

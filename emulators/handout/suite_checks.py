@@ -113,6 +113,11 @@ def _check_suite(number: int) -> Iterator[str]:
     yield from _describe_doubts(probes)
 
 
+def _format_case(case: Case) -> str:
+    code = inspect.unwrap(case.function).__code__
+    return f"test_{case.name} (line {code.co_firstlineno} of {display_path(code.co_filename)})"
+
+
 def _describe_idle_rules(
     affected_counts: Counter[tuple[str, str]], grader: Grader
 ) -> Iterator[str]:
@@ -144,23 +149,7 @@ def _only_prepare(step: CaseFunction, submission: Submission) -> Iterator[Submis
         yield next(generator)
 
 
-def _describe_doubts(probes: list[_CaseProbe]) -> Iterator[str]:
-    barely_tried = []
-    for probe in probes:
-        if probe.can_fail:
-            continue
-        if probe.is_done or probe.edit_count >= _MIN_EDITS:
-            yield f"{_format_case(probe.case)} {probe.describe_doubt()}"
-        else:
-            barely_tried.append(f"  {_format_case(probe.case)}: {plural(probe.edit_count, 'edit')}")
-    if barely_tried:
-        heading = "the time ran out too early to tell whether these cases catch wrong programs:"
-        yield "\n".join([heading, *barely_tried])
-
-
-def _format_case(case: Case) -> str:
-    code = inspect.unwrap(case.function).__code__
-    return f"test_{case.name} (line {code.co_firstlineno} of {display_path(code.co_filename)})"
+# -- trying wrong programs
 
 
 def _try_edits(probes: list[_CaseProbe], grader: Grader, scratch: ScratchFolder) -> None:
@@ -188,6 +177,20 @@ def _try_edits(probes: list[_CaseProbe], grader: Grader, scratch: ScratchFolder)
             probe.spent_seconds += running_time() - start_time
     if meter.deadline == -inf:
         raise KeyboardInterrupt
+
+
+def _describe_doubts(probes: list[_CaseProbe]) -> Iterator[str]:
+    barely_tried = []
+    for probe in probes:
+        if probe.can_fail:
+            continue
+        if probe.is_done or probe.edit_count >= _MIN_EDITS:
+            yield f"{_format_case(probe.case)} {probe.describe_doubt()}"
+        else:
+            barely_tried.append(f"  {_format_case(probe.case)}: {plural(probe.edit_count, 'edit')}")
+    if barely_tried:
+        heading = "the time ran out too early to tell whether these cases catch wrong programs:"
+        yield "\n".join([heading, *barely_tried])
 
 
 @dataclass

@@ -14,9 +14,6 @@ from typing import NamedTuple
 
 from emulators.handout.markdown import HTML_ATTRIBUTES, parse_markdown
 
-_VERBATIM_HTML = r"<pre\b.*?</pre>|<!--.*?-->"
-_TASKS_HEADING = r"^## +Tasks *$"
-_SECTION_HEADING = r"^##? "
 _LABEL = r"(?P<label>\d+[a-z]?)[.:)] +"
 _TASK_HEADING = rf"^### +(?:Task +)?{_LABEL}(?P<title>[^\n]*)"
 _LIST_MARKER = rf"^{_LABEL}"
@@ -58,29 +55,27 @@ def parse_tasks(text: str) -> list[TaskText]:
     return [_parse_list_task(marker, body) for marker, body in _split_at(_LIST_MARKER, section)]
 
 
-def capitalize_sentence(words: str) -> str:
-    """Capitalize the first word of a text, unless it is code such as ``may_stop`` or ``run(n)``."""
-    return re.sub(r"^[a-z]+\b(?![.(]\w)", lambda match: match.group().capitalize(), words)
-
-
 def _find_tasks_section(text: str) -> str:
-    """Return the body of a text's section "Tasks", or ``""`` if it has none."""
-    sections = list(_split_at(_TASKS_HEADING, text))
+    sections = list(_split_at("^## +Tasks *$", text))
     if not sections:
         return ""
     _, body = sections[0]
-    next_heading = next(_find_outside_code(_SECTION_HEADING, body), None)
+    next_heading = next(_find_outside_code("^##? ", body), None)
     return body[: next_heading.start()] if next_heading else body
 
 
 def _parse_heading_task(heading: re.Match[str], body: str) -> TaskText:
-    """Return the task with a heading that matches `_TASK_HEADING`, and the `body` below it."""
     title, level, is_bonus = _split_off_difficulty(heading["title"].strip())
     if _BONUS_PREFIX.match(title):
         title = capitalize_sentence(_BONUS_PREFIX.sub("", title))
         is_bonus = True
     text, hints = _split_off_hints(body)
     return TaskText(heading["label"], title, level, is_bonus, text, hints)
+
+
+def capitalize_sentence(words: str) -> str:
+    """Capitalize the first word of a text, unless it is code such as ``may_stop`` or ``run(n)``."""
+    return re.sub(r"^[a-z]+\b(?![.(]\w)", lambda match: match.group().capitalize(), words)
 
 
 def _parse_list_task(marker: re.Match[str], body: str) -> TaskText:
@@ -130,6 +125,9 @@ def _convert_code_to_markdown(code: re.Match[str]) -> str:
     return f"\n```\n{block}\n```\n"
 
 
+# -- searching a text outside its code
+
+
 def _split_at(pattern: str, text: str) -> Iterator[tuple[re.Match[str], str]]:
     """Yield each match of a pattern outside code, with the text from there to the next match."""
     matches = list(_find_outside_code(pattern, text))
@@ -142,7 +140,7 @@ def _find_outside_code(pattern: str, text: str) -> Iterator[re.Match[str]]:
     """Yield the matches of a pattern that begin neither in a block of code nor in a comment."""
     code_blocks = parse_markdown(text).code_blocks
     # The first alternative consumes verbatim HTML, so that the pattern cannot match inside it.
-    combined_pattern = f"(?P<verbatim>{_VERBATIM_HTML})|{pattern}"
+    combined_pattern = rf"(?P<verbatim><pre\b.*?</pre>|<!--.*?-->)|{pattern}"
     for match in re.finditer(combined_pattern, text, re.MULTILINE | re.DOTALL):
         is_in_code = any(match.start() in block for block in code_blocks)
         if not match["verbatim"] and not is_in_code:

@@ -43,11 +43,6 @@ class TemplateLines:
         candidates += [self._classes[name].lineno for name in names if name in self._classes]
         return candidates[0] if candidates else self._classes[algorithm].lineno
 
-    def _find_used_classes(self, algorithm: str) -> list[ast.ClassDef]:
-        """Return a class and all classes that it names, directly or not, in the file's order."""
-        used_classes = slice_definitions(self._classes, algorithm)
-        return [definition for definition in self._classes.values() if definition in used_classes]
-
     def _find_todos(self, case: Case) -> Iterator[tuple[int, ast.ClassDef]]:
         """Yield the line of each ``todo()`` in the methods that a case tests, with its class."""
         for definition in self._find_used_classes(case.algorithm):
@@ -70,9 +65,17 @@ class TemplateLines:
 
         lines: dict[str, int] = {}
         for statement in statements:
-            if name := _get_defined_name(statement):
-                lines.setdefault(name, statement.lineno)
+            match statement:
+                case ast.Assign(targets=[ast.Name(name)]) | ast.AnnAssign(target=ast.Name(name)):
+                    lines.setdefault(name, statement.lineno)
+                case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
+                    lines.setdefault(name, statement.lineno)
         return lines
+
+    def _find_used_classes(self, algorithm: str) -> list[ast.ClassDef]:
+        """Return a class and all classes that it names, directly or not, in the file's order."""
+        used_classes = slice_definitions(self._classes, algorithm)
+        return [definition for definition in self._classes.values() if definition in used_classes]
 
 
 def _find_todo_lines(method: FunctionNode) -> Iterator[int]:
@@ -80,13 +83,3 @@ def _find_todo_lines(method: FunctionNode) -> Iterator[int]:
         match node:
             case ast.Call(func=ast.Name(id="todo")):
                 yield node.lineno
-
-
-def _get_defined_name(statement: ast.stmt) -> str | None:
-    """Return the name of the function or single variable that a statement defines, if any."""
-    match statement:
-        case ast.Assign(targets=[ast.Name(id=name)]) | ast.AnnAssign(target=ast.Name(id=name)):
-            return name
-        case ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
-            return name
-    return None

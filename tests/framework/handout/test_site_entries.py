@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.handout.site_entries import summarize
+from emulators.handout.site_content import summarize
 
 
 def test_a_summary_is_the_opening_of_the_text_without_its_markup():
