@@ -94,17 +94,17 @@ def format_csv(results: ExperimentResults) -> str:
     writer = csv.writer(text, lineterminator="\n")
     writer.writerow(map(escape_formula, columns))
     for record in records:
-        cells = []
-        for column in columns:
-            value = record.get(column)
-            if value is None:
-                cells.append("")
-            elif isinstance(value, str):
-                cells.append(escape_formula(value))  # or else a spreadsheet might evaluate it
-            else:
-                cells.append(format_option_value(value))
-        writer.writerow(cells)
+        writer.writerow(_format_cell(record.get(column)) for column in columns)
     return text.getvalue()
+
+
+def _format_cell(value: object) -> str:
+    """Format a CSV cell so that a spreadsheet does not evaluate a string as a formula."""
+    if value is None:
+        return ""
+    if isinstance(value, str):
+        return escape_formula(value)
+    return format_option_value(value)
 
 
 def results_to_json(results: ExperimentResults, findings: Sequence[GrowthFinding]) -> Record:

@@ -12,7 +12,13 @@ from emulators.bootstrap.progress import Progress
 from emulators.experiments.jobs import CompletedSample, SampleJob, collect_samples
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_BY_CLASS
-from emulators.experiments.plan import DEVICES, ExperimentPlan, distinct, first_point_per_program
+from emulators.experiments.plan import (
+    DEVICES,
+    ExperimentPlan,
+    SweepPoint,
+    distinct,
+    first_point_per_program,
+)
 from emulators.experiments.results import ExperimentResults, PointResults
 from emulators.experiments.sampler import Sample
 from emulators.processes.child_process import available_cores
@@ -112,21 +118,36 @@ class _SampleCollector:
 
     def finished_rows(self) -> list[PointResults]:
         """Return a row for each point that has a sample for every seed."""
-        plan = self._plan
-        distinguishing_options = dict.fromkeys([*plan.varied_options, DEVICES, *plan.constants])
+        seeds = self._plan.seeds
         rows = []
-        for point, samples in zip(plan.points, self._samples, strict=True):
-            if len(samples) == len(plan.seeds):
-                in_seed_order = {seed: samples[seed] for seed in plan.seeds}
-                arguments: list[str] = []
-                for name in distinguishing_options:
-                    arguments += point.options.get(name, ())
-                rows.append(PointResults(point, in_seed_order, arguments))
+        for point, samples in zip(self._plan.points, self._samples, strict=True):
+            if len(samples) == len(seeds):
+                in_seed_order = {seed: samples[seed] for seed in seeds}
+                rows.append(PointResults(point, in_seed_order, self._distinguishing_options(point)))
         return rows
+
+    def _distinguishing_options(self, point: SweepPoint) -> list[str]:
+        """Return the command-line arguments for a point's varied options, devices and constants."""
+        names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
+        return [argument for name in names for argument in point.options.get(name, ())]
 
     def _check_measures_exist(self, pool: Pool) -> None:
         """Raise `UsageError` if a requested measure is unknown in all of a few trial runs."""
-        # Try each program's first point. If each has an unknown measure, try its last point too.
+        samples = self._run_probes(pool)
+        if any(sample.failure or sample.todos for sample in samples):
+            return  # Such a run may have ended before it set the measure.
+        for name in samples[0].unknown:
+            if all(name in sample.unknown for sample in samples):
+                if self._journal is not None:
+                    self._journal.end(is_needed=False)
+                raise _unknown_measure_error(name, samples)
+
+    def _run_probes(self, pool: Pool) -> list[Sample]:
+        """Perform a few trial runs that show which measures exist, and return their samples.
+
+        Each program's first point is run once. If each of these runs has an unknown measure, each
+        program's last point is run as well.
+        """
         points = self._plan.points
         seed = self._plan.seeds[0]
         indices = list(first_point_per_program(points))
@@ -135,21 +156,7 @@ class _SampleCollector:
             offsets_from_end = first_point_per_program(points[::-1])
             indices += [len(points) - 1 - offset for offset in offsets_from_end]
             self._collect(pool, indices, [seed])
-        samples = [self._samples[index][seed] for index in indices]
-        if any(sample.failure or sample.todos for sample in samples):
-            return  # Such a run may have ended before it set the measure.
-
-        for name in samples[0].unknown:
-            if not all(name in sample.unknown for sample in samples):
-                continue
-            if self._journal is not None:
-                self._journal.end(is_needed=False)
-            available = distinct(measure for sample in samples for measure in sample.offers)
-            message = f"there is no measure {name!r}; choose from {', '.join(available)}"
-            without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
-            if suggestion := closest_match(without_aggregate, available):
-                message += f"; did you mean {suggestion}?"
-            raise UsageError(message)
+        return [self._samples[index][seed] for index in indices]
 
     def _collect(self, pool: Pool, point_indices: Iterable[int], seeds: Sequence[int]) -> None:
         """Run these points with these seeds, except for the runs that already have a sample."""
@@ -167,3 +174,12 @@ class _SampleCollector:
                 self._journal.add(completed)
             sample.uses = []  # Only the journal needs the list of used files.
             self._progress.update()
+
+
+def _unknown_measure_error(name: str, samples: Iterable[Sample]) -> UsageError:
+    available = distinct(measure for sample in samples for measure in sample.offers)
+    message = f"there is no measure {name!r}; choose from {', '.join(available)}"
+    without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
+    if suggestion := closest_match(without_aggregate, available):
+        message += f"; did you mean {suggestion}?"
+    return UsageError(message)

@@ -99,15 +99,7 @@ class Experiment:
         elif kind == "json":
             write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
         elif kind in ("svg", "png", "pdf"):
-            content, missing_glyphs = self._render_figure(kind)
-            try:
-                path.parent.mkdir(parents=True, exist_ok=True)
-                write_atomically(path, content)
-            except OSError as error:
-                raise UsageError(f"cannot write {path}: {error.strerror}") from None
-            if missing_glyphs:
-                advice = "save the figure as .svg to keep them"
-                warn(format_glyph_warning(path.name, missing_glyphs, advice))
+            self._save_figure(path, kind)
         else:
             raise UsageError(f"{path} must end in .svg, .png, .pdf, .csv or .json")
 
@@ -136,22 +128,36 @@ class Experiment:
             *report.bad_run_lines(self.results),
         ]
         try:
-            png, _ = self._render_figure("png")
+            figure = self._figure_html()
         except UsageError as error:
-            image = ""
+            figure = ""
             lines.append(str(error))
-        else:
-            encoded = base64.b64encode(png).decode()
-            alt = html.escape(self.results.heading)
-            width = round(_CSS_PIXELS_PER_INCH * self.figure.get_figwidth())
-            image = f'<img alt="{alt}" width="{width}" src="data:image/png;base64,{encoded}">'
+        return figure + _preformatted(lines) + self._table_html()
 
+    def _figure_html(self) -> str:
+        """Return the figure as an inline image. Raises `UsageError` if there is no figure."""
+        png, _ = self._render_figure("png")
+        encoded = base64.b64encode(png).decode()
+        alt = html.escape(self.results.heading)
+        width = round(_CSS_PIXELS_PER_INCH * self.figure.get_figwidth())
+        return f'<img alt="{alt}" width="{width}" src="data:image/png;base64,{encoded}">'
+
+    def _table_html(self) -> str:
         points = self.points
         if isinstance(points, list):  # pandas is not installed
-            table = _preformatted(report.align_columns(report.table_cells(self.results)))
-        else:
-            table = str(points._repr_html_())
-        return image + _preformatted(lines) + table
+            return _preformatted(report.align_columns(report.table_cells(self.results)))
+        return str(points._repr_html_())
+
+    def _save_figure(self, path: Path, file_format: str) -> None:
+        content, missing_glyphs = self._render_figure(file_format)
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            write_atomically(path, content)
+        except OSError as error:
+            raise UsageError(f"cannot write {path}: {error.strerror}") from None
+        if missing_glyphs:
+            advice = "save the figure as .svg to keep them"
+            warn(format_glyph_warning(path.name, missing_glyphs, advice))
 
     def _render_figure(self, file_format: str) -> tuple[bytes, list[str]]:
         """Return the figure as the content of a file, and the characters that its font lacks."""

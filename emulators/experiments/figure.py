@@ -162,31 +162,32 @@ def _framework_style() -> Iterator[None]:
 
 
 def _group_into_panels(results: ExperimentResults) -> dict[str, dict[str, MeasuredCurve]]:
-    """Return the curves by the label of their panel, and then by their name in its legend.
+    """Return the curves by the label of their panel, and then by their name in its legend."""
+    panels: dict[str, dict[str, MeasuredCurve]] = {}
+    for curve in results.curves:
+        label, name = _choose_panel(results, curve)
+        panels.setdefault(label, {})[name] = curve
+    return panels
+
+
+def _choose_panel(results: ExperimentResults, curve: MeasuredCurve) -> tuple[str, str]:
+    """Return the label of the panel that a curve belongs in, and its name in the legend.
 
     Usually each measure has a panel. But if a measure has only a single curve, `curve.name` is
     empty. All properties then share one panel, and so do all message classes.
     """
-    class_count = sum(measure.startswith(MESSAGE_CLASS_PREFIX) for measure in results.measures)
-    panels: dict[str, dict[str, MeasuredCurve]] = {}
-    for curve in results.curves:
-        name = curve.name
-        if curve.measure in results.properties:
-            holds = describe_holds(curve.measure)
-            if name:
-                label = f"fraction of runs: {holds}"
-            else:
-                label, name = "fraction of runs", holds
-        elif counts_message_class(curve.measure):
-            class_name = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
-            if name or class_count == 1:
-                label = f"messages: {class_name}"
-            else:
-                label, name = "messages by class", class_name
-        else:
-            label = measure_label(curve.measure, results.plan.lecture_measures)
-        panels.setdefault(label, {})[name] = curve
-    return panels
+    if curve.measure in results.properties:
+        holds = describe_holds(curve.measure)
+        if curve.name:
+            return f"fraction of runs: {holds}", curve.name
+        return "fraction of runs", holds
+    if counts_message_class(curve.measure):
+        class_name = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
+        class_count = sum(measure.startswith(MESSAGE_CLASS_PREFIX) for measure in results.measures)
+        if curve.name or class_count == 1:
+            return f"messages: {class_name}", curve.name
+        return "messages by class", class_name
+    return measure_label(curve.measure, results.plan.lecture_measures), curve.name
 
 
 def _curve_style(index: int) -> dict[str, Any]:
@@ -209,17 +210,10 @@ def _format_title(results: ExperimentResults, width: int) -> str:
     notes = []
     if results.todos:
         notes.append(NOT_IMPLEMENTED.upper())
-    runs = len(results.plan.seeds)
-    summaries = (summary for curve in results.curves for _, summary in curve.measured_rows)
-    if runs <= 1:
-        notes.append("One run each")
-    elif any(summary.runs < runs for summary in summaries):
-        notes.append(f"Mean of up to {runs} runs, with its 95 % interval")
-    else:
-        notes.append(f"Mean of {runs} runs, with its 95 % interval")
+    notes.append(_describe_averaging(results))
     notes += results.plan.fixed_conditions
     if failed_count := sum(row.failed_count for row in results.rows):
-        total = runs * len(results.rows)
+        total = len(results.plan.seeds) * len(results.rows)
         notes.append(f"{failed_count:,} of {total:,} runs failed")
     non_finite_count = sum(
         1 for sample in results.samples if NOT_FINITE_WARNING in sample.flaws.values()
@@ -228,6 +222,16 @@ def _format_title(results: ExperimentResults, width: int) -> str:
         notes.append(f"the values of {non_finite_count:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
     return "\n".join(textwrap.fill(replace_unprintable(line), width, max_lines=2) for line in lines)
+
+
+def _describe_averaging(results: ExperimentResults) -> str:
+    runs = len(results.plan.seeds)
+    if runs <= 1:
+        return "One run each"
+    summaries = (summary for curve in results.curves for _, summary in curve.measured_rows)
+    if any(summary.runs < runs for summary in summaries):
+        return f"Mean of up to {runs} runs, with its 95 % interval"
+    return f"Mean of {runs} runs, with its 95 % interval"
 
 
 class _Panel:
@@ -331,18 +335,9 @@ class _Panel:
 
     def _draw_theory(self, curve: MeasuredCurve, law: CostLaw) -> None:
         """Draw the cost that the lecture declares as a thin line, wherever it has a value."""
-        rows = [row for row, _ in curve.measured_rows]
-        positions = [(self._x_position(row), row.point.config.devices) for row in rows]
-        if self._x_option == DEVICES:
-            # Geometric spacing looks smooth on both a linear and a logarithmic axis.
-            first = self._x_position(rows[0])
-            ratio = (self._x_position(rows[-1]) / first) ** (1 / _THEORY_SEGMENTS)
-            sizes = [first * ratio**step for step in range(_THEORY_SEGMENTS + 1)]
-            positions = [(size, size) for size in sizes]
-
         xs = []
         ys = []
-        for x, devices in positions:
+        for x, devices in self._theory_positions(curve):
             expected = law.evaluate(devices)
             if expected is not None:
                 xs.append(x)
@@ -354,6 +349,18 @@ class _Panel:
             style = {"marker": "_", "markersize": 24, "linestyle": "none"}
         (line,) = self._axes.plot(xs, ys, color="black", linewidth=0.6, zorder=3, **style)
         self._symbol_entries["theory"] = line
+
+    def _theory_positions(self, curve: MeasuredCurve) -> list[tuple[Any, float]]:
+        """Return where to evaluate a declared cost, as pairs of x and the number of devices."""
+        rows = [row for row, _ in curve.measured_rows]
+        if self._x_option != DEVICES:
+            return [(self._x_position(row), row.point.config.devices) for row in rows]
+        # Geometric spacing looks smooth on both a linear and a logarithmic axis.
+        first = self._x_position(rows[0])
+        last = self._x_position(rows[-1])
+        ratio = (last / first) ** (1 / _THEORY_SEGMENTS)
+        sizes = [first * ratio**step for step in range(_THEORY_SEGMENTS + 1)]
+        return [(size, size) for size in sizes]
 
     def _draw_symbols(
         self, points: list[tuple[Any, float]], meaning: str, marker: str, color: str
@@ -451,27 +458,32 @@ class _Panel:
 
 
 def shorten_labels(names: Sequence[str], letters: int) -> list[str]:
-    """Shorten each name to at most `letters` characters, keeping the part that distinguishes it.
+    """Shorten each name to at most `letters` characters.
 
-    A label is centered on the first position where its name differs from the most similar one. If
-    two labels still become equal, a number is appended to every label, beyond that length.
+    If two labels become equal, a number is appended to every label, beyond that length.
     """
-    labels = []
-    for name in names:
-        label = name
-        if len(name) > letters:
-            lengths = [_common_prefix_length(name, other) for other in names if other != name]
-            first_difference = max(lengths, default=0)
-            latest_start = len(name) - letters + 1  # The ellipsis takes one character.
-            start = min(first_difference - letters // 2, latest_start)
-            if start > 0:
-                label = "…" + name[start:]
-        if len(label) > letters:
-            label = label[: letters - 1] + "…"
-        labels.append(label)
+    labels = [_shorten(name, names, letters) for name in names]
     if len(set(labels)) == len(labels):
         return labels
     return [f"{label} ({number})" for number, label in enumerate(labels, 1)]
+
+
+def _shorten(name: str, all_names: Sequence[str], width: int) -> str:
+    """Shorten a name to `width` characters, keeping the part that distinguishes it.
+
+    The label is centered on the first position where the name differs from the most similar of
+    `all_names`. An ellipsis marks each end that was cut off.
+    """
+    if len(name) <= width:
+        return name
+    prefix_lengths = [_common_prefix_length(name, other) for other in all_names if other != name]
+    first_difference = max(prefix_lengths, default=0)
+    latest_start = len(name) - width + len("…")
+    start = min(first_difference - width // 2, latest_start)
+    label = "…" + name[start:] if start > 0 else name
+    if len(label) > width:
+        label = label[: width - len("…")] + "…"
+    return label
 
 
 def _common_prefix_length(first: str, second: str) -> int:

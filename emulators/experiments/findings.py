@@ -72,15 +72,9 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
         limit = curve.truncating_limit(first_row)
         return GrowthFinding(curve, doubt=f"{UNDECIDED}: runs are cut short by --max-{limit}")
 
+    fit = _fit_curve(curve, usable_rows) if fits else None
     finding = GrowthFinding(curve, caveat=_describe_omissions(curve, len(usable_rows)))
-    fit = None
-    if fits:
-        from emulators.experiments.fit import fit_growth_rate
-
-        rows = [row for row, _ in usable_rows if curve.axis_value(row) >= 1]
-        sizes = [curve.axis_value(row) for row in rows]
-        runs = [row.values(curve.measure) for row in rows]
-        fit = fit_growth_rate(sizes, runs, "n" if curve.axis == DEVICES else curve.axis)
+    if fit is not None:
         finding = finding._replace(formula=fit.formula, growth=fit.growth, doubt=fit.doubt)
     law = curve.declared_growth
     if law is None:
@@ -92,6 +86,17 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
         # The theory confirms the fit, which rules out whatever else the noise might hide.
         finding = finding._replace(doubt="")
     return finding._replace(theory=theory, agrees=agrees)
+
+
+def _fit_curve(curve: MeasuredCurve, measured: _MeasuredRows) -> GrowthFit:
+    """Fit a growth rate to those rows whose value on the axis is at least 1."""
+    from emulators.experiments.fit import fit_growth_rate
+
+    rows = [row for row, _ in measured if curve.axis_value(row) >= 1]
+    sizes = [curve.axis_value(row) for row in rows]
+    runs = [row.values(curve.measure) for row in rows]
+    variable = "n" if curve.axis == DEVICES else curve.axis
+    return fit_growth_rate(sizes, runs, variable)
 
 
 def _describe_omissions(curve: MeasuredCurve, usable_count: int) -> str:

@@ -155,11 +155,7 @@ def _fit_table(sizes: Array, runs: Array) -> GrowthFit:
     if is_exact and is_line_or_parabola and has_enough_sizes:
         min_ratio = MIN_SIZE_RATIO_POLYNOMIAL
     if sizes[-1] < min_ratio * sizes[0]:
-        advice = f"up to {list_round_sizes(2 * MIN_SIZE_RATIO * sizes[0])[0]}"
-        if not has_enough_sizes:
-            advice = f"{MIN_SIZES} sizes or more, {advice}"
-        doubt = f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}"
-        return _cannot_tell(doubt, RATE_INDICES)
+        return _report_narrow_range(sizes)
 
     if is_exact:
         return _fit_exact_means(sample, formula)
@@ -249,10 +245,14 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
 
 
 def _fit_decoys(sample: NoisyMeans) -> list[_FittedDecoy]:
-    """Fit each decoy to the means, and return them with the closest fit first.
+    """Fit each decoy to the means, and return them with the closest fit first."""
+    decoys = [*decoy_curves(sample.sizes), _best_power_decoy(sample)]
+    fitted = [_FittedDecoy(decoy, sample.fit([decoy.curve])) for decoy in decoys]
+    return sorted(fitted, key=lambda candidate: candidate.curve.misfit)
 
-    One of the decoys is n^p, with the exponent p that fits best.
-    """
+
+def _best_power_decoy(sample: NoisyMeans) -> Decoy:
+    """Find the exponent p for which n^p fits the means best, and return that curve as a decoy."""
     sizes = sample.sizes / sample.sizes[-1]
 
     def misfit(exponent: float) -> float:
@@ -261,15 +261,10 @@ def _fit_decoys(sample: NoisyMeans) -> list[_FittedDecoy]:
 
     exponent = optimize.minimize_scalar(misfit, bounds=_EXPONENT_BOUNDS).x
     if exponent < 0:
-        power = Decoy("a curve that levels off", "it levels off", -(sizes**exponent))
-    else:
-        symbol = f"#^{exponent:.2f}".rstrip("0").rstrip(".")
-        reason = GROWS_FASTER if exponent > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}"
-        power = Decoy(symbol, reason, sizes**exponent)
-
-    decoys = [*decoy_curves(sample.sizes), power]
-    fitted = [_FittedDecoy(decoy, sample.fit([decoy.curve])) for decoy in decoys]
-    return sorted(fitted, key=lambda candidate: candidate.curve.misfit)
+        return Decoy("a curve that levels off", "it levels off", -(sizes**exponent))
+    symbol = f"#^{exponent:.2f}".rstrip("0").rstrip(".")
+    reason = GROWS_FASTER if exponent > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}"
+    return Decoy(symbol, reason, sizes**exponent)
 
 
 def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDecoy) -> str | None:
@@ -339,12 +334,7 @@ def _find_objection(
     """
     sizes = sample.sizes
     family = curve_family(rate, sizes)
-
-    # The best fit of the rate plus any multiple of one slower term. Coefficients are non-negative,
-    # so that term needs both signs.
-    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in BASIC_TERMS[LOGARITHMIC:rate]]
-    fits = [sample.fit([*family, lower, -lower]) for lower in lower_curves]
-    with_lower_term = min(fits, key=lambda curve: curve.misfit)
+    with_lower_term = _fit_with_free_lower_term(sample, rate)
 
     def fits_better(curves: list[Array]) -> bool:
         """Return whether `curves` beat the rate, and a missing lower term does not explain it."""
@@ -374,6 +364,17 @@ def _find_objection(
     if _has_large_ripples(sample, best, scale=total_growth / 2):
         return cannot_tell_from("an irregular curve", RATE_INDICES)
     return None
+
+
+def _fit_with_free_lower_term(sample: NoisyMeans, rate: int) -> FittedCurve:
+    """Return the best fit of a growth rate plus any multiple of one slower-growing term."""
+    sizes = sample.sizes
+    family = curve_family(rate, sizes)
+    slower_terms = BASIC_TERMS[LOGARITHMIC:rate]  # The terms are indexed by their growth rate.
+    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in slower_terms]
+    # Coefficients are non-negative, so a term needs both signs to be unconstrained.
+    fits = [sample.fit([*family, lower, -lower]) for lower in lower_curves]
+    return min(fits, key=lambda curve: curve.misfit)
 
 
 def _check_square_root(sample: NoisyMeans, best: FittedCurve, fit: GrowthFit) -> GrowthFit:
@@ -496,6 +497,15 @@ def _cannot_tell(doubt: str, possible_rates: Iterable[int]) -> GrowthFit:
 def _report_too_few_sizes(count: int) -> GrowthFit:
     noun = "size" if count == 1 else "sizes"
     return _cannot_tell(f"from {count} {noun}: measure at least {MIN_SIZES}", RATE_INDICES)
+
+
+def _report_narrow_range(sizes: Array) -> GrowthFit:
+    target = list_round_sizes(2 * MIN_SIZE_RATIO * sizes[0])[0]
+    advice = f"up to {target}"
+    if len(sizes) < MIN_SIZES:
+        advice = f"{MIN_SIZES} sizes or more, {advice}"
+    doubt = f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}"
+    return _cannot_tell(doubt, RATE_INDICES)
 
 
 def _no_rate_fits(reason: str) -> GrowthFit:

@@ -181,15 +181,7 @@ def format_formula(formula: Formula, unit: float, sizes: Array, *, exactly: bool
     ``2# - 2``. Otherwise they are rounded, as in ``about 5.8√# - 2.9``. Lower terms that are only
     floating-point error at these `sizes` are left out.
     """
-    peaks = {term: float(term.evaluate(sizes).max()) for _, term in formula}
-    largest_contribution = max(abs(coefficient) * peaks[term] for coefficient, term in formula)
-    summands: list[tuple[float, Fraction | None, GrowthTerm]] = []
-    for index, (unscaled, term) in enumerate(formula):
-        coefficient = float(np.nan_to_num(unscaled * unit))
-        tolerance = _COEFFICIENT_TOLERANCE * largest_contribution / peaks[term] * unit
-        is_leading = index == 0
-        if is_leading or abs(coefficient) > tolerance:
-            summands.append((coefficient, _as_simple_fraction(coefficient, tolerance), term))
+    summands = _significant_summands(formula, unit, sizes)
     is_exact = exactly and all(fraction is not None for _, fraction, _ in summands)
 
     text = ""
@@ -201,11 +193,27 @@ def format_formula(formula: Formula, unit: float, sizes: Array, *, exactly: bool
         if is_exact and fraction is not None:
             text += _format_exact_term(abs(fraction), term)
         else:
-            digits = 3 if abs(coefficient) >= 10 else 2
-            rounded = float(f"{abs(coefficient):.{digits}g}")
-            # Formatting again turns 1.23e+03 into 1230.
-            text += _format_product(f"{rounded:g}", term)
+            text += _format_product(_format_rounded(abs(coefficient)), term)
     return text if is_exact else f"about {text}"
+
+
+def _significant_summands(
+    formula: Formula, unit: float, sizes: Array
+) -> list[tuple[float, Fraction | None, GrowthTerm]]:
+    """Return the leading term, and each lower term that is more than floating-point error.
+
+    An entry has the coefficient times `unit`, the same as a simple fraction or None, and the term.
+    """
+    peaks = {term: float(term.evaluate(sizes).max()) for _, term in formula}
+    largest_contribution = max(abs(coefficient) * peaks[term] for coefficient, term in formula)
+    summands: list[tuple[float, Fraction | None, GrowthTerm]] = []
+    for index, (unscaled, term) in enumerate(formula):
+        coefficient = float(np.nan_to_num(unscaled * unit))
+        tolerance = _COEFFICIENT_TOLERANCE * largest_contribution / peaks[term] * unit
+        is_leading = index == 0
+        if is_leading or abs(coefficient) > tolerance:
+            summands.append((coefficient, _as_simple_fraction(coefficient, tolerance), term))
+    return summands
 
 
 def _as_simple_fraction(number: float, tolerance: float) -> Fraction | None:
@@ -228,6 +236,13 @@ def _format_exact_term(coefficient: Fraction, term: GrowthTerm) -> str:
     if "log₂ #" in term.text and not term.is_rounded:  # "log₂ #/3" would be ambiguous.
         return _format_product(f"({coefficient})", term)
     return f"{_format_product(str(coefficient.numerator), term)}/{coefficient.denominator}"
+
+
+def _format_rounded(coefficient: float) -> str:
+    """Round to two significant digits, or to three from 10 upward."""
+    digits = 3 if coefficient >= 10 else 2
+    rounded = float(f"{coefficient:.{digits}g}")
+    return f"{rounded:g}"  # Formatting again turns 1.23e+03 into 1230.
 
 
 def _format_product(coefficient: str, term: GrowthTerm) -> str:

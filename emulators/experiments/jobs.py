@@ -57,14 +57,7 @@ def _run_in_worker(job: SampleJob) -> Sample | Failure:
     code raises `UsageError`.
     """
     try:
-        sampler = _worker_sampler()
-        # The worker may have the files under other paths, which also occur in names of properties.
-        paths = current_worker().paths
-        paths.prepare_lecture_data(job.config)
-        sample = sampler.sample(paths.localize_config(job.config), job.measures)
-        sample.votes = [
-            vote._replace(name=paths.original_check_name(vote.name)) for vote in sample.votes
-        ]
+        sample = _sample_with_worker_paths(job)
     except UsageError as error:  # Only its message is passed on to the main process.
         raise UsageError(str(error)) from None
     except KeyboardInterrupt:
@@ -77,6 +70,18 @@ def _run_in_worker(job: SampleJob) -> Sample | Failure:
             raise UsageError(f"{mistake} (with {options})") from None
         return framework_failure(error)
     sample.uses = current_worker().used_files()
+    return sample
+
+
+def _sample_with_worker_paths(job: SampleJob) -> Sample:
+    """Run a job with paths translated to the worker's, and translate property names back."""
+    sampler = _worker_sampler()
+    paths = current_worker().paths
+    paths.prepare_lecture_data(job.config)
+    sample = sampler.sample(paths.localize_config(job.config), job.measures)
+    sample.votes = [
+        vote._replace(name=paths.original_check_name(vote.name)) for vote in sample.votes
+    ]
     return sample
 
 

@@ -250,13 +250,7 @@ class MeasureReader:
             self.warnings[measure] = "leaves out devices whose value is not a number"
         elif aggregate != "sum" and len(values) < len(self._devices):
             self.warnings[measure] = "leaves out devices that have no such number"
-
-        if any(math.isnan(value) for value in values):
-            return math.nan
-        try:
-            return _AGGREGATES[aggregate](values)
-        except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
-            return math.nan
+        return _aggregate(_AGGREGATES[aggregate], values)
 
     @cached_property
     def _devices(self) -> list[Any]:
@@ -302,6 +296,16 @@ class MeasureReader:
                 f"your declaration: the measure {name} must be a number, not {type_name}"
             )
         return as_number(value)
+
+
+def _aggregate(combine: Callable[[Sequence[float]], float], numbers: Sequence[float]) -> float:
+    """Apply an aggregate such as `sum` or `max`, and return NaN if the result is undefined."""
+    if any(math.isnan(number) for number in numbers):
+        return math.nan
+    try:
+        return combine(numbers)
+    except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
+        return math.nan
 
 
 # Numbers that a device has after a run

@@ -55,16 +55,7 @@ def table_cells(results: ExperimentResults) -> list[list[str]]:
         for name in option_columns(results)
     ]
     for measure in (*results.measures, *results.properties):
-        if measure in results.properties:
-            title = describe_holds(measure)
-        else:
-            title = measure.removeprefix(MESSAGE_CLASS_PREFIX)
-        summaries = [row.summary(measure) for row in rows]
-        pairs = zip(rows, summaries, strict=True)
-        columns.append((title, [_format_mean(row, measure, summary) for row, summary in pairs]))
-        is_proportion = any(row.is_proportion(measure) for row in rows)
-        if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
-            columns.append(("range", [_format_range(summary) for summary in summaries]))
+        columns += _measure_columns(results, measure)
 
     failed = []
     cut_short = []
@@ -80,6 +71,24 @@ def table_cells(results: ExperimentResults) -> list[list[str]]:
 
     non_empty = [[title, *cells] for title, cells in columns if any(cells)]
     return [[replace_unprintable(cell) for cell in line] for line in zip(*non_empty, strict=True)]
+
+
+def _measure_columns(results: ExperimentResults, measure: str) -> list[tuple[str, list[str]]]:
+    """Return the title and cells of a measure's column, and of its range column if it has one."""
+    if measure in results.properties:
+        title = describe_holds(measure)
+    else:
+        title = measure.removeprefix(MESSAGE_CLASS_PREFIX)
+    summaries = [row.summary(measure) for row in results.rows]
+    means = [
+        _format_mean(row, measure, summary)
+        for row, summary in zip(results.rows, summaries, strict=True)
+    ]
+    columns = [(title, means)]
+    is_proportion = any(row.is_proportion(measure) for row in results.rows)
+    if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
+        columns.append(("range", [_format_range(summary) for summary in summaries]))
+    return columns
 
 
 def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> Iterator[str]:
@@ -160,45 +169,31 @@ def growth_rate_lines(
         labels.append([name, finding.curve.measure if has_several_measures else ""])
         notes = [note for note in (finding.doubt, finding.theory, finding.caveat) if note]
         details.append([finding.formula, finding.growth, "; ".join(notes)])
+    yield from _align_labeled_rows(labels, details)
+    if findings and has_size_axis(plan) and not needs_fit(plan):
+        count = len(plan.values[plan.axis])
+        yield f"Growth rate: {UNDECIDED} from {count} values of {plan.axis}; measure at least 5"
 
-    # Labels and details are aligned apart, so that details which start with empty cells follow
-    # their label without a gap. A temporary last column keeps the padding after the labels.
+
+def _align_labeled_rows(labels: list[list[str]], details: list[list[str]]) -> Iterator[str]:
+    """Yield the lines of two aligned tables, with `labels` on the left and `details` on the right.
+
+    If a row of `details` starts with empty cells, its text follows the label without that gap.
+    """
+    # A temporary last column keeps `align_columns` from stripping the padding after the labels.
     end_marker = "."
     label_lines = align_columns([[*row, end_marker] for row in labels], to_the_left=True)
     detail_lines = align_columns(details, to_the_left=True)
     for label, detail in zip(label_lines, detail_lines, strict=True):
         yield label.removesuffix(end_marker) + detail.lstrip()
 
-    if findings and has_size_axis(plan) and not needs_fit(plan):
-        count = len(plan.values[plan.axis])
-        yield f"Growth rate: {UNDECIDED} from {count} values of {plan.axis}; measure at least 5"
-
 
 def warning_lines(results: ExperimentResults) -> Iterator[str]:
     """Yield what a reader of the table needs to know: what is missing from it, and why."""
-    plan = results.plan
-    runs = len(results.rows) * len(plan.seeds)
+    runs = len(results.rows) * len(results.plan.seeds)
     yield from _warn_about_missing_values(results, runs)
-
-    is_at_low_load = plan.points[0].config.load == "low" and results.has_load
-    if "load" in plan.values:
-        if not results.has_load:
-            yield "--load makes no difference: no device called has_work"
-    elif is_at_low_load and len(results.measures) + len(results.properties) > 1:
-        yield (
-            f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; "
-            "--load high changes that"
-        )
-
-    declared_measures = {name for row in results.rows for name in row.point.declared.laws}
-    known_measures = {*BUILTIN_MEASURES, *plan.lecture_measures, *results.measures}
-    for name in sorted(declared_measures - known_measures):
-        if suggestion := closest_match(name, results.measures, cutoff=0.85):
-            yield (
-                f"The lecture declares an expected cost for {name!r}, which is not measured; is "
-                f"it {suggestion}?"
-            )
-
+    yield from _warn_about_load_option(results)
+    yield from _warn_about_misspelled_laws(results)
     for todo in results.todos:
         yield format_not_implemented(todo)
     if failed_count := sum(row.failed_count for row in results.rows):
@@ -238,4 +233,35 @@ def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterato
             yield (
                 f"{missing_count:,} of {runs:,} runs have no {measure}, "
                 "and do not count toward its mean"
+            )
+
+
+def _warn_about_load_option(results: ExperimentResults) -> Iterator[str]:
+    """Warn if ``--load`` has no effect, or if the load is low without the user asking for that.
+
+    Measuring the messages per entry implies low load, which affects all other columns too.
+    """
+    plan = results.plan
+    if "load" in plan.values:
+        if not results.has_load:
+            yield "--load makes no difference: no device called has_work"
+        return
+    column_count = len(results.measures) + len(results.properties)
+    is_at_low_load = plan.points[0].config.load == "low" and results.has_load
+    if is_at_low_load and column_count > 1:
+        yield (
+            f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; "
+            "--load high changes that"
+        )
+
+
+def _warn_about_misspelled_laws(results: ExperimentResults) -> Iterator[str]:
+    """Warn if the lecture declares a cost for an unknown measure that resembles a measured one."""
+    declared_measures = {name for row in results.rows for name in row.point.declared.laws}
+    known_measures = {*BUILTIN_MEASURES, *results.plan.lecture_measures, *results.measures}
+    for name in sorted(declared_measures - known_measures):
+        if suggestion := closest_match(name, results.measures, cutoff=0.85):
+            yield (
+                f"The lecture declares an expected cost for {name!r}, which is not measured; is "
+                f"it {suggestion}?"
             )

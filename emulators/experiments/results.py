@@ -123,26 +123,24 @@ class PointResults:
         if measure == FAILURE_RATE:
             return [1.0 if sample.failure else 0.0 for sample in samples]
         if measure in self.tallies:
-            outcomes = []
-            for sample in samples:
-                outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
-                outcomes.append(outcome_by_name.get(measure))
-            was_checked = any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes)
-            if not was_checked:
-                return [None] * len(outcomes)
-            return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
+            return self._property_values(measure)
+        return [
+            None if sample.failure and not self.all_failed else _read_value(sample, measure)
+            for sample in samples
+        ]
 
-        values: list[float | None] = []
-        for sample in samples:
-            if sample.failure and not self.all_failed:
-                values.append(None)
-            elif counts_message_class(measure) and measure not in sample.unknown:
-                values.append(
-                    sample.values.get(measure, 0.0)
-                )  # The class may never have been sent.
-            else:
-                values.append(sample.values.get(measure))
-        return values
+    def _property_values(self, name: str) -> list[float | None]:
+        """Return 1 for each run in which a property holds, and 0 for each other run.
+
+        If no run has checked the property, all values are None.
+        """
+        outcomes = []
+        for sample in self.samples.values():
+            outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
+            outcomes.append(outcome_by_name.get(name))
+        if not any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes):
+            return [None] * len(outcomes)
+        return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
 
     def count_missing(self, measure: str) -> int:
         """Count the runs that did not fail, but have no value for a measure.
@@ -162,6 +160,13 @@ class PointResults:
         if self.is_proportion(measure):
             return summarize_proportion(values)
         return summarize_values(values)
+
+
+def _read_value(sample: Sample, measure: str) -> float | None:
+    """Return a sample's value for a measure. A message class that was never sent counts as 0."""
+    if counts_message_class(measure) and measure not in sample.unknown:
+        return sample.values.get(measure, 0.0)
+    return sample.values.get(measure)
 
 
 @dataclass(frozen=True)
@@ -346,23 +351,27 @@ class ExperimentResults:
     @property
     def heading(self) -> str:
         """What was run, as in ``Lecture 42, Largest: sync network``."""
-        points = self.plan.points
-        if points[0].command:
-            programs = distinct(point.config.heading for point in points)
-            if len(programs) > 1:  # A heading such as "Lecture 42, Largest" loses its algorithm.
-                programs = distinct(program.rpartition(", ")[0] for program in programs)
-        else:  # The classes are defined in a notebook.
-            programs = self.plan.values["algorithm"]
-
-        config = points[0].config
+        config = self.plan.points[0].config
         varied_options = self.plan.varied_options
         conditions = []
         if "type" not in varied_options:
             conditions.append(f"{config.type} network")
         if self.has_load and "load" not in varied_options:
             conditions.append(_LOAD_DESCRIPTIONS[config.load])
-        parts = (", ".join(programs), ", ".join(conditions))
+        parts = (self._describe_programs(), ", ".join(conditions))
         return ": ".join(part for part in parts if part)
+
+    def _describe_programs(self) -> str:
+        """Name the program that was run or, if there are several, their lectures or files."""
+        points = self.plan.points
+        if not points[0].command:  # The classes are defined in a notebook.
+            return ", ".join(self.plan.values["algorithm"])
+        headings = list(dict.fromkeys(point.config.heading for point in points))
+        if len(headings) == 1:
+            return headings[0]
+        # A heading such as "Lecture 42, Largest" ends with the algorithm.
+        without_algorithm = (heading.rpartition(", ")[0] for heading in headings)
+        return ", ".join(dict.fromkeys(without_algorithm))
 
 
 def describe_point(point: SweepPoint, options: Sequence[str]) -> str:
