@@ -31,6 +31,9 @@ _MAX_FIXED_POINT = 1e15
 """Numbers from this size on are written in scientific notation."""
 
 
+# -- the table
+
+
 def format_heading(results: ExperimentResults) -> str:
     """Return the line that says what was run, and what the table shows."""
     runs = len(results.plan.seeds)
@@ -56,19 +59,11 @@ def table_cells(results: ExperimentResults) -> list[list[str]]:
     ]
     for measure in (*results.measures, *results.properties):
         columns += _measure_columns(results, measure)
-
-    failed = []
-    cut_short = []
-    published = []
-    for row in rows:
-        runs = len(row.samples)
-        failed.append(f"{row.failed_count} of {runs}" if row.failed_count else "")
-        stopped_count = sum(1 for sample in row.samples.values() if sample.limit)
-        cut_short.append(f"{stopped_count} of {runs}" if results.is_cut_short(row) else "")
-        values = row.point.published_values
-        published.append(", ".join(f"{value:g} {measure}" for measure, value in values.items()))
-    columns += [("failed", failed), ("cut short", cut_short), ("published", published)]
-
+    columns += [
+        ("failed", [_format_failed_count(row) for row in rows]),
+        ("cut short", [_format_cut_short_count(results, row) for row in rows]),
+        ("published", [_format_published_values(row) for row in rows]),
+    ]
     non_empty = [[title, *cells] for title, cells in columns if any(cells)]
     return [[replace_unprintable(cell) for cell in line] for line in zip(*non_empty, strict=True)]
 
@@ -89,16 +84,6 @@ def _measure_columns(results: ExperimentResults, measure: str) -> list[tuple[str
     if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
         columns.append(("range", [_format_range(summary) for summary in summaries]))
     return columns
-
-
-def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> Iterator[str]:
-    """Yield the rows of a table as lines, right-aligned by default. Empty columns take no space."""
-    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    pad = str.ljust if to_the_left else str.rjust
-    separator = "   " if to_the_left else "  "
-    for row in cells:
-        padded = (pad(cell, width) for cell, width in zip(row, widths, strict=True) if width > 0)
-        yield separator.join(padded).rstrip()
 
 
 def _format_mean(row: PointResults, measure: str, summary: Summary | None) -> str:
@@ -131,6 +116,40 @@ def _format_range(summary: Summary | None) -> str:
     if summary is not None and summary.min < summary.max:
         return f"{_format_number(summary.min)} to {_format_number(summary.max)}"
     return ""
+
+
+def _format_failed_count(row: PointResults) -> str:
+    """Return a cell such as "3 of 10", or an empty cell if no run of the row has failed."""
+    return f"{row.failed_count} of {len(row.samples)}" if row.failed_count else ""
+
+
+def _format_cut_short_count(results: ExperimentResults, row: PointResults) -> str:
+    """Return a cell such as "3 of 10": how many runs of a row a limit has stopped.
+
+    The cell is empty if the limit distorts no measure.
+    """
+    if not results.is_cut_short(row):
+        return ""
+    count = sum(1 for sample in row.samples.values() if sample.limit)
+    return f"{count} of {len(row.samples)}"
+
+
+def _format_published_values(row: PointResults) -> str:
+    published = row.point.published_values
+    return ", ".join(f"{value:g} {measure}" for measure, value in published.items())
+
+
+def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> Iterator[str]:
+    """Yield the rows of a table as lines, right-aligned by default. Empty columns take no space."""
+    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
+    pad = str.ljust if to_the_left else str.rjust
+    separator = "   " if to_the_left else "  "
+    for row in cells:
+        padded = (pad(cell, width) for cell, width in zip(row, widths, strict=True) if width > 0)
+        yield separator.join(padded).rstrip()
+
+
+# -- the lines below the table
 
 
 def verdict_lines(results: ExperimentResults) -> Iterator[str]:
@@ -188,6 +207,9 @@ def _align_labeled_rows(labels: list[list[str]], details: list[list[str]]) -> It
         yield label.removesuffix(end_marker) + detail.lstrip()
 
 
+# -- warnings
+
+
 def warning_lines(results: ExperimentResults) -> Iterator[str]:
     """Yield what a reader of the table needs to know: what is missing from it, and why."""
     runs = len(results.rows) * len(results.plan.seeds)
@@ -196,15 +218,11 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
     yield from _warn_about_misspelled_laws(results)
     for todo in results.todos:
         yield format_not_implemented(todo)
-    if failed_count := sum(row.failed_count for row in results.rows):
-        line = f"{failed_count:,} of {runs:,} runs failed, and do not count"
-        if any(row.all_failed for row in results.rows):
-            line += "; where all failed, brackets show how far they got"
-        yield line
+    yield from _warn_about_failed_runs(results, runs)
 
 
 def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterator[str]:
-    plan = results.plan
+    """Warn about values that are flawed, measures that have no column, and gaps in a column."""
     warning_counts: Counter[tuple[str, str]] = Counter()
     for sample in results.samples:
         if not sample.failure:
@@ -212,19 +230,9 @@ def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterato
     for (measure, warning), count in warning_counts.items():
         yield f"In {count:,} of {runs:,} runs {measure} {warning}"
 
-    # A measure has no column if it has no value, or is hidden by a property of the same name.
     if not all(row.all_failed for row in results.rows):
         already_explained = {measure for measure, _ in warning_counts}
-        accounted_for = {*results.measures, MESSAGES_BY_CLASS, *already_explained}
-        for measure in plan.measures:
-            if measure in results.properties and measure in results.measures:
-                yield f"{measure} shows the property of that name; the attribute is sum:{measure}"
-            if measure in accounted_for:
-                continue
-            is_builtin = measure in BUILTIN_MEASURES and measure not in plan.lecture_measures
-            requirement = BUILTIN_MEASURES[measure].requirement if is_builtin else None
-            reason = f"it needs {requirement}" if requirement else "no run has a value"
-            yield f"{measure} is left out: {reason}"
+        yield from _warn_about_absent_measures(results, already_explained)
 
     for measure in results.measures:
         missing_count = sum(row.count_missing(measure) for row in results.rows)
@@ -234,6 +242,26 @@ def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterato
                 f"{missing_count:,} of {runs:,} runs have no {measure}, "
                 "and do not count toward its mean"
             )
+
+
+def _warn_about_absent_measures(
+    results: ExperimentResults, already_explained: set[str]
+) -> Iterator[str]:
+    """Yield a warning for each requested measure that the table does not show.
+
+    Such a measure either has no value, or is hidden by a property of the same name. A measure
+    without a value is skipped if it is in `already_explained`.
+    """
+    accounted_for = {*results.measures, MESSAGES_BY_CLASS, *already_explained}
+    for measure in results.plan.measures:
+        if measure in results.properties and measure in results.measures:
+            yield f"{measure} shows the property of that name; the attribute is sum:{measure}"
+        if measure in accounted_for:
+            continue
+        is_builtin = measure in BUILTIN_MEASURES and measure not in results.plan.lecture_measures
+        requirement = BUILTIN_MEASURES[measure].requirement if is_builtin else None
+        reason = f"it needs {requirement}" if requirement else "no run has a value"
+        yield f"{measure} is left out: {reason}"
 
 
 def _warn_about_load_option(results: ExperimentResults) -> Iterator[str]:
@@ -265,3 +293,11 @@ def _warn_about_misspelled_laws(results: ExperimentResults) -> Iterator[str]:
                 f"The lecture declares an expected cost for {name!r}, which is not measured; is "
                 f"it {suggestion}?"
             )
+
+
+def _warn_about_failed_runs(results: ExperimentResults, runs: int) -> Iterator[str]:
+    if failed_count := sum(row.failed_count for row in results.rows):
+        line = f"{failed_count:,} of {runs:,} runs failed, and do not count"
+        if any(row.all_failed for row in results.rows):
+            line += "; where all failed, brackets show how far they got"
+        yield line

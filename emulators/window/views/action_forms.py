@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from functools import partial
 
 from PyQt6.QtCore import Qt
+from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import (
     QDialog,
     QDialogButtonBox,
@@ -56,34 +57,39 @@ class ActionForm(QDialog):
         self.setMinimumWidth(_MIN_WIDTH_IN_LINE_HEIGHTS * self.fontMetrics().height())
 
         self._layout = QFormLayout(self)
-        self.fields: list[QLineEdit] = []
-        for name, value in initial_values.items():
-            field = QLineEdit(value, self)
-            describe_widget(field, name, f"{title}: {name}")
-            self._layout.addRow(name, field)
-            self.fields.append(field)
-
-        self.problem = QLabel(self)
-        """Says why a command was refused. It is hidden until then."""
-        self.problem.setTextFormat(Qt.TextFormat.PlainText)
-        self.problem.setWordWrap(True)
-        self.problem.setStyleSheet(f"color: {session.theme.bad}")
-        self.problem.hide()
-        self._layout.addRow(self.problem)
-        self.problem.setFont(parent.font())
-
-        buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Cancel, self)
-        buttons.addButton(escape_ampersands(confirm_label), QDialogButtonBox.ButtonRole.AcceptRole)
-        buttons.accepted.connect(self.confirm)
-        buttons.rejected.connect(self.reject)
-        self._layout.addRow(buttons)
-
+        self.fields = [self._add_field(name, value) for name, value in initial_values.items()]
+        self.problem = self._add_problem_label(parent.font())
+        self._add_buttons(confirm_label)
         self.fields[0].setFocus()
         self.fields[0].selectAll()
 
         session.acted.connect(self._on_acted)
         session.refused.connect(self._show_problem)
         session.failed.connect(self._show_problem)
+
+    def _add_field(self, name: str, value: str) -> QLineEdit:
+        field = QLineEdit(value, self)
+        describe_widget(field, name, f"{self.windowTitle()}: {name}")
+        self._layout.addRow(name, field)
+        return field
+
+    def _add_problem_label(self, font: QFont) -> QLabel:
+        """Add the label that says why a command was refused. It is hidden until then."""
+        label = QLabel(self)
+        label.setTextFormat(Qt.TextFormat.PlainText)
+        label.setWordWrap(True)
+        label.setStyleSheet(f"color: {self.session.theme.bad}")
+        label.hide()
+        self._layout.addRow(label)
+        label.setFont(font)
+        return label
+
+    def _add_buttons(self, confirm_label: str) -> None:
+        buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Cancel, self)
+        buttons.addButton(escape_ampersands(confirm_label), QDialogButtonBox.ButtonRole.AcceptRole)
+        buttons.accepted.connect(self.confirm)
+        buttons.rejected.connect(self.reject)
+        self._layout.addRow(buttons)
 
     def format_command(self) -> str:
         """Return the command as a user would type it. Subclasses override this."""
@@ -106,6 +112,7 @@ class ActionForm(QDialog):
             self.session.request("act_for_form", command)
 
     def _on_acted(self, kind: str) -> None:
+        """Close the form once the run has carried out its command."""
         if self._is_request_pending:
             self.accept()
 
@@ -149,11 +156,11 @@ class PartitionForm(ActionForm):
         self._groups_field = self.fields[0]
         self._groups_field.setPlaceholderText("devices: 0 1, or groups: 0 | 1 | 2")
 
+        device_count = 0 if session.snapshot is None else len(session.snapshot.devices)
         self.buttons: list[FlatButton] = []
-        self._layout.insertRow(1, self._create_device_buttons())
-        hint = QLabel("You can also drag a line between the devices, or a loop around some.")
-        hint.setWordWrap(True)
-        self._layout.insertRow(2, hint)
+        if device_count <= _MAX_DEVICE_BUTTONS:
+            self.buttons = [self._create_device_button(index) for index in range(device_count)]
+        self._insert_buttons_and_hint()
 
         self._groups_field.textChanged.connect(self._highlight_listed_devices)
         self._highlight_listed_devices(initial_text)
@@ -164,20 +171,23 @@ class PartitionForm(ActionForm):
         groups, separator, duration = text.partition(" for ")
         return f"partition {self._devices.translate(groups)}{separator}{duration}"
 
-    def _create_device_buttons(self) -> QGridLayout:
+    def _create_device_button(self, index: int) -> FlatButton:
+        label = name_device(index, self.session.names).text
+        button = FlatButton(label, "Cut this device off, or leave it with the others", self)
+        button.setAutoDefault(False)
+        button.clicked.connect(partial(self._toggle_device, index))
+        return button
+
+    def _insert_buttons_and_hint(self) -> None:
+        """Put the grid of device buttons and a hint directly below the field."""
         grid = QGridLayout()
-        snapshot = self.session.snapshot
-        if snapshot is None or len(snapshot.devices) > _MAX_DEVICE_BUTTONS:
-            return grid
-        for index in range(len(snapshot.devices)):
-            label = name_device(index, self.session.names).text
-            button = FlatButton(label, "Cut this device off, or leave it with the others", self)
-            button.setAutoDefault(False)
-            button.clicked.connect(partial(self._toggle_device, index))
+        for index, button in enumerate(self.buttons):
             row, column = divmod(index, _BUTTONS_PER_ROW)
             grid.addWidget(button, row, column)
-            self.buttons.append(button)
-        return grid
+        hint = QLabel("You can also drag a line between the devices, or a loop around some.")
+        hint.setWordWrap(True)
+        self._layout.insertRow(1, grid)
+        self._layout.insertRow(2, hint)
 
     def _toggle_device(self, index: int, is_checked: bool) -> None:
         """Add a device to the field, or remove it. Qt passes `is_checked`, which is not needed."""
