@@ -125,6 +125,7 @@ class Checklist:
         return False
 
     def _report(self, verdict: CaseVerdict, notify: CaseCallback) -> CaseResult:
+        """Convert a verdict to a checklist result, pass that to `notify`, and return it."""
         name = verdict.case.name
         result = build_case_result(verdict, self._grader)
         if self.load_error and not verdict.has_full_points:
@@ -201,6 +202,7 @@ class Checklist:
 
 
 def _find_load_error(lecture: int, folder: Path) -> Verdict | None:
+    """Load the student's program for a lecture. Return the error as a verdict, or else None."""
     config = RunConfig(lecture, algorithm="", exercises=folder)
     try:
         with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):

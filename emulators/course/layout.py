@@ -243,7 +243,8 @@ def _distinguishing_words(class_names: Sequence[str]) -> list[list[str]]:
     GfsMaster and GfsChunkServer become ["Master"] and ["Chunk", "Server"]. No name loses its last
     word.
     """
-    split_names = [re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", name) for name in class_names]
+    camel_case_word = r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+"
+    split_names = [re.findall(camel_case_word, name) for name in class_names]
     while all(len(words) > 1 for words in split_names):
         first_words = {words[0] for words in split_names}
         if len(first_words) != 1:

@@ -90,6 +90,7 @@ def _choose_central_criteria(
 
 
 def _find_raising_execution(criteria: Sequence[SlicingCriterion]) -> Execution | None:
+    """Return the execution that raised an exception, if the violation is about one."""
     for criterion in criteria:
         event = criterion.traced_event
         if event is not None and event.kind == "fail" and criterion.decisive_execution:

@@ -81,7 +81,11 @@ def list_lines(
 def _assign_lines(
     history: TraceHistory, function: SourceFunction, executions: Sequence[Execution]
 ) -> tuple[dict[int, Execution], dict[int, list[Execution]]]:
-    """Return two maps by line number: for whom a line is shown, and whose values go beside it."""
+    """Return two maps by line number.
+
+    The first has the execution for which the line is shown. The second has the executions
+    that end in the line, whose values go beside it.
+    """
     owners: dict[int, Execution] = {}
     ending_in: dict[int, list[Execution]] = {}
     for execution in executions:

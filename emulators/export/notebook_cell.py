@@ -148,6 +148,7 @@ def render_notebook_html(emulator: Simulation) -> str:
 
 
 def _wrap_in_guard(checker: Property | PropertyGuard) -> PropertyGuard:
+    """Return a guard for a property whose run is over, unless it already is a guard."""
     if isinstance(checker, PropertyGuard):
         return checker
     return PropertyGuard.for_finished_run(checker)

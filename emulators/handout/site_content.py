@@ -200,6 +200,7 @@ def _load_cases(lecture_number: int) -> tuple[list[Case], HiddenCases]:
 
 
 def _read_controls(declaration_path: Path | None) -> _LectureControls:
+    """Read a lecture's `site.toml`. A lecture without that file has no controls of its own."""
     if declaration_path is None:
         return _LectureControls()
     path = declaration_path / "site.toml"
@@ -322,6 +323,7 @@ def _find_linked_pages(text_paths: Sequence[str], handout: Mapping[str, bytes]) 
 def _collect_pictures(
     documents: Mapping[str, bytes], handout: Mapping[str, bytes]
 ) -> dict[str, bytes]:
+    """Return the files of the handout that some Markdown documents show as pictures."""
     pictures = {}
     for document, content in documents.items():
         for path, is_picture in links.find_link_targets(document, content):

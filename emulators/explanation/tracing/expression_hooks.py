@@ -190,6 +190,7 @@ class ExpressionRewriter:
         return self._rewrite_inside(node)
 
     def _rewrite_and_record(self, node: ast.expr) -> ast.expr:
+        """Return an expression with hooks that also records its own value."""
         rewritten_node = self._rewrite_inside(node)
         if isinstance(node, (ast.Constant, ast.Starred)):
             return rewritten_node
@@ -296,6 +297,7 @@ class ExpressionRewriter:
         return copy_node(node, value=owner, slice=self._make_last_key(node))
 
     def _rewrite_call(self, node: ast.Call) -> ast.expr:
+        """Return a call with hooks, which also report the collections that it reads or changes."""
         name = called_name(node)
         has_first_argument = bool(node.args) and not isinstance(node.args[0], ast.Starred)
         function = node.func
@@ -325,6 +327,7 @@ class ExpressionRewriter:
     # -- lambdas and comprehensions
 
     def _rewrite_lambda(self, node: ast.Lambda) -> ast.expr:
+        """Return a lambda whose calls are traced like those of a function."""
         if any(isinstance(part, (ast.Yield, ast.YieldFrom)) for part in ast.walk(node)):
             return node  # the body of a generator runs only after its call has ended
 
@@ -359,6 +362,7 @@ class ExpressionRewriter:
         return make_node(ast.Lambda, node, args=signature, body=body)
 
     def _rewrite_comprehension(self, node: _Comprehension) -> ast.expr:
+        """Return a comprehension with hooks, in which each condition is a statement of its own."""
         self._statement.has_comprehension = True
         generators = []
         variables: list[str] = []
