@@ -105,6 +105,7 @@ def encode_lines(lines: list[RecordingLine]) -> bytes:
 
 
 def _contains_non_finite(value: Any) -> bool:
+    """Return whether a value contains infinity or NaN, which JSON cannot represent."""
     if type(value) is float:
         return not isfinite(value)
     if isinstance(value, dict):

@@ -199,6 +199,7 @@ def ask(
 
 
 def _call_untraced(tracer: Tracer, read: Callable[[Any], str | None], device: Any) -> str | None:
+    """Return ``read(device)``, without tracing the code of the program that this may run."""
     with tracer.paused():
         return read(device)
 

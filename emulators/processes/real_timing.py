@@ -323,6 +323,7 @@ class RealTiming(ProcessTiming):
             self.transport.dropped["frames that are not messages of this exercise"] += 1
 
     def _check_frame(self, sender: int, frame: MessageFrame) -> None:
+        """Raise `MalformedMessage` if no device of this run could have sent the frame."""
         number_of_devices = self.simulation.statistics.devices
         sender_exists = 0 <= sender < number_of_devices
         times_are_possible = 0 <= frame.sent < NEVER and 0 <= frame.delay < NEVER

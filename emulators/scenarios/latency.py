@@ -106,6 +106,7 @@ class Latency(ConfigTable):
         return draw_whole_rounds
 
     def _make_constant_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler that always gives `value`. Unlike the others, it needs no `choices`."""
         value = self._field_in_ticks("value", in_rounds)
         return lambda: value
 

@@ -279,6 +279,7 @@ class TimedAdversary(Adversary):
 
     @property
     def _max_messages(self) -> int:
+        """The number of messages after which the fault period ends early."""
         return max(_MAX_MESSAGES_WITH_FAULTS, 2 * self._calibration.messages)
 
     # -- the course of the run

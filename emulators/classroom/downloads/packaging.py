@@ -261,6 +261,7 @@ def _name_nearby_files(
 
 
 def _is_document_or_media(path: PurePosixPath) -> bool:
+    """Return whether a file is a document, a sound or a video, which no exercise reads."""
     return bool(_DOCUMENT_OR_MEDIA_SUFFIX.fullmatch(path.suffix))
 
 

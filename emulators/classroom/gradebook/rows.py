@@ -200,6 +200,7 @@ def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
 
 
 def _capitalize_first_word(line: str) -> str:
+    """Capitalize the first word of a line, unless it looks like the name of a file."""
     first_word, space, rest = line.partition(" ")
     if "." in first_word:
         return line

@@ -208,6 +208,7 @@ class FilledSheet:
         return min(total, round(reduced_maximum, _CONVERTED_DECIMALS))
 
     def _clamp(self, total: float) -> float:
+        """Round a total as course systems do, and limit it to the range from 0 to the maximum."""
         points = max(0.0, round(total, GRADE_DECIMALS))
         return points if self._maximum is None else min(points, self._maximum)
 

@@ -287,6 +287,7 @@ def _has_timestamps(column: SheetColumn) -> bool:
 
 
 def _is_timestamp(cell: str) -> bool:
+    """Return whether a cell has a date with a time, or the dash that Moodle writes for none."""
     if cell == "-":
         return True
     if len(cell) >= _TIMESTAMP_LENGTH_LIMIT:

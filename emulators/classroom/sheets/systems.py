@@ -70,6 +70,7 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
 
 
 def _find_canvas_id_column(columns: Sequence[SheetColumn]) -> SheetColumn | None:
+    """Return the column of user ids, which follows the one or two columns of the name."""
     candidates = find_columns(columns, "id")
     if not candidates:
         candidates = [column for column in columns[1:3] if column.is_mostly(str.isdigit)]

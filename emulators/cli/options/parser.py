@@ -281,6 +281,7 @@ def _check_outputs(used_actions: list[argparse.Action], options: argparse.Namesp
 
 
 def _was_passed(action: argparse.Action, options: argparse.Namespace) -> bool:
+    """Return whether the user has passed an option, judging by a value other than the default."""
     value = getattr(options, action.dest, action.default)
     return bool(value != action.default)
 

@@ -273,4 +273,5 @@ def _node_types(node: ast.AST) -> list[str]:
 
 
 def _hash_trait(trait: str) -> str:
+    """Hash a trait to four hexadecimal digits, the form in which `TRAITS_FILE` stores it."""
     return f"{zlib.crc32(trait.encode()) & 0xFFFF:04x}"

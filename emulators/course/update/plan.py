@@ -239,6 +239,7 @@ class UpdatePlan:
         return bool(old.beside) and self._folder.exists(old.beside)
 
     def _has_untouched_side_copy(self, old: ProvidedFile) -> bool:
+        """Return whether there is a side copy that can be replaced without losing work."""
         return bool(old.beside) and self._is_untouched(old.beside, old)
 
     def _is_untouched(self, name: str, old: ProvidedFile) -> bool:

@@ -470,4 +470,5 @@ def _is_item_access(node: ast.AST) -> bool:
 
 
 def _contains_slice(key: ast.expr) -> bool:
+    """Return whether the key of an item contains a slice or a starred expression."""
     return any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(key))

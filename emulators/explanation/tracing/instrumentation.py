@@ -440,10 +440,12 @@ class _FileRewriter(ExpressionRewriter):
 
 
 def _is_docstring(node: ast.stmt) -> bool:
+    """Return whether a statement is a bare literal, as a docstring is."""
     return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
 
 def _must_come_first(node: ast.stmt) -> bool:
+    """Return whether a statement has to stay at the top of its file, before any hook."""
     is_future_import = isinstance(node, ast.ImportFrom) and node.module == "__future__"
     return is_future_import or _is_docstring(node)
 

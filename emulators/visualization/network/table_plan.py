@@ -274,6 +274,7 @@ def _measure_notes(note_widths: Sequence[Sequence[float]], lines: int) -> float:
 
 
 def _count_lost_notes(note_widths: Sequence[float], column_width: float, lines: int) -> int:
+    """Return how many notes of one device do not fit into a column with `lines` lines."""
     line = 1
     x = 0.0
     lost_count = 0

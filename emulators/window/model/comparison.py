@@ -143,6 +143,7 @@ def _run_to_violation(controller: RunController, failure_step: int) -> set[str]:
 
 
 def _list_violations(controller: RunController) -> set[str]:
+    """Return the names of the properties that are violated so far. A deadlock counts as one."""
     is_deadlocked = controller.stepper.ended and is_deadlock(controller.build_result())
     names = set(violated_property_names(controller.stepper.emulator))
     if is_deadlocked:
