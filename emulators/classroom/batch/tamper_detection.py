@@ -16,7 +16,7 @@ import builtins
 import importlib.util
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from functools import cache
+from functools import cache, cached_property
 from gc import get_referents
 from operator import is_
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
@@ -241,6 +241,8 @@ def _probe_contents(name: str, value: Any, *, with_data: bool) -> Iterator[Probe
         function = value.fget if isinstance(value, property) else value.__func__
         # This probe never fails. It is there so that the wrapped function is inspected in turn.
         yield name, lambda key: key, function, function
+    elif isinstance(value, cached_property):
+        yield name, value.__getattribute__, "func", value.func
     elif isinstance(value, type):
         yield from _probe_namespace(name, vars(value), with_data=with_data)
         if with_data:

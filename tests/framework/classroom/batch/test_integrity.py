@@ -9,6 +9,7 @@ from emulators.classroom.batch.tamper_detection import (
     load_private_copy,
     take_snapshot,
 )
+from emulators.course.templates import harness
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts import single_case
 from emulators.grading.verdicts.verdict import Verdict
@@ -61,3 +62,15 @@ def test_a_copy_has_no_class_that_student_code_could_find_and_change():
     guard = load_private_copy()
     classes = (value for value in vars(guard).values() if isinstance(value, type))
     assert [kind for kind in classes if kind.__module__ == guard.__name__] == []
+
+
+def test_the_function_of_a_cached_property_is_watched(before, monkeypatch):
+    cached = vars(harness._Harness)["changed_parts"]
+    name = f"{harness.__name__}._Harness.changed_parts"
+    with monkeypatch.context() as patch:
+        patch.setattr(cached, "func", lambda _: [])
+        assert find_changes(before) == [name]
+    with monkeypatch.context() as patch:
+        patch.setattr(cached.func, "__code__", (lambda _: []).__code__)
+        assert find_changes(before) == [name]
+    assert find_changes(before) == []
