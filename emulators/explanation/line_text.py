@@ -106,9 +106,8 @@ class _LineDescriber:
         Call `describe_result` first, so that the values which it mentions are left out.
         """
         inputs = []
-        if (
-            self._statement.kind is StatementKind.FILTER
-        ):  # it may read its comprehension's variables
+        # A filter may read the variables of its comprehension.
+        if self._statement.kind is StatementKind.FILTER:
             for name, value in self._list_bindings():
                 if name in self._statement.read_names:
                     inputs.append(_format_input(name, value))

@@ -255,9 +255,8 @@ class ExpressionRewriter:
         """Return a condition that records the operands of its ``and``, ``or`` and ``not``."""
         match node:
             case ast.BoolOp(values=operands):
-                return copy_node(
-                    node, values=[self._rewrite_logic(operand) for operand in operands]
-                )
+                rewritten_operands = [self._rewrite_logic(operand) for operand in operands]
+                return copy_node(node, values=rewritten_operands)
             case ast.UnaryOp(op=ast.Not(), operand=operand):
                 return copy_node(node, operand=self._rewrite_logic(operand))
         return self._rewrite_and_record(node)
