@@ -149,6 +149,7 @@ def _list_submissions(grades: Sequence[Grade], status: Status) -> list[str]:
 
 
 def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> None:
+    """Write the filled grade sheet, and warn of the entries that uploading it would overwrite."""
     with class_input.written_files.replacing(path):
         if sheet.changes:
             class_input.show(f"Uploading {path} will change existing entries:")
@@ -161,6 +162,7 @@ def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> Non
 def _iter_student_pages(
     grades: Sequence[Grade], get_page_path: Callable[[str], Path]
 ) -> Iterator[tuple[Student, Path]]:
+    """Yield each student who has both a grade and an HTML report, with the path of that report."""
     for grade in grades:
         if grade.total is None:
             continue

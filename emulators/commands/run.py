@@ -278,6 +278,7 @@ def _describe_process_progress(real_run: RealRun) -> str:
 
 
 def _build_result(request: RunRequest, outcome: Result, record_path: Path | None) -> RunResult:
+    """Wrap the outcome of a run in a `RunResult` that refers to its recording, if there is one."""
     result = RunResult(outcome, is_replay=request.replay is not None)
     recording = _get_reusable_replay(request) or record_path
     if recording is not None:

@@ -3,6 +3,9 @@
 A run can go wrong in two ways. A *violation* is a broken property. A *failure* is anything else
 that stops a device or the run, such as an exception. Only violations can be traced back to the
 program, so a failure is expressed as a violation for that purpose.
+
+`find_causes` chooses the causes. Each is a `FailureCause`: a violation with its explanation, which
+can put itself into words for the report.
 """
 
 from __future__ import annotations
@@ -83,6 +86,7 @@ def _find_causes_of_aborted_run(
 
 
 def _get_deadlock_violation(violations: Sequence[Violation]) -> Violation:
+    """Return the violation that reports a deadlock, or a new one if no property has reported it."""
     for violation in violations:
         if violation.property == "deadlock":
             return violation
@@ -98,6 +102,9 @@ def _convert_to_violation(failure: Failure, run: Result) -> Violation | None:
         event = Event("fail", run.statistics.time, failure.device, failure)
         return Violation("no_failure", "", failure.problem, (event,))
     return Violation("no_failure", "", failure.problem)
+
+
+# -- the report on a cause
 
 
 @dataclass
@@ -126,22 +133,26 @@ class FailureCause:
         return f"Also: {with_names(text, run.device_names)}"
 
     def _format_failure(self, failure: Failure, run: Result) -> str:
-        """Return the report on the run's first failure, whose details end with the explanation."""
+        """Return the report on the run's first failure, including its explanation."""
+        # The later failures are passed too, because one report covers all that are alike.
+        failures = [self._add_explanation(failure, run), *run.failures[1:]]
+        reports = format_grouped_failures(failures)
+        return report_with_names(reports[0], run.device_names)
+
+    def _add_explanation(self, failure: Failure, run: Result) -> Failure:
+        """Return a copy of a failure whose details end with the explanation.
+
+        An explanation that quotes the program makes some details redundant: the last message, and
+        where each device of a deadlock waits. These are dropped.
+        """
         explanation = self.why.text()
         details = failure.details
-        if self.why.lines:
-            # An explanation that quotes the program makes some details redundant: the last message,
-            # and where each device of a deadlock waits.
-            if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
-                requests = run.emulator.critical_section.requests
-                details = list(requests.describe_waits()) if requests else []
-            explained = replace(failure, details=[*details, "", *explanation, ""], last_message="")
-        else:
-            explained = replace(failure, details=[*details, *explanation])
-
-        # The later failures are passed too, because one report covers all that are alike.
-        reports = format_grouped_failures([explained, *run.failures[1:]])
-        return report_with_names(reports[0], run.device_names)
+        if not self.why.lines:
+            return replace(failure, details=[*details, *explanation])
+        if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
+            requests = run.emulator.critical_section.requests
+            details = list(requests.describe_waits()) if requests else []
+        return replace(failure, details=[*details, "", *explanation, ""], last_message="")
 
     def _format_violation(self, run: Result) -> str:
         """Return the report on the violation. A traced explanation replaces its list of events."""

@@ -212,6 +212,7 @@ def _is_totally_ordered(snapshot: Any) -> bool:
 
 
 def _format_operand(node: ast.expr) -> str:
+    """Return the code of an expression, in parentheses if it would need them as an operand."""
     code = _format_code(node)
     if isinstance(node, (ast.BoolOp, ast.Compare, ast.IfExp)):
         return f"({code})"

@@ -220,6 +220,7 @@ def print_available_updates(
 
 
 def _format_update_command(options: argparse.Namespace) -> str:
+    """Return the `new` command that the user has typed, with ``--update`` added."""
     arguments = ["new", "--update"]
     if options.source:
         arguments += ["--from", options.source]
@@ -270,4 +271,5 @@ def _format_outcomes(outcomes: Sequence[FileOutcome]) -> list[str]:
 
 
 def _get_folder_arguments(options: argparse.Namespace) -> list[str]:
+    """Return the folder that the user has typed, if any, to repeat it in a suggested command."""
     return [options.folder] if options.folder else []

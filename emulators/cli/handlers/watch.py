@@ -179,6 +179,7 @@ def _load_saved_story(options: argparse.Namespace) -> Story:
 
 
 def _export_story(story: Story, target: Path, options: argparse.Namespace) -> None:
+    """Write a story as slides or as an HTML replay, depending on the suffix of `target`."""
     warning = ""
     if target.suffix.lower() in SLIDE_FORMATS:
         warning = export_slides(story, target)
@@ -239,6 +240,7 @@ def build_watch_config(
 
 
 def _check_watch_options(arguments: Sequence[str], path: Path) -> None:
+    """Raise `UsageError` if the `options` of the watch.toml at `path` have an unsuitable flag."""
     allowed_flags = [
         option.flag
         for name, option in options_of(RunOptions).items()

@@ -215,6 +215,7 @@ def _traits_file(lecture: int) -> Path | None:
 
 
 def _parse_editions(content: bytes) -> list[Traits]:
+    """Parse a `TRAITS_FILE`, which has space-separated hashes by class name for each edition."""
     return [
         {name: set(hashes.split()) for name, hashes in edition.items()}
         for edition in json.loads(content)

@@ -257,6 +257,7 @@ def _is_write_to(write: Write, name: str) -> bool:
 def _draft_transfer_steps(
     history: TraceHistory, saver: Execution, installer: Execution, name: str, saved_size: int
 ) -> list[StepDraft]:
+    """Return the steps that save and install the state, from which collection `name` is missing."""
     size_text = "1 entry" if saved_size == 1 else f"{saved_size} entries"
     save_action = f"copies its state, while {name} has {size_text}"
     install_action = f"takes over that copy, but {name} is empty afterward"

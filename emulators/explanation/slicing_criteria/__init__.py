@@ -1,5 +1,6 @@
 """Finds the executions at which the slice for a subject starts: its *slicing criterion*.
 
-Start with `criterion`, which defines the result. `finder` has a search for each kind of subject,
-apart from calls and local variables, which are in `calls`.
+Start with `criterion`, which defines the result. `finder` picks the search for each kind of
+subject. Those searches are in `values`, `messages`, `calls` and `devices`, and they share
+`handling`, which finds what a device did and skipped for a message.
 """

@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import SENDER, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole, part_of, snapshot
 from emulators.explanation.tracing.statements import SourceFunction, Statement
@@ -71,6 +71,13 @@ class Cause(msgspec.Struct, eq=False):
         envelope: RawEnvelope
         _, _, _, envelope = self.event
         return envelope
+
+    @property
+    def sender(self) -> int:
+        """The index of the device that has sent the message. The cause must be a message."""
+        envelope = self.envelope
+        assert envelope is not None
+        return int(envelope[SENDER])
 
 
 class Execution(msgspec.Struct, eq=False):

@@ -2,7 +2,7 @@
 
 Nothing is guessed. A condition is a reason only if it depends on the state of the device, and if
 it decided whether something is sent or found that a count is not yet complete. `ReasonFinder` makes
-that choice, the functions below it classify conditions and writes, and `reason_text` has the words.
+that choice, `conditions` classifies conditions and writes for it, and `reason_text` has the words.
 
 A `Statement` is a piece of the source, and an `Execution` is one run of it. A `Cause` stands for
 the receipt of a message. A *test* is an execution of a condition.
@@ -10,31 +10,32 @@ the receipt of a message. A *test* is an execution of a condition.
 
 from __future__ import annotations
 
-import ast
-from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import islice
+from collections.abc import Callable, Sequence
 from types import FrameType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from emulators.course.layout import LectureLayout
-from emulators.events.envelopes import SENDER
-from emulators.events.outlines import Collection
-from emulators.events.snapshots import ABSENT
 from emulators.explanation.effects import EffectAnalysis
-from emulators.explanation.facts import Fact, find_facts
-from emulators.explanation.tracing.executions import Cause, Execution, Write
+from emulators.explanation.facts import find_facts
+from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
-from emulators.explanation.tracing.statements import SourceFunction, Statement, StatementKind
-from emulators.inspection.syntax_trees import called_name
+from emulators.explanation.tracing.statements import SourceFunction, Statement
+from emulators.visualization.narration.conditions import (
+    find_assigned_variables,
+    find_writes_read_by,
+    has_queued_message,
+    includes_attribute_change,
+    is_count_too_low,
+    is_destination_filter,
+    is_if_condition,
+    is_null_check,
+    iter_enclosing_conditions,
+)
 from emulators.visualization.narration.reason_text import NO_REASON, ReasonText, format_reason
 
 NO_ANSWER = "{device} does not answer {message}"
 
 _SEND_EFFECTS = frozenset({"send()", "broadcast()"})
-
-_MAX_QUEUE_ENTRIES = 256
-"""How many entries at the end of a list are searched for a deferred message."""
 
 
 class Silence(NamedTuple):
@@ -107,11 +108,11 @@ class ReasonFinder:
             self._gapless_since = len(self._history.executions)
             self._messages_before_send.update(causes)
         for cause in causes:
-            if _get_sender(cause) == destination:
+            if cause.sender == destination:
                 self._messages_before_reply.add(cause)
 
         last_cause = causes[-1]
-        if _get_sender(last_cause) == destination:
+        if last_cause.sender == destination:
             self._answered_messages.add(last_cause)
         else:
             self._messages_before_send.add(last_cause)
@@ -123,8 +124,8 @@ class ReasonFinder:
         if send is None:
             return NO_REASON
         for execution in send.iter_call_stack():
-            for condition in _iter_enclosing_conditions(execution.statement):
-                if _is_null_check(condition) or _is_destination_filter(condition):
+            for condition in iter_enclosing_conditions(execution.statement):
+                if is_null_check(condition) or is_destination_filter(condition):
                     continue
                 test = self._find_last_test(condition, execution)
                 if test is None or not self._depends_on_state(test):
@@ -162,7 +163,7 @@ class ReasonFinder:
         executions = self._history.executions[self._first_execution :]
         handling = [execution for execution in executions if execution.current_message is cause]
         writes = [write for execution in handling for write in execution.writes]
-        is_queued = any(_has_queued_message(write, cause) for write in writes)
+        is_queued = any(has_queued_message(write, cause) for write in writes)
 
         test = self._find_blocking_test(cause, handling)
         last_cause = next(reversed(self._cause_by_step.values()))
@@ -187,7 +188,7 @@ class ReasonFinder:
         if self._waits_for_count(test, cause):
             return "{device} receives {message} and waits"
         if is_queued:
-            if _get_sender(cause) == cause.device:
+            if cause.sender == cause.device:
                 return "{device} defers its own {message}"
             return "{device} defers {message} from {from}"
         # If handling a message has left nothing behind, a later reply cannot be its answer.
@@ -219,16 +220,16 @@ class ReasonFinder:
         candidates = [
             execution
             for execution in _select_executions_after_handling(cause, executions)
-            if is_unhandled or _find_writes_read_by(execution, cause)
+            if is_unhandled or find_writes_read_by(execution, cause)
         ]
         return self._find_blocking_test(cause, candidates)
 
     def _is_blocking_test(self, execution: Execution, cause: Cause) -> bool:
         """Return whether an execution is an ``if`` that skips a send or waits for more messages."""
         statement = execution.statement
-        if not _is_if_condition(statement) or execution.outcome is None:
+        if not is_if_condition(statement) or execution.outcome is None:
             return False
-        if _is_destination_filter(statement):
+        if is_destination_filter(statement):
             return False
         return self._skips_send(execution) or self._waits_for_count(execution, cause)
 
@@ -241,15 +242,16 @@ class ReasonFinder:
 
     def _waits_for_count(self, test: Execution, cause: Cause) -> bool:
         """Return whether a test puts something off because a count is still too low."""
-        if not _is_count_too_low(test, cause):
+        if not is_count_too_low(test, cause):
             return False
         if self._skips_send(test):
             return True
         # A clock that is behind that of a message is too low as well, but the device acts on that.
-        acts_now = _includes_attribute_change(self._get_effects_of_chosen_code(test))
+        acts_now = includes_attribute_change(self._get_effects_of_chosen_code(test))
         return bool(self._get_effects_of_skipped_code(test)) and not acts_now
 
     def _skips_send(self, test: Execution) -> bool:
+        """Return whether the branch that a test has not taken could have sent a message."""
         return not _SEND_EFFECTS.isdisjoint(self._get_effects_of_skipped_code(test))
 
     def _get_effects_of_skipped_code(self, test: Execution) -> frozenset[str]:
@@ -278,7 +280,7 @@ class ReasonFinder:
             if execution.call is test.call:
                 recent_statements.add(execution.statement)
         for statement in recent_statements:
-            variables -= _find_assigned_variables(statement)
+            variables -= find_assigned_variables(statement)
         return not variables.issubset(function.parameters)
 
     def _find_receiving_statements(self, function: SourceFunction) -> list[Statement]:
@@ -325,10 +327,14 @@ def _select_executions_after_handling(
             is_later = execution is not first_use and execution.cause.number >= cause.number
         else:
             is_later = execution.number > first_use.number
-        callers = execution.iter_call_stack()
-        if is_later and any(caller.call is first_use.call for caller in callers):
+        if is_later and _is_within_call_of(execution, first_use):
             selection.append(execution)
     return selection
+
+
+def _is_within_call_of(execution: Execution, other: Execution) -> bool:
+    """Return whether an execution lies in the same function call as another, at any depth."""
+    return any(caller.call is other.call for caller in execution.iter_call_stack())
 
 
 def _count_handlers(execution: Execution, cause: Cause) -> int:
@@ -338,153 +344,3 @@ def _count_handlers(execution: Execution, cause: Cause) -> int:
         if any(argument is cause.message for argument in caller.call.arguments):
             count += 1
     return count
-
-
-def _get_sender(cause: Cause) -> int:
-    envelope = cause.envelope
-    assert envelope is not None
-    return int(envelope[SENDER])
-
-
-def _includes_attribute_change(effects: Iterable[str]) -> bool:
-    """Return whether some effects of code include a write to an attribute, named like ``.term``."""
-    return any(effect.startswith(".") for effect in effects)
-
-
-# -- the form of a condition
-
-
-def _is_if_condition(statement: Statement) -> bool:
-    """Return whether a statement is the head of an ``if``, or the guard of a ``case``."""
-    return statement.kind is StatementKind.TEST and not statement.is_while
-
-
-def _iter_enclosing_conditions(statement: Statement) -> Iterator[Statement]:
-    """Yield the ``if`` statements around a statement, the innermost first."""
-    line = statement.lines[0]
-    outer = statement
-    while outer.controls:
-        outer = outer.controls[0]
-        if _is_if_condition(outer) and line in _get_governed_lines(outer):
-            yield outer
-
-
-def _get_governed_lines(condition: Statement) -> range:
-    """Return the lines of an ``if`` with all its branches, or of the body of a ``case``."""
-    if condition.block:
-        return condition.block
-    # `branches` maps each outcome to the code that it skips, so a false guard leads to the body.
-    body = condition.branches[False]
-    last_line = body[-1].end_lineno or 0
-    return range(body[0].lineno, last_line + 1)
-
-
-def _is_null_check(condition: Statement) -> bool:
-    """Return whether a condition has the form ``if message`` or ``if message is not None``."""
-    source = ast.unparse(condition.nodes[0])
-    return source.removesuffix(" is not None").isidentifier()
-
-
-def _is_destination_filter(condition: Statement) -> bool:
-    """Return whether a condition has a form like ``if other != self.index``, as in a broadcast."""
-    node = condition.nodes[0]
-    if not isinstance(node, ast.Compare) or not isinstance(node.ops[0], (ast.Eq, ast.NotEq)):
-        return False
-    sides = [ast.unparse(node.left), ast.unparse(node.comparators[0])]
-    uses_own_index = any(side in ("self.index", "self.index()") for side in sides)
-    compares_attributes = all(side.startswith("self.") for side in sides)
-    return uses_own_index and not compares_attributes
-
-
-def _find_assigned_variables(statement: Statement) -> set[str]:
-    variables = set(statement.bound_names)
-    for root in statement.nodes:
-        for node in ast.walk(root):
-            if isinstance(node, ast.NamedExpr):
-                variables.add(node.target.id)
-    return variables
-
-
-# -- counting messages
-
-
-def _find_writes_read_by(execution: Execution, cause: Cause) -> list[Write]:
-    return [
-        write
-        for _, write in execution.reads
-        if write is not None and write.execution.current_message is cause
-    ]
-
-
-def _is_count_too_low(test: Execution, cause: Cause) -> bool:
-    """Return whether a message has raised a count, which a condition then finds too low."""
-    writes = _find_writes_read_by(test, cause)
-    if not writes:
-        return False
-    facts = find_facts(test)
-    if not facts:
-        return False
-    fact = facts[-1]  # the decisive one
-    if type(fact.left) is not int or type(fact.right) is not int:
-        return False
-    is_below_threshold = fact.sign in ("<", "<=", "!=") and fact.left <= fact.right
-    return is_below_threshold and any(_has_raised_count(write, fact) for write in writes)
-
-
-def _has_raised_count(write: Write, fact: Fact) -> bool:
-    """Return whether a write has raised the left side of a comparison: a length or a counter."""
-    assert isinstance(fact.node, ast.Compare)
-    if called_name(fact.node.left) == "len":
-        has_removed_entry = write.new is ABSENT or _count_added_entries(write) < 0
-        has_changed_entry = not write.is_attribute and write.has_changed
-        return has_changed_entry and not has_removed_entry
-    is_augmented_assignment = isinstance(write.execution.statement.nodes[0], ast.AugAssign)
-    count = fact.left
-    return bool(is_augmented_assignment and write.old == count - 1 and write.new == count)
-
-
-def _count_added_entries(write: Write) -> int:
-    """Return by how many entries a write has lengthened a collection. This may be negative."""
-    if isinstance(write.old, Collection) and isinstance(write.new, Collection):
-        return write.new.length - write.old.length
-    return 0
-
-
-# -- deferring messages
-
-
-def _has_queued_message(write: Write, cause: Cause) -> bool:
-    """Return whether a write has added a message, or its sender, to a list of the device."""
-    if type(write.owner) not in (list, deque) or write.is_attribute:
-        return False
-    execution = write.execution
-    if _count_added_entries(write) <= 0:
-        return False
-    if not _includes_attribute_change(execution.statement.effects):  # The list is a local one.
-        return False
-
-    entries = list(islice(reversed(write.owner), _MAX_QUEUE_ENTRIES))
-    if any(_get_payload(entry) is cause.message for entry in entries):
-        return True
-    # A list of numbers may contain the sender's by chance, so the statement has to use it too.
-    sender = _get_sender(cause)
-    used_values = [value for _, value in execution.values]
-    return _contains_number(entries, sender) and _contains_number(used_values, sender)
-
-
-def _contains_number(entries: Iterable[Any], number: int) -> bool:
-    """Return whether an entry is a certain integer, or a tuple that ends with it."""
-    payloads = (_get_payload(entry) for entry in entries)
-    return any(type(payload) is int and payload == number for payload in payloads)
-
-
-def _get_payload(entry: Any) -> Any:
-    """Return what an entry of a queue stands for: itself, or the last item of a tuple.
-
-    In a tuple such as ``(time, sender)``, the items before the last only order the queue.
-    """
-    if type(entry) is Collection and entry.kind is tuple:  # the snapshot of a tuple
-        entry = tuple(entry.items)
-    if type(entry) is tuple and entry:
-        return entry[-1]
-    return entry

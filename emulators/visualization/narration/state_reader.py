@@ -3,6 +3,9 @@
 This runs at every step, and takes most of the time of describing a run. So the reader keeps the
 last tree of each device, and reuses every node whose value has not changed. It also limits how much
 of a large or deeply nested value it reads.
+
+The reading is recursive. `_read_value` makes a leaf, or hands a value with parts to
+`_read_composite`, which lists its entries and reads each of them as a value again.
 """
 
 from __future__ import annotations
@@ -11,9 +14,9 @@ import contextlib
 import operator
 import queue
 from collections import Counter, deque
-from collections.abc import Callable, Collection, Iterable, Mapping, Reversible, Sequence
+from collections.abc import Collection, Iterable, Mapping, Reversible, Sequence
 from enum import Enum
-from functools import cache, partial
+from functools import partial
 from itertools import islice
 from types import (
     BuiltinFunctionType,
@@ -101,8 +104,8 @@ class DeviceStateReader:
     def __init__(self) -> None:
         self.hidden_attributes: Collection[str] = ()
         """The names of the devices' attributes that are left out."""
-        self._get_node_kind: Callable[[type], str] = cache(_choose_node_kind)
-        self._get_own_attributes: Callable[[type], OwnAttributes] = cache(OwnAttributes)
+        self._kind_by_class: dict[type, str] = {}
+        self._own_attributes_by_class: dict[type, OwnAttributes] = {}
         self._last_state_by_device_id: dict[int, StateNode] = {}
         self._ancestor_ids: list[int] = []
         """The values that contain the one being read, to detect cycles."""
@@ -112,7 +115,7 @@ class DeviceStateReader:
     def read(self, device: object, stacks: FramesByTask) -> StateNode:
         """Return the state of a device. If nothing has changed, it is the same node as before."""
         previous = self._last_state_by_device_id.get(id(device), EMPTY_STATE)
-        attributes = self._get_own_attributes(type(device)).of(device)
+        attributes = self._read_attributes(device)
         if self.hidden_attributes:
             attributes = {
                 name: value
@@ -137,6 +140,13 @@ class DeviceStateReader:
         state = make_root_node(parts)
         self._last_state_by_device_id[id(device)] = state
         return state
+
+    def _read_attributes(self, instance: object) -> dict[str, Any]:
+        """Return the attributes of an object, without those that belong to the framework."""
+        cls = type(instance)
+        if cls not in self._own_attributes_by_class:
+            self._own_attributes_by_class[cls] = OwnAttributes(cls)
+        return self._own_attributes_by_class[cls].of(instance)
 
     def _read_call(self, call: _RunningCall, previous: StateNode) -> StateNode:
         variables = call.variables
@@ -192,6 +202,11 @@ class DeviceStateReader:
             previous = EMPTY_STATE
         return self._read_composite(name, value, depth, budget, previous)
 
+    def _get_node_kind(self, cls: type) -> str:
+        if cls not in self._kind_by_class:
+            self._kind_by_class[cls] = _choose_node_kind(cls)
+        return self._kind_by_class[cls]
+
     def _refer_to_attribute(
         self, name: Any, value: Any, depth: int, previous: StateNode
     ) -> StateNode:
@@ -208,6 +223,7 @@ class DeviceStateReader:
     def _read_composite(
         self, name: Any, value: Any, depth: int, budget: int, previous: StateNode
     ) -> StateNode:
+        """Return the node of a collection, an object or a message, together with its parts."""
         value_type = type(value)
         kind = self._get_node_kind(value_type)
         size, keys, values = self._list_entries(kind, value, limit=min(budget, _MAX_ENTRIES))
@@ -246,11 +262,9 @@ class DeviceStateReader:
         if kind == RECORD:
             return len(value), value._fields, list(value)
         if kind not in COLLECTION_KINDS:
-            attributes = self._get_own_attributes(type(value)).of(value)
+            attributes = self._read_attributes(value)
             if kind == MESSAGE:
-                fields = vars(value)  # Reading its properties could run code of the program.
-                route = {"source": fields.get("_source"), "destination": fields.get("_destination")}
-                attributes = route | attributes
+                attributes = _read_route(value) | attributes
             names = list(islice(attributes, _MAX_ENTRIES))
             return len(attributes), names, list(islice(attributes.values(), _MAX_ENTRIES))
 
@@ -351,6 +365,7 @@ def _is_queue_class(cls: type) -> bool:
 
 
 def _inherits_foreign_repr(cls: type) -> bool:
+    """Return whether a base class from outside the engine, other than `object`, has a `repr`."""
     return any(
         base is not object and "__repr__" in vars(base) and author_of(base) != ENGINE_AUTHOR
         for base in cls.__mro__
@@ -358,6 +373,12 @@ def _inherits_foreign_repr(cls: type) -> bool:
 
 
 # -- the entries of a value
+
+
+def _read_route(message: MessageStub) -> dict[str, Any]:
+    """Return the sender and the destination of a message, without running any of its code."""
+    fields = vars(message)
+    return {"source": fields.get("_source"), "destination": fields.get("_destination")}
 
 
 def _take_last(entries: Reversible[Any], size: int, limit: int) -> list[Any]:

@@ -270,6 +270,7 @@ class WhyNavigator(QObject):
         return not self._is_run_at_step_of(answer)
 
     def _explain_failure_if_due(self) -> None:
+        """Ask why the run has failed if it has stopped there, and nothing else is being asked."""
         snapshot = self._session.snapshot
         if snapshot is None or not snapshot.step.is_focused or self._session.is_running:
             return

@@ -292,6 +292,7 @@ class MainArea(QSplitter):
 
     @property
     def _wants_side(self) -> bool:
+        """Whether the side pane should be shown now, by the user's choice or else by default."""
         context = self._side_context
         if context in self._side_choices:
             return self._side_choices[context]
@@ -304,6 +305,7 @@ class MainArea(QSplitter):
 
     @property
     def _side_context(self) -> _SideContext:
+        """The current situation, as far as it matters for showing the side pane."""
         if self._has_unexplained_exception and not self._spacetime.is_comparing:
             return _SideContext.AT_EXCEPTION
         if self._is_short_of_space:

@@ -90,6 +90,7 @@ class TimelineRow(QWidget):
         self._show_step_number(position)
 
     def _show_progress(self, position: int) -> None:
+        """Show how far a long jump has come, unless the user is holding the knob."""
         if self.slider.isSliderDown():
             return
         with QSignalBlocker(self.slider):
@@ -98,19 +99,24 @@ class TimelineRow(QWidget):
         self._show_step_number(position)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
+        """Show the new step, but leave the knob alone while the user is holding it."""
         if not self.slider.isSliderDown():
-            story = self.session.story
-            first_step = 0 if story is None else story.steps[0].number
-            with QSignalBlocker(self.slider):
-                self.slider.setRange(first_step, _find_last_known_step(snapshot))
-                self.slider.setValue(snapshot.position)
-            self._slider_includes_end = snapshot.end == self.slider.maximum()
-            self.slider.is_complete = self._slider_includes_end or story is not None
+            self._update_slider(snapshot)
             self._show_step_number(snapshot.position)
         # The minimum width keeps the slider from changing its length with every step.
         self.clock.setMinimumWidth(self.fontMetrics().horizontalAdvance("round 000"))
         self.clock.setText(get_clock_text(snapshot.step))
         self.slider.update()
+
+    def _update_slider(self, snapshot: Snapshot) -> None:
+        """Let the slider span the known steps, and put its knob on the current one."""
+        story = self.session.story
+        first_step = 0 if story is None else story.steps[0].number
+        with QSignalBlocker(self.slider):
+            self.slider.setRange(first_step, _find_last_known_step(snapshot))
+            self.slider.setValue(snapshot.position)
+        self._slider_includes_end = snapshot.end == self.slider.maximum()
+        self.slider.is_complete = self._slider_includes_end or story is not None
 
     def _show_step_number(self, position: int) -> None:
         """Show "step 4", or "step 4 of 9" if the run has ended or is known to go further."""
@@ -199,10 +205,21 @@ class Timeline(QSlider):
         return self._labels
 
     def _update_pins(self) -> None:
+        """Compute the pins and place their labels, unless nothing that affects them has changed."""
         snapshot = self._session.snapshot
         if snapshot is None:
             return
         last_step = self._last_revealed_step
+        layout_key = self._compute_layout_key(snapshot, last_step)
+        if layout_key == self._layout_key:
+            return
+        self._layout_key = layout_key
+        self._pins = list_bookmark_pins(snapshot, shows_future=last_step > snapshot.position)
+        self._pins += list_landmark_pins(snapshot, last_step, self._session.names)
+        self._labels = self._place_labels()
+
+    def _compute_layout_key(self, snapshot: Snapshot, last_step: int) -> object:
+        """Return everything about the run and the view that affects the pins and their labels."""
         run_key = (snapshot.captions, snapshot.caption, snapshot.is_answered, snapshot.landmarks)
         past_count = sum(landmark.step <= snapshot.position for landmark in snapshot.landmarks)
         view_key = (
@@ -213,12 +230,7 @@ class Timeline(QSlider):
             self.width(),
             self.font(),
         )
-        if (run_key, view_key) == self._layout_key:
-            return
-        self._layout_key = (run_key, view_key)
-        self._pins = list_bookmark_pins(snapshot, shows_future=last_step > snapshot.position)
-        self._pins += list_landmark_pins(snapshot, last_step, self._session.names)
-        self._labels = self._place_labels()
+        return run_key, view_key
 
     def _place_labels(self) -> list[SliderLabel]:
         """Choose and position the labels of the pins. If not all fit, the important ones win."""
