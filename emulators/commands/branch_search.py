@@ -101,6 +101,7 @@ class BranchAnswer:
 
 
 def _describe_checks(answer: ExploreAnswer) -> str:
+    """Return which properties were checked and which were not, in a line for a small banner."""
     checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
     unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
     line = f"Checked: {_format_property_names(checked)}."
@@ -110,6 +111,7 @@ def _describe_checks(answer: ExploreAnswer) -> str:
 
 
 def _format_property_names(names: list[str]) -> str:
+    """List a few properties by name. If there are none or many, give only their number."""
     if 0 < len(names) <= _MAX_NAMED_PROPERTIES:
         return listed(names)
     return count_properties(len(names))

@@ -130,21 +130,7 @@ class _GradingSession:
         self._listener = listener
         self._hand_ins = class_input.download.hand_ins
         self._written_files = class_input.written_files
-        self._failed_records: dict[str, GradingRecord] = {}
-        """The records, by name, that are not stored because the machine or the grader failed."""
-
-        decisions = class_input.decisions.students
-        chosen_files = {name: decision.file for name, decision in decisions.items()}
-        self.store = ClassGrader(
-            request.lecture,
-            request.download,
-            class_input.paths.results,
-            request.seeds,
-            request.limits,
-            request.template,
-            chosen_files,
-            class_input.instructor_files,
-        )
+        self.store = _open_result_store(request, class_input)
         self.history = GradeHistory(class_input.paths, self.store, class_input.cases)
 
     def grade_all(self) -> list[Grade]:
@@ -152,11 +138,11 @@ class _GradingSession:
         pending_hand_ins, result_paths = self._find_pending_work()
         self.history.save()
         with self._written_files.replacing(*result_paths):
-            self._grade_pending(pending_hand_ins)
+            failed_records = self._grade_pending(pending_hand_ins)
 
         overview = ClassOverview(self._request.lecture, self._input.cases)
         grades = [
-            self._publish_grade(hand_in, overview)
+            self._publish_grade(hand_in, failed_records, overview)
             for hand_in in with_progress("Writing reports", self._hand_ins)
         ]
         with self._written_files.replacing(self._input.paths.overview):
@@ -192,18 +178,23 @@ class _GradingSession:
         ):
             self.store.forget(job)
 
-    def _grade_pending(self, hand_ins: Sequence[HandIn]) -> None:
+    def _grade_pending(self, hand_ins: Sequence[HandIn]) -> dict[str, GradingRecord]:
+        """Grade submissions and store their results.
+
+        If the machine or the grader fails, the record is not stored. Return those records by name.
+        """
         cluster = self._request.cluster or ""
         core_count = available_cores()
         # More processes than cores would only wait for their turn.
         process_count = min(self._request.jobs or core_count, core_count, len(hand_ins))
         self._listener.announce(self._format_announcement(len(hand_ins), process_count))
         if not hand_ins:
-            return
+            return {}
         if not cluster:
             self._input.show(describe_weak_isolation(find_strongest_isolation()))
 
         jobs = (self.store.create_job(hand_in) for hand_in in hand_ins)
+        failed_records = {}
         with (
             contextlib.closing(self.store.grade_and_store(jobs, process_count, cluster)) as records,
             Progress("Grading", len(hand_ins), "submissions") as progress,
@@ -213,7 +204,8 @@ class _GradingSession:
                 if has_suite_load_error(record):
                     raise UsageError(record.trouble)  # Every other submission would fail too.
                 if record.trouble:
-                    self._failed_records[record.name] = record
+                    failed_records[record.name] = record
+        return failed_records
 
     def _format_announcement(self, pending_count: int, process_count: int) -> str:
         request = self._request
@@ -228,10 +220,14 @@ class _GradingSession:
             parts.append(f"{process_count} at a time")
         return ", ".join(parts)
 
-    def _publish_grade(self, hand_in: HandIn, overview: ClassOverview) -> Grade:
+    def _publish_grade(
+        self, hand_in: HandIn, failed_records: dict[str, GradingRecord], overview: ClassOverview
+    ) -> Grade:
         """Compute a student's grade, write their page, add them to the overview, and return it."""
         job = self.store.create_job(hand_in)
-        record = self._get_record(job)
+        record = failed_records.get(job.entry.name)
+        if record is None:
+            record = self._load_record(job)
         report = self.store.build_report(record, self._input.cases)
         decision = self._input.decisions.students.get(hand_in.student.submission)
         grade = compute_grade(hand_in.student, record, report, decision)
@@ -249,21 +245,34 @@ class _GradingSession:
         overview.add(grade, report, _get_graded_source(job, record), link)
         return grade
 
-    def _get_record(self, job: GradingJob) -> GradingRecord:
-        """Return the result of a submission after grading, or a record of why it has none."""
-        name = job.entry.name
-        if name in self._failed_records:
-            return self._failed_records[name]
+    def _load_record(self, job: GradingJob) -> GradingRecord:
+        """Return the stored result of a graded submission, or a record of why it has none."""
         if record := self.store.load_result(job):
             return record
         # A stored result is valid only for the files that were graded.
         return GradingRecord(
-            name,
+            job.entry.name,
             digest="",
             lecture=job.lecture,
             wall="",
             trouble="its files changed during grading",
         )
+
+
+def _open_result_store(request: ClassRequest, class_input: ClassInput) -> ClassGrader:
+    """Return the object that grades the class's submissions and stores their results on disk."""
+    decisions = class_input.decisions.students
+    chosen_files = {name: decision.file for name, decision in decisions.items()}
+    return ClassGrader(
+        request.lecture,
+        request.download,
+        class_input.paths.results,
+        request.seeds,
+        request.limits,
+        request.template,
+        chosen_files,
+        class_input.instructor_files,
+    )
 
 
 def _get_graded_source(job: GradingJob, record: GradingRecord) -> bytes:

@@ -24,7 +24,7 @@ from emulators.experiments.execution import ExecutionOptions, run_experiment
 from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
 from emulators.experiments.plan import ExperimentPlan, distinct
-from emulators.experiments.results import ExperimentResults
+from emulators.experiments.results import BadRun, ExperimentResults
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
@@ -51,6 +51,7 @@ class SweepResult(Experiment, CommandResult):
             self.status = EXIT_INTERRUPTED
 
     def _describe_theory(self) -> str:
+        """Return a sentence for each curve about whose growth the lecture makes a prediction."""
         default_name = self.results.rows[0].point.config.algorithm
         has_several_measures = len(self.results.measures) > 1
         sentences = []
@@ -81,6 +82,7 @@ class SweepResult(Experiment, CommandResult):
 
 
 def _summarize(results: ExperimentResults) -> str:
+    """Return one line with the number of runs and everything that went wrong in them."""
     run_count = len(results.rows) * len(results.plan.seeds)
     parts = [f"Measured {run_count:,} runs"]
     if failed_count := sum(row.failed_count for row in results.rows):
@@ -98,15 +100,17 @@ def _build_table(results: ExperimentResults) -> Table:
     headings, *cells_by_row = report.table_cells(results)
     rows = []
     for cells, row in zip(cells_by_row, results.rows, strict=False):
-        request = None
-        bad_run = next(iter(row.bad_runs), None)
-        if bad_run is not None:
-            config = bad_run.point.config
-            options = dict(bad_run.point.run_options)
-            options.update(seed=bad_run.seed, checks=config.checks, load=config.load)
-            request = RunRequest(**options)
+        first_bad_run = next(iter(row.bad_runs), None)
+        request = None if first_bad_run is None else _build_repeat_request(first_bad_run)
         rows.append(Row(cells, BAD if row.is_bad else OPEN, request))
     return Table(headings, rows)
+
+
+def _build_repeat_request(run: BadRun) -> RunRequest:
+    """Return the request for `run` that repeats one run of a sweep."""
+    config = run.point.config
+    options = dict(run.point.run_options, seed=run.seed, checks=config.checks, load=config.load)
+    return RunRequest(**options)
 
 
 class NothingMeasured(KeyboardInterrupt):
@@ -146,6 +150,27 @@ def sweep(
         return SweepResult(results, should_fit)
 
 
+def write_files(request: SweepRequest, result: SweepResult) -> None:
+    """Write the JSON file, the CSV file and the figures that a request asks for."""
+    if request.json is not None:
+        result.save(request.json, "json")
+    if request.csv is not None:
+        result.save(request.csv, "csv")
+    for path in request.plot:
+        if result.results.curves:
+            result.save(path)
+        else:
+            warn(f"{path} was not written, because no run produced a value")
+
+
+def describe_interruption(results: ExperimentResults) -> str:
+    """Say how far an interrupted experiment has come, and whether it can be resumed."""
+    text = f"Interrupted after {len(results.rows):,} of {len(results.plan.points):,} rows"
+    if results.is_resumable:
+        text += "; the same command resumes"
+    return text
+
+
 def _raise_keyboard_interrupt(signal_number: int, frame: object) -> NoReturn:
     raise KeyboardInterrupt
 
@@ -169,24 +194,3 @@ def _try_install_curve_fitting() -> bool:
         warn(f"no growth rate was fitted: {error}")
         return False
     return True
-
-
-def write_files(request: SweepRequest, result: SweepResult) -> None:
-    """Write the JSON file, the CSV file and the figures that a request asks for."""
-    if request.json is not None:
-        result.save(request.json, "json")
-    if request.csv is not None:
-        result.save(request.csv, "csv")
-    for path in request.plot:
-        if result.results.curves:
-            result.save(path)
-        else:
-            warn(f"{path} was not written, because no run produced a value")
-
-
-def describe_interruption(results: ExperimentResults) -> str:
-    """Say how far an interrupted experiment has come, and whether it can be resumed."""
-    text = f"Interrupted after {len(results.rows):,} of {len(results.plan.points):,} rows"
-    if results.is_resumable:
-        text += "; the same command resumes"
-    return text

@@ -30,6 +30,7 @@ _CONVERTERS_WITHOUT_RANGES = (None, values.scenario, values.path, values.python_
 
 
 def _parse_names(value: object) -> tuple[str, ...]:
+    """Convert a comma-separated text, or a sequence of such texts, to a tuple of names."""
     names = values.ensure_list(value)
     text = ",".join(str(name) for name in names)
     return tuple(text.split(","))

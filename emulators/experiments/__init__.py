@@ -3,9 +3,9 @@
 Start with `plan`, which defines what is run, and `execution`, which runs it. The data then flows
 through these modules:
 
-1. `sampler` performs one run, and reads its `measures` with the help of `meters`. `jobs` does that
-   in worker processes, and `journal` saves finished runs so that an interrupted experiment can
-   resume.
+1. `sampler` performs one run, and reads its `measures` with the help of `meters` and
+   `device_numbers`. `jobs` does that in worker processes, and `journal` saves finished runs so that
+   an interrupted experiment can resume.
 2. `results` groups the samples into rows and curves, and `summary` computes confidence intervals.
 3. `findings` compares each curve with the cost that the lecture declares, and asks `fit` for its
    growth rate. The statistics are in `noisy_means`, the candidate curves in `growth_curves`, and

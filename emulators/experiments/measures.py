@@ -7,28 +7,27 @@ of one message class (``messages.Vote``), an aggregate over the devices (``max:t
 
 from __future__ import annotations
 
-import contextlib
 import math
 import statistics
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from decimal import Decimal
+from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from numbers import Real
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.base.errors import Unresponsive
 from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
-from emulators.course.declaration import Measure, MeasuredRun, Picture
+from emulators.course.declaration import Measure, MeasuredRun
 from emulators.course.layout import LectureLayout
 from emulators.events.model import Trace
+from emulators.experiments.device_numbers import (
+    as_finite_number,
+    as_number,
+    read_device_numbers,
+    read_public_number,
+)
 from emulators.experiments.meters import CausalChainMeter, EntryCostMeter, RequestMeter
 from emulators.inspection.attributes import has_static_attribute
-from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
-from emulators.properties.guarded_calls import interrupt_endless_loop
-from emulators.simulation.read_only import only_reading
-from emulators.visualization.annotations import get_kind, parse_annotations
 
 if TYPE_CHECKING:
     from emulators.events.statistics import Statistics
@@ -223,10 +222,7 @@ class MeasureReader:
             if name in self._message_class_names():
                 return self.totals.by_type().get(name, 0)
 
-        values = []
-        if measure not in _NEVER_SHADOWED:
-            attributes = (read_public_number(device, name) for device in self._devices)
-            values = [number for number in attributes if number is not None]
+        values = [] if measure in _NEVER_SHADOWED else self._read_public_attribute(name)
         bare_name = name.lstrip("_")
         if not values:
             if measure in self._lecture_measures:
@@ -241,16 +237,26 @@ class MeasureReader:
         if not values or aggregate not in _AGGREGATES:
             self.unknown_measures.append(measure)
             return None
+        if warning := self._describe_left_out_devices(bare_name, aggregate, len(values)):
+            self.warnings[measure] = warning
+        return _aggregate(_AGGREGATES[aggregate], values)
 
+    def _read_public_attribute(self, name: str) -> list[float]:
+        """Return the values of a public attribute from those devices where it is a number."""
+        numbers = (read_public_number(device, name) for device in self._devices)
+        return [number for number in numbers if number is not None]
+
+    def _describe_left_out_devices(self, name: str, aggregate: str, value_count: int) -> str | None:
+        """Return a warning if an aggregate misleads because some devices have given no value."""
         devices_with_attribute = sum(
-            has_static_attribute(device, bare_name) or has_static_attribute(device, f"_{bare_name}")
+            has_static_attribute(device, name) or has_static_attribute(device, f"_{name}")
             for device in self._devices
         )
-        if devices_with_attribute > len(values):
-            self.warnings[measure] = "leaves out devices whose value is not a number"
-        elif aggregate != "sum" and len(values) < len(self._devices):
-            self.warnings[measure] = "leaves out devices that have no such number"
-        return _aggregate(_AGGREGATES[aggregate], values)
+        if value_count < devices_with_attribute:
+            return "leaves out devices whose value is not a number"
+        if aggregate != "sum" and value_count < len(self._devices):
+            return "leaves out devices that have no such number"
+        return None
 
     @cached_property
     def _devices(self) -> list[Any]:
@@ -306,83 +312,3 @@ def _aggregate(combine: Callable[[Sequence[float]], float], numbers: Sequence[fl
         return combine(numbers)
     except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
         return math.nan
-
-
-# Numbers that a device has after a run
-
-
-def as_number(value: object) -> float | None:
-    """Convert a value to a float, which may be infinite. Return None if it is not a number."""
-    if not isinstance(value, (Real, Decimal)):
-        return None
-    try:
-        return float(value)
-    except OverflowError:
-        return -math.inf if value < 0 else math.inf
-
-
-def as_finite_number(value: object) -> float | None:
-    """Convert a value to a float. Return None if it is not a finite number."""
-    number = as_number(value)
-    return number if number is not None and math.isfinite(number) else None
-
-
-def read_public_number(device: object, name: str) -> float | None:
-    """Return a public attribute or property of a device, or None if it is not a readable number."""
-    if not name.startswith("_") and has_static_attribute(device, name):
-        with _guarded_read(device):
-            return as_number(getattr(device, name))
-    return None
-
-
-def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
-    """Return the numbers in a device's annotations and attributes, by measure name.
-
-    Attribute names lose their leading underscores, and spaces become underscores. An attribute
-    takes precedence over an annotation of the same name.
-    """
-    values: dict[str, object] = {}
-    # Both the lecture's picture and the device's own class can annotate a device.
-    for get_appearance in (picture.marks, type(device).appearance):
-        if get_appearance:
-            with _guarded_read(device):
-                values |= _annotation_values(get_appearance(device) or {})
-    attributes = OwnAttributes(type(device)).of(device)
-    for name, value in sorted(attributes.items()):
-        if as_number(value) is not None:
-            values[name.lstrip("_")] = value
-
-    numbers = {}
-    for name, value in values.items():
-        number = as_number(value)
-        if number is not None:
-            numbers[name.replace(" ", "_")] = number
-    return numbers
-
-
-def _annotation_values(appearance: Any) -> dict[str, object]:
-    """Return the ``values`` of an appearance, and the numbers of its other annotations, by name.
-
-    Each kind decides what its number is. For example, pips that show "2 of 5" count as 2.
-    """
-    declared_values = appearance.get("values") or {}
-    values = {str(name): value for name, value in declared_values.items()}
-    for mark in parse_annotations(appearance):
-        number = get_kind(mark).measure(mark)
-        if number is not None:
-            values[mark.name] = number
-    return values
-
-
-@contextlib.contextmanager
-def _guarded_read(device: object) -> Iterator[None]:
-    """Run student code that reads a device, and skip the rest of the block if it fails or hangs.
-
-    The error is not reported here, because an ordinary run of the program shows it.
-    """
-    with (
-        contextlib.suppress(Exception, Unresponsive, SystemExit),
-        interrupt_endless_loop(),
-        only_reading(device),
-    ):
-        yield

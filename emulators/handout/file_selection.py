@@ -120,10 +120,7 @@ class FileSelection:
                 self.warnings.append(f"{name} is data of {lecture}, but is never handed out")
             else:
                 self._add_file(name, file)
-        try:
-            load_captioned_run(lecture)
-        except UsageError as error:
-            self.warnings.append(f"students cannot watch {lecture}: {error}")
+        self._check_captioned_run(number)
 
     def add_data_of_suites(self) -> None:
         """Add the data files beside the course's own suites, for a grader's copy.
@@ -188,6 +185,14 @@ class FileSelection:
             files += [package / f"{module_path}.py", package / f"{module_path}/__init__.py"]
         return files
 
+    def _check_captioned_run(self, number: int) -> None:
+        """Add a warning if the command `watch` would fail for a lecture."""
+        lecture = self._course[number]
+        try:
+            load_captioned_run(lecture)
+        except UsageError as error:
+            self.warnings.append(f"students cannot watch {lecture}: {error}")
+
     # -- a file and its dependencies
 
     def _add_file(self, name: str, file: Path) -> None:
@@ -205,11 +210,7 @@ class FileSelection:
         self.sources[name] = file
 
         if name.startswith("exercises/"):
-            # Work that was begun on an earlier edition of a template is compared with that edition.
-            template = name.removeprefix("exercises/")
-            editions = editions_for_updates(template, self._course.roots)
-            if editions is not None:
-                self.contents[editions_file_name(template)] = editions
+            self._add_released_editions(name.removeprefix("exercises/"))
         if name.endswith(".py"):
             for module in imports_of(name, content, file, self.roots):
                 self._add_imported_module(module, importer=name)
@@ -247,6 +248,12 @@ class FileSelection:
             # If the command `new` has written the text, its links need to be adapted.
             return with_links_to_modules(file.read_bytes())
         return file.read_bytes()
+
+    def _add_released_editions(self, template: str) -> None:
+        """Add the earlier editions of a template, for comparing work that was begun on them."""
+        editions = editions_for_updates(template, self._course.roots)
+        if editions is not None:
+            self.contents[editions_file_name(template)] = editions
 
     def _add_imported_module(self, module: ImportedFile, importer: str) -> None:
         """Add a module that the file `importer` imports. Raises `UsageError` for a solution."""
@@ -293,11 +300,19 @@ class FileSelection:
             provided_page = Path(PROVIDED_COURSE_DIR, path)
             if path.startswith("docs/reference/") and os.path.isfile(provided_page):
                 self._add_file(path, provided_page)
-            elif page := manual.forwarding_page(path):
-                is_user_defined = os.path.exists(self.locate(path)) and not provided_page.exists()
-                if not is_user_defined:
-                    self.contents[path] = page.encode()
-                    self._add_linked_pages(path)
+            else:
+                self._add_forwarding_page(path)
+
+    def _add_forwarding_page(self, path: str) -> None:
+        """If a page of the manual has moved, add one that leads on, and the pages that it names."""
+        page = manual.forwarding_page(path)
+        if not page:
+            return
+        provided_page = Path(PROVIDED_COURSE_DIR, path)
+        is_user_defined = os.path.exists(self.locate(path)) and not provided_page.exists()
+        if not is_user_defined:
+            self.contents[path] = page.encode()
+            self._add_linked_pages(path)
 
 
 def _list_secret_paths(course: Course) -> Iterator[Path]:

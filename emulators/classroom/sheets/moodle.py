@@ -112,7 +112,12 @@ class _Worksheet:
         return bool(_COLUMNS_AFTER_LIMIT.fullmatch(letters))
 
     def build_layout(self) -> SheetLayout:
-        """Work out what each column is for."""
+        """Work out what each column is for.
+
+        A worksheet has, from left to right: the identifier, the user fields such as the name, the
+        grade, its limit (a maximum or a scale), whether the grade can be changed, dates, and
+        comments. The reserved columns are those that must never be filled.
+        """
         maximum, scale_steps = self._read_limit()
         grade_columns = self._find_grade_columns()
         last_known_column = self._limit or self._identifier
@@ -162,6 +167,7 @@ class _Worksheet:
         return grade_columns
 
     def _find_user_fields(self, later_columns: Sequence[SheetColumn]) -> Sequence[SheetColumn]:
+        """Return the columns between the identifier and the first of `later_columns`."""
         if not later_columns:
             return []
         return self._columns[self._identifier.index + 1 : later_columns[0].index]

@@ -56,7 +56,7 @@ from emulators.inspection.syntax_trees import first_line
 UNTOUCHED = "still as in the template"
 
 
-# -- functions
+# -- Is a function provided code?
 
 
 class UnchangedCode:
@@ -125,7 +125,7 @@ def _fingerprint_functions(source: str | bytes) -> list[tuple[range, str]]:
     return functions
 
 
-# -- classes
+# -- Is a class unchanged, or a mere copy?
 
 
 def is_unchanged_class(file: Path, name: str, template: Path | None = None) -> bool:
@@ -166,7 +166,7 @@ def has_provided_mistake(file: Path, name: str) -> bool:
         return False
     for method in methods_of(definition):
         fingerprints = earlier.mistaken.get(f"{name}.{method.name}", "").split()
-        if _has_structure(method, definition, fingerprints):
+        if fingerprints and structural_fingerprint(method, made=definition) in fingerprints:
             return True
     return False
 
@@ -246,26 +246,22 @@ def _matches_provided_class(
 ) -> bool:
     """Return whether a class has the same structure as any version that was provided.
 
-    `original` is the class in the current template, or None if it has none. With `copy_of`, the
-    class is compared with the versions of the class of that name.
+    `original` is the class in the current template, or None if it has none. `earlier.given` has the
+    space-separated fingerprints of its earlier versions. With `copy_of`, the class is compared as
+    if it had that name instead of its own.
     """
     fingerprints = earlier.given.get(copy_of or definition.name, "").split()
     if original is not None:
-        fingerprints.append(structural_fingerprint(original, original))
-    return _has_structure(definition, definition, fingerprints, copy_of)
+        fingerprints.append(_fingerprint_class(original))
+    return bool(fingerprints) and _fingerprint_class(definition, name=copy_of) in fingerprints
 
 
-def _has_structure(
-    part: ast.AST, owner: ast.ClassDef, fingerprints: list[str], name: str = ""
-) -> bool:
-    """Return whether the class `owner`, or a part of it, has one of these structural fingerprints.
-
-    If a `name` is given, the part is compared as if it had that name.
-    """
-    return bool(fingerprints) and structural_fingerprint(part, owner, name=name) in fingerprints
+def _fingerprint_class(definition: ast.ClassDef, name: str = "") -> str:
+    """Return the structural fingerprint of a whole class, under another `name` if one is given."""
+    return structural_fingerprint(part=definition, made=definition, name=name)
 
 
-# -- unfinished tasks
+# -- Is a task unfinished?
 
 
 def open_parts(
@@ -352,11 +348,16 @@ def _describe_if_unfinished(
 
 
 def _is_untouched_stub(name: str, definition: ast.AST, earlier: EarlierTemplates) -> bool:
-    """Return whether a class or method is still the stub that an earlier template provided."""
+    """Return whether a class or method is still the stub that an earlier template provided.
+
+    `earlier.left_open` has the space-separated fingerprints of these stubs, by name.
+    """
     fingerprints = earlier.left_open.get(name, "").split()
+    if not fingerprints:
+        return False
     if isinstance(definition, ast.ClassDef):
-        return _has_structure(definition, definition, fingerprints)
-    return bool(fingerprints) and loose_fingerprint(definition) in fingerprints
+        return _fingerprint_class(definition) in fingerprints
+    return loose_fingerprint(definition) in fingerprints
 
 
 @lru_cache(maxsize=1024)
@@ -368,6 +369,7 @@ def _calls_todo(function: ast.AST) -> bool:
 
 
 def _is_empty_function(node: ast.AST) -> bool:
+    """Return whether a node is a function that does nothing except perhaps print."""
     if not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
         return False
     return all(is_noop_or_print(statement) for statement in node.body)

@@ -4,7 +4,7 @@ Start with `search`, which looks for every kind of omission. Each of these modul
 into steps of the explanation:
 
 - `early_returns`: a device returned while others still needed it. `return_reasons` finds the lines
-  that made it return.
+  that made it return, and `unfinished_work` says what it had left to do.
 - `dropped_messages`: a device received a message and did nothing with it.
 - `early_reads`: a device looked for a message before it could have arrived.
 - `unsent_messages`: a message was never sent, or was sent to its own sender.

@@ -223,6 +223,7 @@ class _FileRewriter(ExpressionRewriter):
         return block
 
     def _list_statements_since(self, first_number: int) -> list[Statement]:
+        """Return the statements from a number on, apart from those of nested functions."""
         statements = self._function.statements[first_number:]
         return [statement for statement in statements if statement.function is self._function]
 

@@ -561,6 +561,11 @@ class Tracer(TraceHistory, Observer):
     def _make_change(
         self, old: Any, new: Any, execution: Execution | None, thread: TracedThread | None
     ) -> ValueChange:
+        """Return the record of a watched value's change from `old` to `new`.
+
+        The change is attributed to `execution`. Without an execution it is attributed to `thread`,
+        which defaults to the running thread.
+        """
         clock = len(self.executions)
         if execution is not None:
             return ValueChange(clock, old, new, execution.cause, execution.step, execution)

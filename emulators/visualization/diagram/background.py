@@ -73,6 +73,7 @@ def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
 
 
 def _list_lane_rows(visible: VisibleEvents, column: int) -> list[int]:
+    """Return the visible rows of a column whose events are drawn on a lane."""
     history = visible.history
     rows = set(visible.rows).intersection(history.columns.rows_by_column[column])
     events = history.rows

@@ -43,6 +43,8 @@ _MIN_SPACING_FOR_LARGE_NAMES = 2
 
 _STRIP_SIDE_MARGIN = 0.4
 _STRIP_TEXT_MARGIN = 1
+_GAP_ABOVE_STRIP = 0.25
+_RAISED_STRIP_TOP = 0.05
 _STRIP_PADDING = 0.4
 """How much higher the strip's box is than its text."""
 _STRIP_EXTRA_HEIGHT = 1
@@ -124,18 +126,20 @@ class Grid:
             self.axis = FittedAxis(history, fitted_rows, extent)
 
     def _put_strip_at_bottom(self, text: str) -> None:
+        """Wrap the text of the strip, and reserve room for it below the lanes."""
         self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=3)
         if self.strip:
             reserved_height = LABEL_LINE_HEIGHT * len(self.strip) + _STRIP_EXTRA_HEIGHT
         else:
             reserved_height = _BOTTOM_MARGIN
         self.bottom = self.height - reserved_height
-        self.strip_box = self._compute_strip_box(top=self.bottom + 0.25)
+        self.strip_box = self._compute_strip_box(top=self.bottom + _GAP_ABOVE_STRIP)
 
     def _put_strip_over_headings(self, text: str) -> None:
+        """Shorten the strip to one line, and let it take the place of the column headings."""
         self.strip = wrap_lines(text, self.width - 2 * _STRIP_TEXT_MARGIN, most=1)
         self.bottom = self.height - _BOTTOM_MARGIN
-        self.strip_box = self._compute_strip_box(top=0.05)
+        self.strip_box = self._compute_strip_box(top=_RAISED_STRIP_TOP)
 
     def _compute_strip_box(self, top: float) -> Box:
         width = self.width - 2 * _STRIP_SIDE_MARGIN

@@ -220,6 +220,7 @@ def _prepare_views(step: Step) -> tuple[DeviceView, ...]:
 
 
 def _collect_logs(views: Iterable[DeviceView]) -> dict[str, tuple[Mark, ...]]:
+    """Group the logs, queues and sets of all devices by their names."""
     annotations_by_name: dict[str, list[Mark]] = {}
     for view in views:
         for annotation in view.marks:
@@ -380,6 +381,7 @@ def _build_face(
 
 
 def _is_drawn_as_arrow(annotation: Mark, owner: int) -> bool:
+    """Return whether an annotation is a pointer, unless it points only at its own device."""
     return annotation.kind == "points" and annotation.numbers != (owner,)
 
 

@@ -4,7 +4,7 @@ Start with `session`, which all views observe. It lives in the window's thread, 
 `playback`, `typed_commands` and `why_navigation`.
 
 The session sends requests to `run_thread`, the only thread that touches the run. There,
-`run_controller` and `navigation` carry them out, helped by `answers`, `bookmarking` and
-`comparison`. Then `snapshot_maker` builds the next `snapshot` for the views. For a stored story,
-`story_player` takes the place of that thread.
+`run_controller` and `navigation` carry them out, helped by `answers`, `bookmarking`, `comparison`,
+`conditions` and `exploration`. Then `snapshot_maker` builds the next `snapshot` for the views. For
+a stored story, `story_player` takes the place of that thread.
 """

@@ -24,9 +24,11 @@ from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
 from emulators.simulation.call_stacks import frame_of_thread
-from emulators.window.model.answers import answer_question, explore_from_here, offer_conditions
+from emulators.window.model.answers import answer_question
 from emulators.window.model.bookmarking import BookmarkController
 from emulators.window.model.comparison import avoid_violation, compare_branches
+from emulators.window.model.conditions import offer_conditions
+from emulators.window.model.exploration import explore_from_here
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import SLICE_SECONDS
 from emulators.window.model.run_controller import RunController

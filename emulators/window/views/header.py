@@ -118,6 +118,7 @@ class Header(QWidget):
         return list_indicator_labels(snapshot.lights, snapshot.ended, snapshot.step.failure)
 
     def _choose_label(self, labels: Sequence[Label], max_width: int) -> Label:
+        """Return the first label that fits into a width, or else the last and shortest one."""
         for label in labels:
             if self.indicator.measure_label(label) <= max_width:
                 return label

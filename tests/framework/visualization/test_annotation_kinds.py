@@ -11,7 +11,7 @@ import pytest
 
 from emulators.cli.stepping.step_text import format_annotation
 from emulators.Device import Device
-from emulators.experiments.measures import _annotation_values
+from emulators.experiments.device_numbers import _annotation_values
 from emulators.stress.narrative import _format_appearance
 from emulators.visualization.annotations import (
     _KINDS,

@@ -1,0 +1,112 @@
+"""Says what a device had not sent, and had not read, when it returned from `run`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from emulators.base.device_names import device_name
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER
+from emulators.events.value_text import format_message
+from emulators.explanation.omissions.unsent_messages import collect_message_classes
+from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH
+from emulators.explanation.tracing.history import TracedEvent, TraceHistory
+from emulators.explanation.tracing.mailboxes import find_events, find_unread_sends
+from emulators.properties import subjects
+
+
+def describe_unfinished_work(
+    history: TraceHistory,
+    device: int,
+    criteria: Sequence[SlicingCriterion],
+    stuck_devices: Sequence[int] = (),
+) -> str:
+    """Return up to two sentences: on what a device never sent, and on what it never read.
+
+    `stuck_devices` are those that may be waiting for a message from it.
+    """
+    sentences = []
+    if sentence := _describe_missing_send(history, device, criteria, stuck_devices):
+        sentences.append(sentence)
+
+    unread_sends = find_unread_sends(history, device)
+    other_count = len(unread_sends) - 1
+    events = [criterion.traced_event for criterion in criteria]
+    named_sends = [event for event in events if event is not None and event in unread_sends]
+    if named_sends:
+        sentences.append(_describe_unread_message(history, named_sends[0], other_count))
+    elif unread_sends and not sentences:
+        sentences.append(_describe_unread_message(history, unread_sends[0], other_count))
+    return " ".join(sentences)
+
+
+def _describe_missing_send(
+    history: TraceHistory,
+    device: int,
+    criteria: Sequence[SlicingCriterion],
+    stuck_devices: Sequence[int],
+) -> str:
+    """Return a sentence about what a device should have sent before it returned, or ""."""
+    if history.gaps:  # it may have sent anything in a part of the run that was not traced
+        return ""
+    sends = find_events(history, device, "send")
+    if not sends:
+        if find_events(history, device, "undeliverable"):
+            return "None of its messages had a valid address."
+        return "It never sent a message."
+
+    sent_classes = {send.envelope[CLASS].__name__ for send in sends}
+    for class_name in _list_expected_classes(history, device, criteria):
+        if class_name not in sent_classes:
+            return f"It never sent any {class_name}."
+
+    destinations = [send.envelope[DESTINATION] for send in sends]
+    for stuck_device in stuck_devices:
+        if stuck_device not in destinations:
+            return f"It never sent anything to {device_name(stuck_device, history.names)}."
+
+    # Some device has to receive the last message, so that matters only if another one needs more.
+    if history.waiting or _is_about_other_device(criteria, device):
+        return _describe_missing_reply(history, device, last_send=sends[-1])
+    return ""
+
+
+def _list_expected_classes(
+    history: TraceHistory, device: int, criteria: Sequence[SlicingCriterion]
+) -> list[str]:
+    """Return the names of the message classes that, according to the violation, a device owes."""
+    missing_names = [
+        str(criterion.subject.path[0])
+        for criterion in criteria
+        if criterion.subject.kind == subjects.MISSING and criterion.subject.device in (device, None)
+    ]
+    # A missing name may also be that of a method.
+    message_classes = collect_message_classes(history)
+    return [name for name in missing_names if name in message_classes]
+
+
+def _is_about_other_device(criteria: Sequence[SlicingCriterion], device: int) -> bool:
+    """Return whether a violation names a value, an event or a call of another device."""
+    return any(
+        criterion.subject.kind != subjects.DEVICE and criterion.subject.device not in (None, device)
+        for criterion in criteria
+    )
+
+
+def _describe_missing_reply(history: TraceHistory, device: int, last_send: TracedEvent) -> str:
+    """Return two sentences if a device received a message after its last send, and otherwise ""."""
+    receipts = find_events(history, device, "receive")
+    if not receipts or receipts[-1].number <= last_send.number:
+        return ""
+    received_text = format_message(receipts[-1].envelope, MAX_MESSAGE_LENGTH)
+    sent_text = format_message(last_send.envelope, MAX_MESSAGE_LENGTH)
+    return f"It never sent anything after it received {received_text}. It last sent {sent_text}."
+
+
+def _describe_unread_message(history: TraceHistory, send: TracedEvent, other_count: int) -> str:
+    """Say that a device has left a message unread, and `other_count` more."""
+    envelope = send.envelope
+    is_from_itself = envelope[SENDER] == envelope[DESTINATION]
+    sender = "itself" if is_from_itself else device_name(envelope[SENDER], history.names)
+    text = f"It never reads {format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
+    return f"{text} (and {other_count:,} more)." if other_count else f"{text}."
