@@ -315,8 +315,8 @@ def _find_commands_with_flag(flag: str) -> list[str]:
         return []
     parsers = {
         "grade": grade.build_parser(),
-        "explore": search.build_explore_parser(),
-        "stress": search.build_stress_parser(),
+        "explore": search.EXPLORE.build_parser(),
+        "stress": search.STRESS.build_parser(),
         "sweep": sweep.build_parser(),
     }
     return [name for name, parser in parsers.items() if flag in parser.actions_by_flag]

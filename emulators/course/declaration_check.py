@@ -114,6 +114,7 @@ def _are_constant_choices(value: object) -> bool:
 
 
 def _are_corners(value: object) -> bool:
+    """Return whether a value maps identifiers, except the reserved `NO_MIX`, to corner cases."""
     return isinstance(value, Mapping) and all(
         isinstance(name, str) and name.isidentifier() and name != NO_MIX and _is_corner(corner)
         for name, corner in value.items()
@@ -151,12 +152,14 @@ def _are_reasons(value: object) -> bool:
 
 
 def _is_reason(value: object) -> bool:
+    """Return whether a value is a function, or a text with no braces but {left} and {right}."""
     if not isinstance(value, str):
         return callable(value)
     return _has_braces_only_in("{(left|right)}", value)
 
 
 def _has_valid_placeholders(key: str, sentence: str) -> bool:
+    """Return whether all braces in a sentence are placeholders that are available for its key."""
     prefix, _, _ = key.partition(":")
     if prefix == "invoke":
         allowed = "device|key|value"

@@ -60,6 +60,7 @@ def algorithm_declaration(
 
 
 def _lecture_or_default(number: int | None) -> Lecture:
+    """Return a lecture of the current course, or an empty declaration for an unknown number."""
     return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 
@@ -218,6 +219,11 @@ def _print_all_properties() -> None:
 def _print_property_table(
     properties: dict[str, PropertyFactory], starred: tuple[str, ...] = ()
 ) -> None:
+    """Print a line with the name and the description of each property.
+
+    The names in `starred` are marked with a star. A property that accepts a number is shown as
+    ``name=N``.
+    """
     for name, factory in properties.items():
         marker = "*" if name in starred else " "
         usage = f"{name}=N" if factory.numbered else name

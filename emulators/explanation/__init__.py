@@ -4,7 +4,7 @@ The technique is dynamic slicing of a replay. Start with `queries`, which has th
 It uses `replay` to repeat the run, and the package `tracing` to record the history of that run.
 
 `chain` turns the history into a `Why`. `slicing_criteria` finds the starting points for each
-subject, and `dependences` follows them back to a slice. `omissions` adds what did not happen,
+subject, and `dependences` and `slicing` follow them back. `omissions` adds what did not happen,
 and `faults` picks the faults that matter. `steps` divides the run into whole steps, `selection`
 picks the few that are expanded, and `turns` picks the turn of a loop that they show. `timeline`
 arranges all of them in order of time.

@@ -14,18 +14,14 @@ from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import compose_answer_sentence, compose_fact
-from emulators.explanation.dependences import (
-    DependenceGraph,
-    Slice,
-    compute_slice,
-    list_near_executions,
-)
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import is_in_constructor, may_have_effect
 from emulators.explanation.history_search import IsProvided
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import find_omissions
 from emulators.explanation.report_helpers import attach_device_names
 from emulators.explanation.selection import Selection
+from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.slicing_criteria.finder import find_criterion
 from emulators.explanation.status_text import compose_notes

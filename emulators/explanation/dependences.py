@@ -1,17 +1,13 @@
-"""The dynamic dependence graph of a traced run, and its slices.
+"""The dynamic dependence graph of a traced run: what each execution of a statement depends on.
 
-The graph says what each execution of a statement depends on. Besides data and control dependences,
-it has *potential* ones (Gyimóthy, Beszédes and Forgács 1999). These lead from a read to the
-conditions that have skipped a write of the same attribute or variable.
-
-A *slice* has the executions that some starting points depend on. It is the same for a correct
-program and a faulty one: nothing here knows what a line should do.
+Besides data and control dependences, it has *potential* ones (Gyimóthy, Beszédes and Forgács 1999).
+These lead from a read to the conditions that have skipped a write of the same attribute or
+variable.
 """
 
 from __future__ import annotations
 
-from collections import Counter, deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 from emulators.explanation.execution_traits import is_in_constructor
 from emulators.explanation.history_search import (
@@ -24,38 +20,11 @@ from emulators.explanation.history_search import (
 from emulators.explanation.tracing.executions import Execution, Write
 from emulators.explanation.tracing.statements import Statement
 
-Slice = dict[Execution, int]
-"""Executions, the nearest first, each with the number of dependences that lead to it."""
-
-_NEAR_DISTANCE = 3
-_MAX_SLICE_SIZE = 400
-_MAX_EXECUTIONS_PER_STATEMENT = 3
-"""Without this limit, a counter would fill the slice with its own past."""
 _FRAMEWORK_ATTRIBUTES = frozenset(
     {"medium", "index", "number_of_devices", "id", "source", "destination"}
 )
 """The attributes that the framework sets, so that no line of the program is responsible."""
 _MAX_WRITE_LOOK_BACK = 40
-
-
-def compute_slice(graph: DependenceGraph, starts: Iterable[Execution]) -> Slice:
-    """Follow the dependences back from `starts`, breadth first."""
-    distances = dict.fromkeys(starts, 0)
-    queue = deque(distances)
-    visits: Counter[Statement] = Counter()
-    while queue and len(distances) < _MAX_SLICE_SIZE:
-        execution = queue.popleft()
-        for source in graph.find_dependences(execution):
-            if source not in distances and visits[source.statement] < _MAX_EXECUTIONS_PER_STATEMENT:
-                visits[source.statement] += 1
-                distances[source] = distances[execution] + 1
-                queue.append(source)
-    return distances
-
-
-def list_near_executions(distances: Slice, limit: int = _NEAR_DISTANCE) -> list[Execution]:
-    """Return the part of a slice that has much to do with its starting points."""
-    return [execution for execution, distance in distances.items() if distance <= limit]
 
 
 class DependenceGraph(HistorySearch):
@@ -111,6 +80,7 @@ class DependenceGraph(HistorySearch):
                     yield older
 
     def _find_enclosing_assignment(self, execution: Execution, name: str) -> Execution | None:
+        """Return the last assignment to a variable in an enclosing function, class or file."""
         call = execution.call.enclosing_call
         while call is not None:
             preceding = list_preceding(call.executions, execution.number)

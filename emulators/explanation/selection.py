@@ -10,15 +10,11 @@ import ast
 from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.explanation.answer import Why, WhyLine
-from emulators.explanation.dependences import (
-    DependenceGraph,
-    Slice,
-    compute_slice,
-    list_near_executions,
-)
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import find_iteration, is_idle, is_in_constructor
 from emulators.explanation.history_search import list_preceding
 from emulators.explanation.listing import list_lines
+from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.steps import StepIndex, TracedStep
 from emulators.explanation.tracing.executions import RESUME, START, Execution
 from emulators.explanation.tracing.statements import SourceFunction, Statement
@@ -92,7 +88,10 @@ class Selection:
             self.expand_causes()
 
     def _list_remote_candidates(self) -> list[Execution]:
-        """If the near steps say little, the fault may lie further back, or be a missing line."""
+        """Return the executions to try if the near steps say little.
+
+        The fault may then lie further back, or be a missing line.
+        """
         history = self.graph.history
         candidates = self._drop_constructions(self._distances)
         candidates += list_near_executions(self._focus_slice)  # now with initial values

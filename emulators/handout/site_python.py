@@ -141,6 +141,7 @@ def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes
 
 
 def _is_needed_to_run(name: str) -> bool:
+    """Return whether Python in the browser may need this file of a handout."""
     is_documentation = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
     is_captioned_run = name.endswith(("watch.toml", "watch.json"))
     is_released_template = posixpath.dirname(name) == "lectures/released"

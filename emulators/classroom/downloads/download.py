@@ -86,9 +86,7 @@ def read_download(path: Path, opened: contextlib.ExitStack, own: Collection[Path
 
     system = system_uploads[0].student.system if system_uploads else System.FOLDERS
     unclaimed_names = [item.name for item in items if item.name not in claimed_names]
-    left_out = [
-        name for name in unclaimed_names if not name.startswith(".") and name not in _SYSTEM_FILES
-    ]
+    left_out = [name for name in unclaimed_names if not _is_hidden_or_system_file(name)]
     return Download(system, list(_make_names_unique(hand_ins)), left_out)
 
 
@@ -121,6 +119,10 @@ def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[Downloa
     except Unreadable as error:
         advice = ": download it again" if str(error) == "is damaged" else ""
         raise UsageError(f"{path} {error}{advice}") from None
+
+
+def _is_hidden_or_system_file(name: str) -> bool:
+    return name.startswith(".") or name in _SYSTEM_FILES
 
 
 def _make_names_unique(hand_ins: Iterable[HandIn]) -> Iterator[HandIn]:
@@ -220,6 +222,7 @@ def _list_folder_or_archive(
 def _replace_wrappers(
     items: list[DownloadItem], items_by_wrapper: dict[str, list[DownloadItem]]
 ) -> list[DownloadItem]:
+    """Return `items`, with each folder or archive that holds a download replaced by its items."""
     unwrapped_items = []
     for item in items:
         if inner_items := items_by_wrapper.get(item.name):
@@ -277,10 +280,12 @@ def _is_plausible_class(submissions: list[DownloadItem], is_on_disk: bool) -> bo
 
 
 def _is_single_submission(items: list[DownloadItem]) -> bool:
+    """Return whether the items of a folder look like the work of one student."""
     return any(_SINGLE_SUBMISSION_MARKER.fullmatch(item.name) for item in items)
 
 
 def _may_hold_program(item: DownloadItem) -> bool:
+    """Return whether an item may be a student's Python file, notebook, folder or archive."""
     if not folders.is_handed_in(item):
         return False
     return _is_folder_or_archive(item) or is_python(PurePosixPath(item.name))

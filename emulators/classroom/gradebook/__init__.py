@@ -5,6 +5,6 @@ result with the instructor's `decisions` into a grade, and `table` writes the gr
 chooses where the files go, and `written_files` keeps a copy of any that a person has edited.
 `history` says which grades have changed since the last time, and why.
 
-The sentences of the column "note", the reasons to check a grade and the comment for a student are
-in `rows`. How a decision reads is in `decisions`.
+The sentences of the column "note" and of the comment for a student are in `rows`. How a decision
+reads is in `decisions`, and the reasons to check a grade are in `concerns`.
 """

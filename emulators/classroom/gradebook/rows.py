@@ -1,7 +1,6 @@
 """Computes a student's row in the gradebook from their result and the instructor's decision.
 
-Besides the points, a row has a note for the instructor, the concerns for which they should check
-the grade, and a comment for the student.
+Besides the points, a row has a note for the instructor and a comment for the student.
 """
 
 from __future__ import annotations
@@ -9,11 +8,11 @@ from __future__ import annotations
 import textwrap
 from dataclasses import replace
 
-from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.gradebook.concerns import find_concerns
 from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading.grades import Concern, Grade, Status, Student
+from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.reports.student_project import StudentProject
@@ -47,7 +46,7 @@ def compute_grade(
     if status is Status.GRADED:
         case_notes = [_use_student_paths(note, record) for note in report.notes]
         full_note = _join_notes([grade.note, *case_notes])
-        grade = replace(grade, concerns=_find_concerns(record, report), note=full_note)
+        grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
     if decision is not None:
         grade = _apply_decision(grade, decision)
     return grade
@@ -84,15 +83,11 @@ def _join_notes(notes: list[str]) -> str:
 
 
 def _use_student_paths(text: str, record: GradingRecord) -> str:
+    """Return a text with the student's paths in place of the grader's."""
     return StudentProject(record.lecture, record.file).rewrite_text(text)
 
 
-def _shorten_reason(reason: str, record: GradingRecord) -> str:
-    first_line, _, _ = _use_student_paths(reason, record).partition("\n")
-    return first_line
-
-
-# -- the note and the concerns, for the instructor
+# -- the note for the instructor
 
 
 def compose_note(record: GradingRecord) -> str:
@@ -138,48 +133,6 @@ def _describe_original_template(record: GradingRecord) -> str:
     return note
 
 
-def _find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
-    """Return why the instructor should check a grade, although the grader has given it."""
-    concerns = {}
-    has_points_to_earn = report.max_points + report.max_bonus > 0
-    if report.points == 0 and has_points_to_earn:
-        reason = record.load_error or record.problem or _describe_first_cause(report)
-        concerns[Concern.ZERO] = _shorten_reason(reason, record)
-    if record.load_error:
-        concerns[Concern.DOES_NOT_LOAD] = _shorten_reason(record.load_error, record)
-    if record.ungraded_classes:
-        ungraded_classes = listed(record.ungraded_classes)
-        missing_classes = listed(record.missing_classes)
-        concerns[Concern.UNGRADED_CLASSES] = (
-            f"not graded: {ungraded_classes}; missing: {missing_classes}"
-        )
-    untested = [
-        _shorten_reason(verdict.happened, record)
-        for verdict in report.verdicts
-        if verdict.outcome is Outcome.COULD_NOT_RUN and verdict.case.points and not verdict.blocker
-    ]
-    if untested and Concern.ZERO not in concerns:
-        concerns[Concern.UNTESTED] = "; ".join(dict.fromkeys(untested))
-    reviews = [
-        verdict.case.review
-        for verdict in report.verdicts
-        if verdict.case.review and verdict.points and verdict.outcome is not Outcome.NOT_ASKED
-    ]
-    if reviews:
-        concerns[Concern.REVIEW] = " ".join(dict.fromkeys(reviews))
-    return concerns
-
-
-def _describe_first_cause(report: Report) -> str:
-    causes = group_by_cause(report.verdicts)
-    if not causes:
-        return "no case was tested"
-    verdict = causes[0].verdict
-    if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-        return f"{verdict.outcome.label}: {verdict.happened}"
-    return verdict.happened
-
-
 # -- the comment for the student
 
 
@@ -192,11 +145,13 @@ def _compose_comment(record: GradingRecord, report: Report) -> str:
 
 
 def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
-    verdicts = [cause.verdict for cause in group_by_cause(report.verdicts)]
-    return [
-        f"{verdict.outcome.label}: {_shorten_reason(verdict.happened_with_names, record)}"
-        for verdict in verdicts
-    ]
+    """Return one line for each cause of lost points, with the student's name for the file."""
+    reasons = []
+    for cause in group_by_cause(report.verdicts):
+        verdict = cause.verdict
+        first_line, _, _ = _use_student_paths(verdict.happened_with_names, record).partition("\n")
+        reasons.append(f"{verdict.outcome.label}: {first_line}")
+    return reasons
 
 
 def _capitalize_first_word(line: str) -> str:

@@ -22,7 +22,6 @@ from emulators.classroom.sheets.names import fold_text
 from emulators.classroom.sheets.table import parse_number
 from emulators.grading.grades import System
 
-_MIN_STUDENT_NUMBER_DIGITS = 5
 _MIN_TRAITS = 2
 
 
@@ -78,6 +77,7 @@ def _find_canvas_id_column(columns: Sequence[SheetColumn]) -> SheetColumn | None
 
 
 def _list_rows_before_first_value(column: SheetColumn) -> list[int]:
+    """Return the indices of the rows above a column's first value, or none if it has no value."""
     empty_rows: list[int] = []
     for row_index, cell in column.cells.items():
         if cell:
@@ -98,6 +98,7 @@ def _read_canvas_maxima(preamble: Sequence[SheetColumn]) -> dict[int, float]:
 
 
 def _read_canvas_titles(columns: Sequence[SheetColumn]) -> dict[int, str]:
+    """Return the titles in the headers that are written as Canvas does, by the column's index."""
     titles = {}
     for column in columns:
         if match := _CANVAS_ASSIGNMENT.fullmatch(column.header):
@@ -106,10 +107,17 @@ def _read_canvas_titles(columns: Sequence[SheetColumn]) -> dict[int, str]:
 
 
 def _has_remark(column: SheetColumn) -> bool:
+    """Return whether a column has a cell in parentheses, such as ``(read only)``."""
     return any(cell.startswith("(") for cell in column.values)
 
 
 def _has_canvas_traits(preamble: Sequence[SheetColumn], has_titles: bool, has_maxima: bool) -> bool:
+    """Return whether a table has enough of the traits of Canvas's gradebook to count as one.
+
+    `preamble` has each column's header and its cells above the first student. `has_titles` says
+    whether any header names an assignment as Canvas does, and `has_maxima` whether the preamble
+    contains maximum points.
+    """
     preamble_cells = [fold_text(cell) for column in preamble for cell in column.values]
     has_preamble = any(cell == "points possible" or cell.startswith("(") for cell in preamble_cells)
     has_sis_headers = bool(find_columns(preamble, "sis user id", "sis login id"))
@@ -131,6 +139,8 @@ _BLACKBOARD_POINTS = re.compile(r"[:：]\s*(?P<qualifier>\D*)(?P<points>\d+(?:[.
 _THOUSANDS_SEPARATOR = re.compile(r"[.,](?=\d{3}(?!\d))")
 _BLACKBOARD_FEEDBACK_HEADERS = ("feedback to learner", "feedback to user")
 _BLACKBOARD_HEADERS = ("last access", "availability", *_BLACKBOARD_FEEDBACK_HEADERS)
+_BLACKBOARD_COMMENT_COLUMN_COUNT = 4
+"""The columns after a single assignment: notes, their format, feedback, and its format."""
 
 
 def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
@@ -155,10 +165,9 @@ def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | No
     # Only the download of a single assignment has columns for comments.
     later_columns = columns[first_grade_index + 1 :] if len(grade_headers) == 1 else []
     comment_columns = find_columns(later_columns, *_BLACKBOARD_FEEDBACK_HEADERS)
-    # Those columns are notes, their format, feedback, and its format. If there are enough, but no
-    # header is known, the user has to choose.
+    # If no header is known, but there are enough columns for comments, the user has to choose.
     is_sure_of_comments = True
-    if not comment_columns and len(later_columns) >= 4:
+    if not comment_columns and len(later_columns) >= _BLACKBOARD_COMMENT_COLUMN_COUNT:
         comment_columns = [column for column in later_columns if column.header]
         is_sure_of_comments = not comment_columns
     return SheetLayout(
@@ -276,6 +285,8 @@ def _is_brightspace_identifier(cell: str) -> bool:
 
 # -- any table
 
+_MIN_STUDENT_NUMBER_DIGITS = 5
+
 
 def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn]) -> SheetLayout:
     """Return the layout of a table that comes from no known system.
@@ -333,6 +344,7 @@ _KEY_HEADER = re.compile(
 
 
 def _find_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
+    """Return the columns that together make up a student's name, going by their headers."""
     first_name = find_column(columns, *_FIRST_NAME_HEADERS)
     last_name = find_column(columns, *_LAST_NAME_HEADERS)
     if first_name and last_name:
@@ -347,10 +359,12 @@ def _find_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
 
 
 def _guess_name_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
+    """Return the first two columns whose cells mostly begin with a letter."""
     return [column for column in columns if column.is_mostly(lambda cell: cell[0].isalpha())][:2]
 
 
 def _find_key_columns(columns: Sequence[SheetColumn]) -> list[SheetColumn]:
+    """Return the columns with email addresses, logins and student numbers."""
     key_columns = [column for column in columns if _KEY_HEADER.fullmatch(fold_text(column.header))]
     email_columns = [column for column in columns if column.is_mostly(lambda cell: "@" in cell)]
     if email_columns and email_columns[0] not in key_columns:
@@ -363,6 +377,7 @@ def _build_rows(
     key_columns: Sequence[SheetColumn],
     id_column: SheetColumn | None = None,
 ) -> list[StudentRow]:
+    """Return a student for each row that has a name, a key, or the system's id for them."""
     identifying_columns = [*name_columns, *key_columns]
     if not identifying_columns:
         return []

@@ -190,6 +190,7 @@ def add_request_options(
 def _add_command_options(
     parser: CommandParser, request_class: type[Request], group: OptionGroup
 ) -> None:
+    """Add the options that a request class has beyond those of a run, or that it redefines."""
     run_options = options_of(RunRequest)
     new_options = []
     reworded_options = []

@@ -156,7 +156,10 @@ class _Restorer:
         self._template = provided.template
 
     def restore(self, part: str) -> None:
-        """Undo every change to a part, and put the part back if the student has deleted it."""
+        """Undo every change to a part, and put the part back if the student has deleted it.
+
+        A part is a top-level name such as `Client`, or a member such as `Client.run`.
+        """
         # An import is narrowed to the part, or it would also undo the student's other definitions.
         originals = [
             _single_import(part, statement) if isinstance(statement, _IMPORTS) else statement
@@ -230,6 +233,7 @@ class _Restorer:
                     return
 
     def _insert_before_use(self, name: str, statements: list[ast.stmt]) -> None:
+        """Insert statements before the first top-level statement that reads `name`, if any."""
         body = self.file.tree.body
         for index, statement in enumerate(body):
             if any(name in names_read(inner) for inner in _statements_in(statement)):

@@ -12,7 +12,8 @@ from collections.abc import Sequence
 from emulators.base.device_names import device_name
 from emulators.events.envelopes import ARRIVES, SENDER, SENT, SERIAL
 from emulators.events.value_text import format_message
-from emulators.explanation.dependences import DependenceGraph, Slice, list_near_executions
+from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.slicing import Slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, draft_action_step

@@ -13,9 +13,10 @@ from emulators.base.device_names import capitalize_first, device_name
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import ABSENT
 from emulators.explanation.change_text import describe_change, format_change
-from emulators.explanation.dependences import DependenceGraph, Slice, list_near_executions
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import find_restart_write
 from emulators.explanation.history_search import STABLE
+from emulators.explanation.slicing import Slice, list_near_executions
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import draft_action_step

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from emulators.explanation.dependences import DependenceGraph, Slice, compute_slice
+from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.omissions.dropped_messages import find_dropped_message
 from emulators.explanation.omissions.early_reads import find_early_read, find_read_before_answer
 from emulators.explanation.omissions.early_returns import find_early_return, find_return_of_partner
@@ -15,6 +15,7 @@ from emulators.explanation.omissions.unsent_messages import (
     find_unsent_message,
 )
 from emulators.explanation.omissions.waiting import find_waiting_devices
+from emulators.explanation.slicing import Slice, compute_slice
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 

@@ -148,6 +148,7 @@ def draw_variants(
 
 
 def _select_for_small_network(kinds: Sequence[str]) -> list[int]:
+    """Return the indices of all entries of a card, except for the values after the first few."""
     value_indices = [index for index, kind in enumerate(kinds) if kind == "values"]
     surplus_indices = value_indices[_MAX_BACKGROUND_VALUES:]
     return [index for index in range(len(kinds)) if index not in surplus_indices]
@@ -208,6 +209,11 @@ class _VariantDrawer:
         return tuple(full_variants + folded_variants)
 
     def _draw_variant(self, indices: Sequence[int], width: float, counts_folded: bool) -> Rows:
+        """Draw a version of the card that has the given width and only the entries at `indices`.
+
+        The other entries are "folded" away. If `counts_folded` is set, a note such as ``+3 more``
+        says how many they are. Dispensable entries are left out without being counted.
+        """
         folded_count = 0
         if counts_folded:
             shown_or_dispensable = self._dispensable_indices.union(indices)

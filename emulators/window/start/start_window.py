@@ -239,6 +239,7 @@ class StartWindow(WindowLayout):
             self.show_score(row, self._workspace.get_work(lecture))
 
     def _poll_lecture(self) -> None:
+        """Reload the selected lecture if its files have changed."""
         if self.work is not None and self.work.refresh_lecture():
             self.checker.prepare(self.work)
             self._refresh_scores()  # other lectures may use the same file
@@ -474,6 +475,7 @@ class StartWindow(WindowLayout):
         self._ask_for_path("Open a recording", self.replay, _RECORDING_FILTERS)
 
     def _toggle_lecture_text(self) -> None:
+        """Show the lecture's text, or return to the task if that text is shown already."""
         text_file = self.course.text_path(self.lecture.number)
         if self.work is not None and self.is_showing(self.text) and self.text.file == text_file:
             self.show_page(self.page)

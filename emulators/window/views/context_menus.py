@@ -147,6 +147,7 @@ def build_message_menu(
 
 
 def _add_message_actions(menu: QMenu, session: Session, serial: int) -> None:
+    """Add an item for each thing that the user can do with the message that has this number."""
     deliver = partial(session.request, "deliver", serial)
     add_item(menu, "Deliver now", deliver, session.find_refusal("deliver", serial))
     for kind, title in _MESSAGE_ACTION_TITLES.items():

@@ -31,13 +31,7 @@ class EventView(QWidget):
         self.session = session
         self.table = EventTable(session, self)
         self.filtered = EventFilter(self.table, self)
-        self.list = TableView(
-            "Events", "All events of the run; select one to see it everywhere", self
-        )
-        self.list.show_model(self.filtered, _WIDEST_TEXTS)
-        self.list.on_enter(lambda index: session.go_to_event(self._get_event_row(index)))
-        self.list.on_select(self._on_list_row_selected)
-
+        self.list = self._create_list()
         self.device = self._create_drop_down()
         self.kind = self._create_drop_down()
         self.text = LineEdit(self)
@@ -56,6 +50,13 @@ class EventView(QWidget):
         session.message_selected.connect(self._deselect_other_message)
         session.moved.connect(self._on_moved)
 
+    def _create_list(self) -> TableView:
+        view = TableView("Events", "All events of the run; select one to see it everywhere", self)
+        view.show_model(self.filtered, _WIDEST_TEXTS)
+        view.on_enter(lambda index: self.session.go_to_event(self._get_event_row(index)))
+        view.on_select(self._on_list_row_selected)
+        return view
+
     def _create_drop_down(self) -> QComboBox:
         drop_down = QComboBox(self)
         drop_down.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToContents)
@@ -64,6 +65,7 @@ class EventView(QWidget):
         return drop_down
 
     def _lay_out(self) -> None:
+        """Put the fields of the filter, each with a label, in a bar above the list."""
         fields = (
             ("&Device", self.device, "Show only the events of one device"),
             ("&Kind", self.kind, "Show only the events of one kind or message type"),
@@ -113,14 +115,15 @@ class EventView(QWidget):
     def _update_kind_choices(self, snapshot: Snapshot) -> None:
         if has_pending_question(snapshot):
             # Kinds that were seen before the user went back might give away the answer.
-            self._remove_kinds_from_row(snapshot.kept_event_count)
+            self._remove_kinds_new_since(snapshot.kept_event_count)
         for event in snapshot.events:
             for kind in (event.kind, event.type):
                 if kind and kind not in self._first_row_by_kind:
                     self._first_row_by_kind[kind] = event.row
                     self.kind.addItem(kind)
 
-    def _remove_kinds_from_row(self, start_row: int) -> None:
+    def _remove_kinds_new_since(self, start_row: int) -> None:
+        """Remove the kinds that first occur in `start_row` or later from their drop-down list."""
         for kind, first_row in list(self._first_row_by_kind.items()):
             if first_row >= start_row:
                 del self._first_row_by_kind[kind]

@@ -363,6 +363,7 @@ class Headline(QWidget):
         return style_parts(self._sentence, theme, size, theme.get_tone_color(self._step.tone), bold)
 
     def _get_current_caption(self) -> ScalableText | None:
+        """Return the caption of the step, or None if it has none or that is being edited."""
         snapshot = self._session.snapshot
         if snapshot is None or snapshot.caption is None or self._is_editing:
             return None

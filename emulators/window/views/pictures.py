@@ -56,6 +56,7 @@ class Pictures(QSplitter):
         self._width_shares = EQUAL_WIDTHS
         self.is_joined = False
 
+        # The seam of a card is the edge at which it meets the other while they are joined.
         self.devices = _JoinableCard(network, seam=Qt.Edge.RightEdge)
         self.diagram = _JoinableCard(spacetime, seam=Qt.Edge.LeftEdge)
         fill_splitter(self, {self.devices: 1, self.diagram: 1})
@@ -69,6 +70,7 @@ class Pictures(QSplitter):
 
     @property
     def _handle(self) -> QSplitterHandle:
+        """The handle between the two cards."""
         handle = self.handle(self.indexOf(self.diagram))
         assert handle is not None
         return handle
@@ -102,6 +104,8 @@ class Pictures(QSplitter):
         super().resizeEvent(event)
         self._update_table_width()
 
+    # -- dividing the space
+
     def _update_table_width(self) -> None:
         """Tell the network view whether it may show a table, and in how wide a card."""
         if not self._allows_table:
@@ -119,6 +123,7 @@ class Pictures(QSplitter):
 
     @pyqtSlot()
     def _update_orientation(self) -> None:
+        """Put the network above the diagram if the space is narrow, and otherwise beside it."""
         # A table that does not fit now needs the whole height in order to come back.
         is_upright = self.width() < _MIN_SIDE_BY_SIDE_WIDTH and self.height() >= _MIN_STACKED_HEIGHT
         is_stacked = is_upright and self._network.lane_board is None
@@ -133,6 +138,8 @@ class Pictures(QSplitter):
             self.setSizes([width, self.width() - width])
         else:
             set_splitter_shares(self, self._width_shares)
+
+    # -- joining the cards
 
     def _adapt_to_network(self) -> None:
         """Join the cards and align the diagram's lanes with a table, or undo that without one."""
@@ -160,12 +167,14 @@ class Pictures(QSplitter):
         self._handle.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents, is_joined)
 
     def _lock_devices_width(self, width: int) -> None:
+        """Give the card of the devices a fixed width, and the rest to the diagram."""
         if width != self.devices.maximumWidth():
             self._network.setMinimumWidth(0)
             self.devices.setFixedWidth(width)
             self._apply_width_shares()
 
     def _unlock_devices_width(self) -> None:
+        """Let the card of the devices be resized again, if its width is fixed."""
         if self.devices.maximumWidth() != QWIDGETSIZE_MAX:
             self.devices.setMaximumWidth(QWIDGETSIZE_MAX)
             self.devices.setMinimumWidth(0)
