@@ -1,6 +1,7 @@
 """Grades many submissions, each isolated in a process of its own.
 
 Start with `isolated_process`, which starts a `worker` for each submission and reads the
-`worker_answer` into a `record`. `supervision` enforces the time limit. `sandbox`, `confinement`,
-`os_isolation` and `tamper_detection` protect the machine and the grader from student code.
+`worker_answer` into a `record`. `supervision` enforces the time limit. `sandbox`, `os_isolation`
+and `tamper_detection` protect the machine and the grader from student code, together with
+`emulators.grading.isolation.confinement`.
 """
