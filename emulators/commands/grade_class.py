@@ -30,7 +30,11 @@ from emulators.classroom.gradebook.class_results import ClassGrader
 from emulators.classroom.gradebook.history import GradeHistory
 from emulators.classroom.gradebook.rows import compute_grade
 from emulators.commands.class_input import ClassInput
-from emulators.commands.class_output import report_backups, summarize_grades, write_output
+from emulators.commands.class_output import (
+    report_backups,
+    summarize_grades,
+    write_output,
+)
 from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
@@ -77,6 +81,7 @@ class ClassResult(CommandResult):
 
 
 def _build_row(grade: Grade) -> Row:
+    """Return the table row of a submission. Its total is blank if it has no grade."""
     if grade.total is None:
         return Row((grade.student.submission, "", grade.note), OPEN)
     return Row((grade.student.submission, f"{grade.total:g}", grade.note), GOOD)
@@ -104,7 +109,8 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
         with Progress("Reading the download"):
             class_input = ClassInput(request, stack, show_and_save)
         stack.callback(report_backups, class_input)  # even if grading ends with an error
-        session = _GradingSession(request, class_input, listener)
+        store = _open_result_store(request, class_input)
+        session = _GradingSession(request, class_input, store, listener)
         try:
             grades = session.grade_all()
         except KeyboardInterrupt:
@@ -112,151 +118,9 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
             raise Interrupted(f"the same command resumes from the results in {folder}") from None
         with Progress("Writing the grades"):
             is_complete = write_output(
-                request, class_input, grades, session.store.get_page_path, session.history
+                request, class_input, grades, store.get_page_path, session.history
             )
     return ClassResult(class_input, grades, is_complete, report_lines)
-
-
-class _GradingSession:
-    """Grades one class, and writes the students' pages and the instructor's overview.
-
-    A job holds the files of a submission. To keep only a few in memory, each phase creates its jobs
-    anew, and reads the results back from the store.
-    """
-
-    def __init__(self, request: ClassRequest, class_input: ClassInput, listener: Listener) -> None:
-        self._request = request
-        self._input = class_input
-        self._listener = listener
-        self._hand_ins = class_input.download.hand_ins
-        self._written_files = class_input.written_files
-        self.store = _open_result_store(request, class_input)
-        self.history = GradeHistory(class_input.paths, self.store, class_input.cases)
-
-    def grade_all(self) -> list[Grade]:
-        """Grade the submissions without a stored result, write all pages, and return all grades."""
-        pending_hand_ins, result_paths = self._find_pending_work()
-        self.history.save()
-        with self._written_files.replacing(*result_paths):
-            failed_records = self._grade_pending(pending_hand_ins)
-
-        overview = ClassOverview(self._request.lecture, self._input.cases)
-        grades = [
-            self._publish_grade(hand_in, failed_records, overview)
-            for hand_in in with_progress("Writing reports", self._hand_ins)
-        ]
-        with self._written_files.replacing(self._input.paths.overview):
-            write_text(self._input.paths.overview, overview.render())
-        return grades
-
-    def _find_pending_work(self) -> tuple[list[HandIn], list[Path]]:
-        """Return the submissions that need grading, and the paths that grading them will write.
-
-        This also installs the packages that submissions import, and applies ``--again``.
-        """
-        pending_hand_ins = []
-        result_paths = []
-        for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
-            job = self.store.create_job(hand_in)
-            self.history.add_submission(hand_in, job)
-            if not self._request.cluster:
-                _install_imported_packages(job.entry)
-            if hand_in.student.submission in self._input.submissions_to_regrade:
-                self._discard_result(job)
-            if self.store.load_result(job) is None:
-                pending_hand_ins.append(hand_in)
-                result_paths.append(self.store.get_result_path(job))
-                folder = self.store.results / job.entry.name
-                result_paths.append(folder / SUBMISSION_FOLDER)
-                result_paths.extend(filter(has_bookmarks, folder.glob("*.jsonl")))
-        return pending_hand_ins, result_paths
-
-    def _discard_result(self, job: GradingJob) -> None:
-        """Remove the stored result and the page of a submission, backing up any that was edited."""
-        with self._written_files.replacing(
-            self.store.get_result_path(job), self.store.get_page_path(job.entry.name)
-        ):
-            self.store.forget(job)
-
-    def _grade_pending(self, hand_ins: Sequence[HandIn]) -> dict[str, GradingRecord]:
-        """Grade submissions and store their results.
-
-        If the machine or the grader fails, the record is not stored. Return those records by name.
-        """
-        cluster = self._request.cluster or ""
-        core_count = available_cores()
-        # More processes than cores would only wait for their turn.
-        process_count = min(self._request.jobs or core_count, core_count, len(hand_ins))
-        self._listener.announce(self._format_announcement(len(hand_ins), process_count))
-        if not hand_ins:
-            return {}
-        if not cluster:
-            self._input.show(describe_weak_isolation(find_strongest_isolation()))
-
-        jobs = (self.store.create_job(hand_in) for hand_in in hand_ins)
-        failed_records = {}
-        with (
-            contextlib.closing(self.store.grade_and_store(jobs, process_count, cluster)) as records,
-            Progress("Grading", len(hand_ins), "submissions") as progress,
-        ):
-            for record in records:
-                progress.update()
-                if has_suite_load_error(record):
-                    raise UsageError(record.trouble)  # Every other submission would fail too.
-                if record.trouble:
-                    failed_records[record.name] = record
-        return failed_records
-
-    def _format_announcement(self, pending_count: int, process_count: int) -> str:
-        request = self._request
-        total = len(self._hand_ins)
-        noun = "submission" if total == 1 else "submissions"
-        parts = [f"Grading lecture {request.lecture}, {total} {noun}"]
-        if pending_count < total:
-            parts.append(f"{total - pending_count} kept from before")
-        if pending_count and request.cluster:
-            parts.append(f"the cluster at {request.cluster}")
-        elif pending_count:
-            parts.append(f"{process_count} at a time")
-        return ", ".join(parts)
-
-    def _publish_grade(
-        self, hand_in: HandIn, failed_records: dict[str, GradingRecord], overview: ClassOverview
-    ) -> Grade:
-        """Compute a student's grade, write their page, add them to the overview, and return it."""
-        job = self.store.create_job(hand_in)
-        record = failed_records.get(job.entry.name)
-        if record is None:
-            record = self._load_record(job)
-        report = self.store.build_report(record, self._input.cases)
-        decision = self._input.decisions.students.get(hand_in.student.submission)
-        grade = compute_grade(hand_in.student, record, report, decision)
-        grade = self.history.compare(grade, decision)
-        if record.trouble:
-            self._discard_result(job)  # an earlier page would look like a current grade
-            link = ""
-        else:
-            page = self.store.get_page_path(record.name)
-            with self._written_files.replacing(page):
-                write_text(
-                    page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
-                )
-            link = _make_relative_link(page, self._input.paths.overview)
-        overview.add(grade, report, _get_graded_source(job, record), link)
-        return grade
-
-    def _load_record(self, job: GradingJob) -> GradingRecord:
-        """Return the stored result of a graded submission, or a record of why it has none."""
-        if record := self.store.load_result(job):
-            return record
-        # A stored result is valid only for the files that were graded.
-        return GradingRecord(
-            job.entry.name,
-            digest="",
-            lecture=job.lecture,
-            wall="",
-            trouble="its files changed during grading",
-        )
 
 
 def _open_result_store(request: ClassRequest, class_input: ClassInput) -> ClassGrader:
@@ -275,6 +139,169 @@ def _open_result_store(request: ClassRequest, class_input: ClassInput) -> ClassG
     )
 
 
+class _GradingSession:
+    """Grades one class, and writes the students' pages and the instructor's overview.
+
+    A job holds the files of a submission. To keep only a few in memory, each phase creates its jobs
+    anew, and reads the results back from the store.
+    """
+
+    def __init__(
+        self, request: ClassRequest, class_input: ClassInput, store: ClassGrader, listener: Listener
+    ) -> None:
+        self._request = request
+        self._input = class_input
+        self._store = store
+        self._listener = listener
+        self._hand_ins = class_input.download.hand_ins
+        self._written_files = class_input.written_files
+        self.history = GradeHistory(class_input.paths, store, class_input.cases)
+
+    def grade_all(self) -> list[Grade]:
+        """Grade the submissions without a stored result, write all pages, and return all grades."""
+        pending_hand_ins, result_paths = self._find_pending_work()
+        self.history.save()
+        with self._written_files.replacing(*result_paths):
+            failed_records = self._grade_pending(pending_hand_ins)
+
+        overview = ClassOverview(self._request.lecture, self._input.cases)
+        grades = []
+        for hand_in in with_progress("Writing reports", self._hand_ins):
+            job = self._store.create_job(hand_in)
+            record = self._get_record(job, failed_records)
+            grades.append(self._publish_grade(hand_in, job, record, overview))
+        with self._written_files.replacing(self._input.paths.overview):
+            write_text(self._input.paths.overview, overview.render())
+        return grades
+
+    def _find_pending_work(self) -> tuple[list[HandIn], list[Path]]:
+        """Return the submissions that need grading, and the paths that grading them will write.
+
+        This also installs the packages that submissions import, and applies ``--again``.
+        """
+        pending_hand_ins = []
+        result_paths = []
+        for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
+            job = self._store.create_job(hand_in)
+            self.history.add_submission(hand_in, job)
+            if not self._request.cluster:
+                _install_imported_packages(job.entry)
+            if hand_in.student.submission in self._input.submissions_to_regrade:
+                self._discard_result(job)
+            if self._store.load_result(job) is None:
+                pending_hand_ins.append(hand_in)
+                result_paths.append(self._store.get_result_path(job))
+                folder = self._store.results / job.entry.name
+                result_paths.append(folder / SUBMISSION_FOLDER)
+                result_paths.extend(filter(has_bookmarks, folder.glob("*.jsonl")))
+        return pending_hand_ins, result_paths
+
+    def _discard_result(self, job: GradingJob) -> None:
+        """Remove the stored result and the page of a submission, backing up any that was edited."""
+        with self._written_files.replacing(
+            self._store.get_result_path(job), self._store.get_page_path(job.entry.name)
+        ):
+            self._store.forget(job)
+
+    def _grade_pending(self, hand_ins: Sequence[HandIn]) -> dict[str, GradingRecord]:
+        """Grade submissions and store their results.
+
+        If the machine or the grader fails, the record is not stored. Return those records by name.
+        """
+        cluster = self._request.cluster or ""
+        core_count = available_cores()
+        # More processes than cores would only wait for their turn.
+        process_count = min(self._request.jobs or core_count, core_count, len(hand_ins))
+        self._listener.announce(self._format_announcement(len(hand_ins), process_count))
+        if not hand_ins:
+            return {}
+        if not cluster:
+            self._input.show(describe_weak_isolation(find_strongest_isolation()))
+
+        jobs = (self._store.create_job(hand_in) for hand_in in hand_ins)
+        failed_records = {}
+        with (
+            contextlib.closing(
+                self._store.grade_and_store(jobs, process_count, cluster)
+            ) as records,
+            Progress("Grading", len(hand_ins), "submissions") as progress,
+        ):
+            for record in records:
+                progress.update()
+                if has_suite_load_error(record):
+                    raise UsageError(record.trouble)  # Every other submission would fail too.
+                if record.trouble:
+                    failed_records[record.name] = record
+        return failed_records
+
+    def _format_announcement(self, pending_count: int, process_count: int) -> str:
+        """Say how many submissions there are, how many have a result, and where the rest run."""
+        request = self._request
+        total = len(self._hand_ins)
+        noun = "submission" if total == 1 else "submissions"
+        parts = [f"Grading lecture {request.lecture}, {total} {noun}"]
+        if pending_count < total:
+            parts.append(f"{total - pending_count} kept from before")
+        if pending_count and request.cluster:
+            parts.append(f"the cluster at {request.cluster}")
+        elif pending_count:
+            parts.append(f"{process_count} at a time")
+        return ", ".join(parts)
+
+    def _get_record(
+        self, job: GradingJob, failed_records: dict[str, GradingRecord]
+    ) -> GradingRecord:
+        """Return the result of a submission after grading, or a record of why it has none."""
+        name = job.entry.name
+        if name in failed_records:
+            return failed_records[name]
+        if record := self._store.load_result(job):
+            return record
+        # A stored result is valid only for the files that were graded.
+        return GradingRecord(
+            name,
+            digest="",
+            lecture=job.lecture,
+            wall="",
+            trouble="its files changed during grading",
+        )
+
+    def _publish_grade(
+        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: ClassOverview
+    ) -> Grade:
+        """Compute a student's grade, write their page, add them to the overview, and return it."""
+        report = self._store.build_report(record, self._input.cases)
+        decision = self._input.decisions.students.get(hand_in.student.submission)
+        grade = compute_grade(hand_in.student, record, report, decision)
+        grade = self.history.compare(grade, decision)
+        if record.trouble:
+            self._discard_result(job)  # an earlier page would look like a current grade
+            link = ""
+        else:
+            page = self._store.get_page_path(record.name)
+            with self._written_files.replacing(page):
+                write_text(
+                    page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
+                )
+            link = _make_relative_link(page, self._input.paths.overview)
+        overview.add(grade, report, _get_graded_source(job, record), link)
+        return grade
+
+
+def prepare_isolation(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> None:
+    """Install what these submissions import, and warn with `tell` if the sandbox here is weak."""
+    for entry in entries:
+        _install_imported_packages(entry)
+    if warning := describe_weak_isolation(find_strongest_isolation()):
+        tell(warning)
+
+
+def _install_imported_packages(entry: Entry) -> None:
+    """Install the packages that a submission imports, since it cannot do so in isolation."""
+    for module in entry.imports.intersection(AUTO_INSTALLED_PACKAGES):
+        find_spec(module)  # an import hook in `bootstrap.dependencies` installs it
+
+
 def _get_graded_source(job: GradingJob, record: GradingRecord) -> bytes:
     """Return the contents of the exercise file that was graded, which are empty if none was."""
     if not record.file:
@@ -290,17 +317,3 @@ def _make_relative_link(page: Path, overview: Path) -> str:
         return Path(os.path.relpath(page, overview.parent)).as_posix()
     except ValueError:  # on another drive
         return ""
-
-
-def prepare_isolation(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> None:
-    """Install what these submissions import, and warn with `tell` if the sandbox here is weak."""
-    for entry in entries:
-        _install_imported_packages(entry)
-    if warning := describe_weak_isolation(find_strongest_isolation()):
-        tell(warning)
-
-
-def _install_imported_packages(entry: Entry) -> None:
-    """Install the packages that a submission imports, since it cannot do so in isolation."""
-    for module in entry.imports.intersection(AUTO_INSTALLED_PACKAGES):
-        find_spec(module)  # an import hook in `bootstrap.dependencies` installs it

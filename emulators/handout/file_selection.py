@@ -161,6 +161,7 @@ class FileSelection:
         return files
 
     def _list_declaration_files(self, number: int) -> Iterator[tuple[str, Path]]:
+        """Yield the name and path of a lecture's declaration, and of the files that go with it."""
         declaration = self._course.declaration_path(number)
         if declaration is None:
             return
@@ -216,10 +217,12 @@ class FileSelection:
                 self._add_imported_module(module, importer=name)
         elif name.endswith(".md"):
             self._add_pictures(name, file)
+            # The manual's pages link to each other, so following them would hand out too many.
             if not name.startswith(_MANUAL_FOLDERS):
                 self._add_linked_pages(name)
 
     def _warn_if_from_other_lecture(self, name: str) -> None:
+        """Add a warning if a file is the template or suite of a lecture that is not handed out."""
         for lecture in self._course.valid_lectures():
             template = f"exercises/{lecture.file}.py"
             suite = f"{_SUITES_FOLDER}/test_lecture{lecture.number}.py"
@@ -229,6 +232,7 @@ class FileSelection:
                 )
 
     def _check_single_declaration(self, name: str) -> None:
+        """Raise `UsageError` if a file declares a lecture that another selected file declares."""
         number = _get_declared_lecture(name)
         if number is None:
             return
@@ -240,6 +244,7 @@ class FileSelection:
                 )
 
     def _read_for_students(self, name: str, file: Path) -> bytes:
+        """Return the content that a file has in the handout."""
         if _is_suite(name) and not self._with_hidden:
             return remove_hidden_cases(file)
         if name == manual.PROPERTIES_PAGE:
@@ -293,26 +298,22 @@ class FileSelection:
             self.warnings.append(f"{name} shows {path}, {problem}")
 
     def _add_linked_pages(self, name: str) -> None:
-        """Add the reference pages and the moved pages of the manual that a text links to."""
+        """Add each reference page that a text links to, and a forwarding page for a moved one."""
         for path, _ in links.find_link_targets(name, self.contents[name]):
             if path in self.contents:
                 continue
             provided_page = Path(PROVIDED_COURSE_DIR, path)
             if path.startswith("docs/reference/") and os.path.isfile(provided_page):
                 self._add_file(path, provided_page)
-            else:
-                self._add_forwarding_page(path)
+                continue
+            forwarding_page = manual.forwarding_page(path)
+            if forwarding_page and not self._is_user_defined_page(path):
+                self.contents[path] = forwarding_page.encode()
+                self._add_linked_pages(path)  # the pages that it leads to
 
-    def _add_forwarding_page(self, path: str) -> None:
-        """If a page of the manual has moved, add one that leads on, and the pages that it names."""
-        page = manual.forwarding_page(path)
-        if not page:
-            return
-        provided_page = Path(PROVIDED_COURSE_DIR, path)
-        is_user_defined = os.path.exists(self.locate(path)) and not provided_page.exists()
-        if not is_user_defined:
-            self.contents[path] = page.encode()
-            self._add_linked_pages(path)
+    def _is_user_defined_page(self, path: str) -> bool:
+        """Return whether the course has a page at `path`, and the provided course has none."""
+        return os.path.exists(self.locate(path)) and not Path(PROVIDED_COURSE_DIR, path).exists()
 
 
 def _list_secret_paths(course: Course) -> Iterator[Path]:

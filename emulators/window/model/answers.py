@@ -38,12 +38,9 @@ def answer_question(
     """Report the answer to a question about the step at `position`. The run does not move."""
     controller.rebuild_if_closed()
     stepper = controller.stepper
-    if isinstance(question, str) and question:
-        question = ShownNames(controller.config, stepper).translate_question(question)
-
     inquiry = Inquiry(controller.config, stepper, controller.lookahead, position)
     if isinstance(question, str):
-        subject = inquiry.parse_question(question)
+        subject = inquiry.parse_question(_translate_shown_names(controller, question))
     elif isinstance(question, int):
         subject = inquiry.find_message_subject(question)
     else:
@@ -55,3 +52,10 @@ def answer_question(
     if answer.explains_failure:
         controller.snapshot_maker.failure_explanations[stepper.branch] = why
     controller.report("answered", answer)
+
+
+def _translate_shown_names(controller: RunController, text: str) -> str:
+    """Replace the names on the screen, such as "node 41", by those that the run stores."""
+    if not text:
+        return text
+    return ShownNames(controller.config, controller.stepper).translate_question(text)
