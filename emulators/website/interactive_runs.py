@@ -38,6 +38,7 @@ _VERB_BY_MESSAGE_ACTION = {
     "duplicate": "duplicated",
     "repeat": "repeated",
 }
+"""The actions on one message, whose first event is about that message."""
 _SENTENCE_BY_ACTION = {
     "crash": "You crashed device {}",
     "restart": "You restarted device {}",
@@ -55,16 +56,21 @@ def act_in_run(request: Act, tell: UpdateCallback = ignore_update) -> Outcome:
     try:
         if request.step < 0:
             raise UsageError("there is no such step")
-        try:
-            handle = msgspec.json.decode(request.handle, type=RunHandle)
-        except msgspec.DecodeError:
-            raise UsageError("this run can only be watched") from None
+        handle = _decode_handle(request.handle)
         with Progress("Running"):
             return _execute(handle, request.step, str(request.action).strip(), tell)
     except UsageError as error:
         verdict = build_error_verdict(error)
         verdict.text = f"That cannot be done at step {request.step:,}: {verdict.text}"
         return Outcome(verdict, is_refusal=True)
+
+
+def _decode_handle(text: str) -> RunHandle:
+    """Decode the handle of a run. Raises `UsageError` for a run that has none."""
+    try:
+        return msgspec.json.decode(text, type=RunHandle)
+    except msgspec.DecodeError:
+        raise UsageError("this run can only be watched") from None
 
 
 def open_live_run(handle: RunHandle, tell: UpdateCallback) -> Outcome:
@@ -185,13 +191,15 @@ def _find_first_shown_step(action: Action, effects: Sequence[EventRow], earliest
 
 
 def _choose_opening_step(entry: ShownAction, effects: Sequence[EventRow]) -> int:
+    """Return the step at which to open the run after an action: for a pick, at the receipt."""
     if not _is_pick(entry.action):
         return entry.first_shown_step
-    receipt = _find_receipt(effects)  # A pick opens where its message is received.
+    receipt = _find_receipt(effects)
     return effects[0].step if receipt is None else receipt.step
 
 
 def _describe_effect(action: Action, description: str, effects: Sequence[EventRow]) -> str:
+    """Tell the student in a sentence what they have done."""
     if _is_on_one_message(action):
         return _describe_message_action(action, effects)
     if action.kind == "cut":

@@ -3,7 +3,8 @@
 Start with `narrator`, which divides the events into steps. The other modules fall into four groups:
 
 - The picture of a step: `step_builder` assembles it from the `scene`, the `rows` and the
-  `controls`. `device_inspection` and `state_reader` read the devices.
+  `controls`, which use `suggested_requests` and `refusal_finder`. `device_inspection` and
+  `state_reader` read the devices.
 - Its sentences: `headline` composes them from a `headline_draft`, out of `event_sentences`.
 - What becomes known only later: `handling_tracker` follows a device's work on its messages, with
   `batch_tracker` for messages that arrive together and `reasons` for why it answers or not.

@@ -8,7 +8,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QFileDialog, QMessageBox
 
 from emulators.window.slides import SLIDE_SIZE
-from emulators.window.views.menus import BookmarkMenu
+from emulators.window.views.bookmark_menu import BookmarkMenu
 from tests.framework.window.window_helpers import go_to, press, settled, wait
 
 Key = Qt.Key

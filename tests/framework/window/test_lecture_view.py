@@ -11,7 +11,7 @@ from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import KeyMoment, Part
-from emulators.window.views.menus import BookmarkMenu
+from emulators.window.views.bookmark_menu import BookmarkMenu
 from emulators.window.views.open_questions import HIDDEN_TEXT
 from tests.framework.window.window_helpers import SOLUTIONS, TALK, go_to, press, settled, window
 
