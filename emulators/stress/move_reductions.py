@@ -149,7 +149,9 @@ def drop_single_faults(moves: list[Move]) -> Iterator[list[Move]]:
     for index in reversed(range(1, len(moves))):
         if index >= len(moves):  # the shrinker shortens `moves` in place if it accepts a proposal
             continue
-        before, move, after = moves[:index], moves[index], moves[index + 1 :]
+        before = moves[:index]
+        move = moves[index]
+        after = moves[index + 1 :]
         if move.crash_after_sends or move.kind == "crash":
             # The next move of a crashed device is its restart, which has to go too.
             restart = next((later for later in after if later.device == move.device), None)
