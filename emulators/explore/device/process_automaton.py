@@ -113,6 +113,11 @@ class AutomatonState(NamedTuple):
     """How often in a row the device had polled in vain when it first got here."""
 
     @property
+    def finished_work_count(self) -> int:
+        """How often the device has finished its work for the critical section."""
+        return self.work_count - 1 if self.has_work else self.work_count
+
+    @property
     def is_kept_from_timing_out(self) -> bool:
         """Whether the device has a timer or timeout that the search no longer allows to expire."""
         return not self.may_time_out and (self.has_timer or LISTEN_WITH_TIMEOUT in self.requests)

@@ -152,6 +152,11 @@ class LocalStates:
         state, inbox = self.contents[local]
         return self.number_of(state, self.inbox_with(inbox, message))
 
+    def has_own_message(self, local: int) -> bool:
+        """Return whether a message from the device to itself is in transit."""
+        _, inbox = self.contents[local]
+        return any(self.message_table.senders[message] == self.index for message in inbox)
+
     def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message.
 

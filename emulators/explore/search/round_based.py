@@ -57,6 +57,13 @@ class RoundLocalStates(LocalStates):
             inbox = ()
         return super().number_of(state, inbox)
 
+    def has_own_message(self, local: int) -> bool:
+        """Return whether a message from the device to itself has arrived or is in transit."""
+        _, inbox = self.contents[local]
+        arrived, in_transit = inbox or _NO_MESSAGES
+        senders = self.message_table.senders
+        return any(senders[message] == self.index for message in (*arrived, *in_transit))
+
     def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message, which arrives with the next round."""
         arrived, in_transit = inbox or _NO_MESSAGES

@@ -8,6 +8,7 @@ state, where nothing but faults can happen any more. ``can_finish`` needs the wh
 from __future__ import annotations
 
 from collections.abc import Collection
+from itertools import chain
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
@@ -18,8 +19,9 @@ from emulators.Device import Device, serves
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
 from emulators.explore.device.requests import PARKED
 from emulators.explore.search.global_states import CONTEXT_FIELD, MONITOR_FIELD, TransitionSystem
-from emulators.explore.search.graphs import nodes_not_reaching
+from emulators.explore.search.graphs import nodes_not_reaching, strong_components
 from emulators.explore.search.limitations import describe_dropped_work, has_untried_draws
+from emulators.explore.search.transition_table import pack_state
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
 from emulators.explore.transition import GlobalState, Transition
 from emulators.properties import subjects
@@ -200,12 +202,11 @@ class StateChecker:
         """Return whether the program has reached its goal in this state.
 
         If devices have work for a critical section, the goal is that all of it is done. Otherwise
-        it is that nothing more can happen, and that all devices but servers have terminated.
+        it is that all devices but servers terminate, as in an ordinary run.
         """
         if self.has_workers:
             return not self._unfinished_workers(state)
-        successors, _ = self.system.expand(state)
-        return not successors and not self._stuck_devices("termination", state)
+        return not self._stuck_devices("termination", state)
 
     def first_state_unable_to_finish(self, states: Collection[int]) -> int | None:
         """Return the first state from which no finished state can be reached, or None.
@@ -256,18 +257,47 @@ class StateChecker:
 
     def _build_can_finish_violation(self, state: GlobalState) -> Violation:
         """Return the violation of ``can_finish``, naming the devices that cannot finish."""
-        culprits = self._unfinished_workers(state)
+        unfinished = self._unfinished_workers(state)
         goal = "enter the critical section"
-        if not culprits:
-            culprits = [
+        if not unfinished:
+            unfinished = [
                 device
                 for device, device_state in enumerate(self.device_states(state))
                 if not device_state.has_ended and not self.system.automata[device].is_server
             ]
             goal = "terminate"
-        reason = f"{devices(culprits)} can never {goal}, whatever happens"
+        able = self._devices_able_to_advance(state)
+        culprits = [device for device in unfinished if device not in able]
+        if culprits:
+            reason = f"{devices(culprits)} can never {goal}, whatever happens"
+        else:  # Who gets stuck depends on the schedule, or it happens only at a later entry.
+            culprits = unfinished
+            who = devices(culprits) if len(culprits) == 1 else f"one of {devices(culprits)}"
+            reason = f"sooner or later, {who} can never {goal}, whatever happens"
         about = tuple(subjects.device(device) for device in culprits)
         return Violation(CAN_FINISH, GRAPH_CHECKS[CAN_FINISH], reason, about=about)
+
+    def _devices_able_to_advance(self, start: GlobalState) -> set[int]:
+        """Return the devices that terminate or finish some work in any run from `start` on."""
+        system = self.system
+        reached: list[set[int]] = [set() for _ in system.local_states]
+        for component in strong_components([pack_state(start)], system.table.successors):
+            for state in map(system.unpack, component):
+                for device, local_numbers in enumerate(reached):
+                    local_numbers.add(state[device])
+
+        able = set()
+        for device, local_states in enumerate(system.local_states):
+            finished_work = local_states.device_state(start[device]).finished_work_count
+            # A device may take its last steps unseen, so that no global state shows them.
+            paths = chain.from_iterable(map(local_states.paths_to_quiescence, reached[device]))
+            for local in reached[device] | {path.target for path in paths}:
+                number, _ = local_states.contents[local]
+                later = local_states.device_state(local)
+                has_terminated = later.has_ended and number != ABSENT
+                if has_terminated or later.finished_work_count > finished_work:
+                    able.add(device)
+        return able
 
     def _build_stuck_violation(self, name: str, stuck: _FinalPaths) -> Violation:
         """Return the violation of ``deadlock`` or ``termination`` by the `stuck` devices."""
@@ -278,7 +308,11 @@ class StateChecker:
                 for device, path in stuck.items()
                 for request in self.system.local_states[device].device_state(path.target).requests
             ]
-            if PARKED in requests or 1 < len(stuck) < self.system.devices:
+            has_own_message = any(
+                self.system.local_states[device].has_own_message(path.target)
+                for device, path in stuck.items()
+            )
+            if PARKED in requests or has_own_message or 1 < len(stuck) < self.system.devices:
                 awaited = "forever"
             else:
                 awaited = "for each other" if len(stuck) > 1 else "for a message that never comes"

@@ -165,6 +165,31 @@ class Program(WorkerDevice):
 ### TO_ITSELF
 self.medium.send(Note(self.index, self.index, random.randrange(2)))
 assert self.medium.wait_for_message().text == 0
+### ECHOES
+while self.index == 0:
+    self.medium.send(Note(0, 0))
+    self.medium.wait_for_message()
+### FIRST_WINS
+if self.index == 0:
+    self.medium.send(Note(0, self.medium.wait_for_message().source))
+else:
+    self.medium.send(Note(self.index, 0))
+    self.medium.wait_for_message()
+### NEVER_ADMITTED
+class Program(WorkerDevice):
+    def run(self):
+        while True:
+            if self.has_work and self.index == 1:
+                self.do_work()
+            self.medium.wait_for_next_round()
+### BUSY_SERVERS
+class Program(Device):
+    serves = True
+
+    def run(self):
+        while True:
+            self.medium.send(Note(self.index, 1 - self.index))
+            self.medium.wait_for_message()
 ### CHOOSES
 if self.index:
     self.medium.send(Note(self.index, 0, self.index))
@@ -215,6 +240,15 @@ SHARED_VARIABLE --check 'device[0].turn < 3' --strategy bfs -> UNKNOWN
 TokenRing --check can_finish --losses 1 -> VIOLATED
     devices 0, 1 and 2 can never enter the critical section, whatever happens$
 TokenRing --check can_finish -> HOLDS
+ECHOES --check can_finish -> VIOLATED
+    \ndevice 0 can never terminate, whatever happens$
+FIRST_WINS --devices 3 --check can_finish -> VIOLATED
+    \nsooner or later, one of devices 0, 1 and 2 can never terminate, whatever happens$
+NEVER_ADMITTED --check can_finish -> VIOLATED
+    \ndevice 0 can never enter the critical section, whatever happens$
+BUSY_SERVERS --check can_finish -> HOLDS
+ECHOES -> VIOLATED
+    \ndevice 0 waits forever$
 Centralised --check can_finish --crashes 1 -> VIOLATED
     ^coordinator 0 crashes\n
 TokenRing --check mutual_exclusion --check everyone_enters -> BOUNDED
