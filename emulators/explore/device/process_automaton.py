@@ -114,7 +114,7 @@ class AutomatonState(NamedTuple):
 
     @property
     def finished_work_count(self) -> int:
-        """How often the device has finished its work for the critical section."""
+        """How often the device has finished its work, or has lost it in a restart."""
         return self.work_count - 1 if self.has_work else self.work_count
 
     @property

@@ -278,9 +278,10 @@ class StateChecker:
         return Violation(CAN_FINISH, GRAPH_CHECKS[CAN_FINISH], reason, about=about)
 
     def _devices_able_to_advance(self, start: GlobalState) -> set[int]:
-        """Return the devices that terminate or finish some work in any run from `start` on."""
+        """Return the devices that terminate or finish some work in some run from `start` on."""
         system = self.system
         reached: list[set[int]] = [set() for _ in system.local_states]
+        # Together, the components hold all states that `start` can reach.
         for component in strong_components([pack_state(start)], system.table.successors):
             for state in map(system.unpack, component):
                 for device, local_numbers in enumerate(reached):
