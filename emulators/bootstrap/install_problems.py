@@ -1,4 +1,4 @@
-"""Explains why packages cannot be installed or loaded, and what the user can do about it.
+"""Explains why a folder cannot hold an environment or a package cannot be loaded, and what to do.
 
 This module uses only the standard library, because nothing else may be installed yet.
 """
@@ -6,9 +6,7 @@ This module uses only the standard library, because nothing else may be installe
 from __future__ import annotations
 
 import os
-import re
 import sys
-import sysconfig
 import tempfile
 from pathlib import Path
 
@@ -20,51 +18,8 @@ from emulators.bootstrap.required_packages import (
 )
 
 PYTHON_IN_VENV = "Scripts/python.exe" if os.name == "nt" else "bin/python"
-
-# Patterns in the output of pip and uv.
-_BAD_CERTIFICATE = re.compile(r"CERTIFICATE_VERIFY_FAILED|invalid peer certificate")
-_NO_CONNECTION = re.compile(r"connection broken|dns error|error sending request")
-_NO_VERSION = re.compile(r"Could not find a version that|no wheels with a matching")
-_BUILD_FAILED = re.compile(r"Failed (building wheel|to build)|to build wheel|build dependencies")
-_RUST_BUILD = re.compile(r"maturin|\brustc\b|Rust (compiler|package manager|toolchain)")
-
-
-def is_index_unreachable(output: str) -> bool:
-    """Return whether pip's output shows a failure that would hit every other package too."""
-    if _BAD_CERTIFICATE.search(output) or _NO_CONNECTION.search(output):
-        return True
-    # If pip finds no versions at all, and does not blame the package, the index is at fault.
-    return "from versions: none" in output and not _NO_VERSION.search(output)
-
-
-def explain_pip_failure(output: str) -> str:
-    """Return the cause of a pip failure and its remedy, or an empty string if it is unknown."""
-    major, minor = sys.version_info[:2]
-    system = f"Python {major}.{minor} on {sysconfig.get_platform()}"
-    if _BAD_CERTIFICATE.search(output):
-        return (
-            "the certificate of the package index is unknown here. Ask your administrator for "
-            "the file with your network's certificate, and set the variable PIP_CERT to its path."
-        )
-    if is_index_unreachable(output):
-        return "no connection to the package index."
-    if _RUST_BUILD.search(output):
-        return (
-            f"there is no wheel for {system}, and it cannot be compiled here. Use a different "
-            "version of Python, or install Rust, a C compiler and, for cryptography, OpenSSL with "
-            "its header files."
-        )
-    if _BUILD_FAILED.search(output):
-        return (
-            f"there is no wheel for {system}, and it cannot be compiled here. Use a different "
-            "version of Python, or install a C compiler and Python's header files."
-        )
-    if _NO_VERSION.search(output):
-        return (
-            f"the package index has no wheel for {system}. Use another version of Python, or "
-            "another index (pip config list shows yours)."
-        )
-    return ""
+BASE_PYTHON: str = getattr(sys, "_base_executable", sys.executable)
+"""The Python from which the running environment was created."""
 
 
 def explain_unusable_folder(folder: Path) -> str:
@@ -97,9 +52,8 @@ def suggest_venv_elsewhere() -> str:
     packages = list(PACKAGE_GROUPS["run"])
     if sys.version_info >= (3, 11):
         packages.remove("tomli")  # the standard library has tomllib instead
-    base_python = getattr(sys, "_base_executable", sys.executable)
     steps = chain_commands(
-        format_command_line([base_python, "-m", "venv", venv]),
+        format_command_line([BASE_PYTHON, "-m", "venv", venv]),
         format_command_line([python, "-m", "pip", "install", *packages]),
         format_command_line([python, *sys.orig_argv[1:]]),
     )

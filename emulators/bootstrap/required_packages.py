@@ -24,8 +24,8 @@ def _qt_requirement() -> str:
 
 def _cryptography_requirement() -> str:
     if sys.platform == "darwin" and os.uname().machine == "x86_64":
-        return "cryptography>=43,<49"  # later versions have no wheel, and need Rust to build
-    return "cryptography>=43"
+        return "cryptography>=47,<49"  # later versions have no wheel, and need Rust to build
+    return "cryptography>=47"
 
 
 AUTO_INSTALLED_PACKAGES = {
@@ -43,7 +43,7 @@ AUTO_INSTALLED_PACKAGES = {
     "mdit_py_plugins": ("mdit-py-plugins>=0.4.2", 0, "lecture texts"),
     "psutil": ("psutil>=6.0", 1, "limits on memory and processes"),
     "blessed": ("blessed>=1.25", 0, "keys in the terminal"),
-    "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
+    "pynput": ("pynput>=1.8.2", 1, "a presenter remote"),
 }
 """The packages that are installed when they are first imported.
 
@@ -83,7 +83,7 @@ UNFINISHED_INSTALL_FILE = "unfinished-packages.txt"
 
 
 class SetupError(Exception):
-    """Raised when a package cannot be installed. The message says in one line what to do."""
+    """Raised when a package cannot be installed. The message is meant for the user."""
 
 
 def requirement_for(module: str) -> str:

@@ -34,6 +34,7 @@ from emulators.bootstrap.required_packages import (
     FRAMEWORK_ROOT,
     MIN_PYTHON_VERSION,
     OPTIONAL_REQUIREMENTS,
+    PACKAGE_GROUPS,
     RESTARTED_VARIABLE,
     UNFINISHED_INSTALL_FILE,
     SetupError,
@@ -52,15 +53,22 @@ _PIP_OPTIONS = (
     "--progress-bar=off",
     "--retries=2",
     "--prefer-binary",  # an older wheel is better than a newer version that has to be compiled
+    "--target=",  # overrides a target in pip's configuration
 )
+_RUN_PIP = (
+    "import sys; sys.path = [folder for folder in sys.path if folder]; "
+    "import runpy; runpy.run_module('pip', run_name='__main__', alter_sys=True)"
+)
+"""Like `-m pip`, but no file in the current folder shadows a module. Python 3.10 has no `-P`."""
 _PIP_REDIRECT_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
 """Environment variables that would make pip install somewhere outside the environment."""
-_NO_INSTALLER = re.compile(r"No module named (pip|ensurepip)|no such option: --python")
 _LARGE_DOWNLOAD = re.compile(
     r"Downloading (?:\S*/)?(?P<package>[^-/\s]+)\S* \((?P<size>\d\d+\.\d MB)\)"
 )
 """The line with which pip announces a download of 10 MB or more."""
-_MAX_ERROR_LENGTH = 200
+_MAX_QUOTED_LINES = 20
+_MAX_SEPARATE_FAILURES = 3
+"""After this many, the other packages are not tried. Without a network, each attempt is slow."""
 _LOCK_OFFSET = 1 << 30
 """Windows blocks reading of locked bytes, so the lock lies far beyond the end of the file."""
 _LOCK_POLL_SECONDS = 0.1
@@ -252,117 +260,123 @@ def _install(python: str, requirements: list[str], purpose: str = "") -> None:
     prefix = Path(sys.prefix) if python == sys.executable else VENV
     print_to_stderr(_describe_installation(requirements, purpose, relative_to_cwd(prefix)))
 
+    installer = _find_installer(python)
+
     # If the marker is still there, an interrupted installation may have left partial packages.
     marker = prefix / UNFINISHED_INSTALL_FILE
-    options = ["--force-reinstall"] if marker.exists() else []
+    if marker.exists():
+        installer.append("--force-reinstall")
     marker.write_text("\n".join(requirements), encoding="utf-8")
 
-    failed_requirements = requirements  # all of them, unless separate attempts narrow it down
-    error_output = _pip(python, [*options, *requirements])
-    has_failed_for_several = bool(error_output) and len(requirements) > 1
-    if has_failed_for_several and not install_problems.is_index_unreachable(error_output):
-        # One package that cannot be installed must not keep out the others.
-        errors = _install_separately(python, requirements, options)
-        failed_requirements = list(errors)
-        error_output = "".join(errors.values())
+    # Our hints name the environment's own pip. It is quickest to install it along with the rest.
+    lacks_pip = installer[0] != python
+    if lacks_pip and not _run_installer([*installer, "--no-compile", *requirements, "pip"]):
+        marker.unlink()
+        return
+    failed_requirements, error_output = _install_most(installer, requirements)
     marker.unlink()
-    if error_output:
+    if failed_requirements:
         raise SetupError(_describe_failure(failed_requirements, error_output, python))
+    if lacks_pip:  # a folder of wheels need not have it
+        _ensure_pip(python)
 
 
-def _install_separately(python: str, requirements: list[str], options: list[str]) -> dict[str, str]:
-    """Run pip once per requirement. Return a map from each failed requirement to the output.
+def _install_most(installer: _Command, requirements: list[str]) -> tuple[list[str], str]:
+    """Install as many requirements as possible. Return the others, and the output of a failure.
 
     If an optional requirement fails, the failure is printed and left out of the result.
     """
-    outputs = {requirement: _pip(python, [*options, requirement]) for requirement in requirements}
-    errors = {}
-    for requirement, error_output in outputs.items():
-        if not error_output:
-            continue
-        if requirement in OPTIONAL_REQUIREMENTS:
-            print_to_stderr(_describe_failure([requirement], error_output, python))
-        else:
-            errors[requirement] = error_output
-    return errors
+    error_output = _run_installer([*installer, *requirements])
+    if not error_output:
+        return [], ""
+    needed_together = {requirement_for(module) for module in PACKAGE_GROUPS["run"]}
+    if len(requirements) == 1 or needed_together.issuperset(requirements):
+        return requirements, error_output
+
+    # One package that cannot be installed must not keep out the others.
+    errors: dict[str, str] = {}
+    for position, requirement in enumerate(requirements):
+        if len(errors) == _MAX_SEPARATE_FAILURES:
+            return [*errors, *requirements[position:]], error_output
+        output = _run_installer([*installer, requirement])
+        if output and requirement in OPTIONAL_REQUIREMENTS:
+            print_to_stderr(_quote_failure([requirement], output))
+        elif output:
+            errors[requirement] = output
+    return list(errors), "".join(errors.values())
 
 
-def _pip(python: str, arguments: list[str]) -> str:
-    """Run `pip install` for an interpreter. Return the output if it fails, or else an empty string.
-
-    Raises `SetupError` if no installer is available at all.
-    """
-    for commands in _installation_methods(python, arguments):
-        with Progress("Installing"):
-            error_output = _run_until_failure(commands)
-        if not _NO_INSTALLER.search(error_output):
-            return error_output
+def _find_installer(python: str) -> _Command:
+    """Return a command that installs the packages after it for `python`. Raises `SetupError`."""
+    own_pip = [python, "-c", _RUN_PIP]
+    # A new `.venv` has no pip yet. Since version 22.3, that of another Python can install for it.
+    outer_python = sys.executable if python != sys.executable else install_problems.BASE_PYTHON
+    outer_pip = [outer_python, "-c", _RUN_PIP, "--python", python]
+    for pip in (own_pip, outer_pip):
+        if _is_working(pip):
+            return [*pip, "install", *_PIP_OPTIONS]
+    if _ensure_pip(python):
+        return [*own_pip, "install", *_PIP_OPTIONS]
+    if uv := shutil.which("uv"):
+        return [uv, "pip", "install", "--python", python]
     raise SetupError(
         f"This Python has no pip; {_advise_on_getting_pip()}, then type the same command again"
     )
 
 
-def _installation_methods(python: str, arguments: list[str]) -> list[list[_Command]]:
-    """Return the ways to install packages for `python`, best first. Each is a list of commands."""
-    # The empty --target overrides one in pip's configuration.
-    install = ["install", *_PIP_OPTIONS, "--target=", *arguments]
-    methods = []
-    if python != sys.executable:
-        # A new `.venv` has no pip yet. It is quickest to let this Python's pip install it too.
-        outer_pip = [sys.executable, "-m", "pip", "--python", python]
-        methods.append([[*outer_pip, *install, "--no-compile", "pip"]])
-    pip_install = [python, "-m", "pip", *install]
-    methods.append([pip_install])
-    methods.append([[python, "-m", "ensurepip"], pip_install])
-    uv = shutil.which("uv")
-    if uv:
-        methods.append([[uv, "pip", "install", "--python", python, "pip", *arguments]])
-    return methods
+def _is_working(pip: _Command) -> bool:
+    return os.path.exists(pip[0]) and not _run_installer([*pip, "--version"])
 
 
-def _run_until_failure(commands: list[_Command]) -> str:
-    """Run commands in order. Return the output of the first that fails, or an empty string."""
-    for command in commands:
-        error_output = _run_installer(command)
-        if error_output:
-            return error_output
-    return ""
+def _ensure_pip(python: str) -> bool:
+    """Install the pip that comes with Python, and return whether that has worked."""
+    # `ensurepip` starts another Python, which would import the files in the current folder.
+    return not _run_installer([python, "-m", "ensurepip"], cwd=os.path.dirname(python))
 
 
-def _run_installer(command: _Command) -> str:
-    """Run a command, and announce its large downloads.
+def _run_installer(command: _Command, cwd: str | None = None) -> str | None:
+    """Run a command, and announce its large downloads. Return its output only if it fails.
 
-    Return its output if it fails, or an empty string if it succeeds.
+    By default it runs in the user's folder, to which the paths in pip's settings are relative.
     """
     environment = {
         name: value for name, value in os.environ.items() if name not in _PIP_REDIRECT_VARIABLES
     }
+    # Editors put the user's folder on this path, and an empty entry stands for it too.
+    import_folders = environment.get("PYTHONPATH", "").split(os.pathsep)
+    environment["PYTHONPATH"] = os.pathsep.join(
+        folder for folder in import_folders if Path(folder).resolve() != Path.cwd()
+    )
     lines = []
-    with subprocess.Popen(
-        command,
-        cwd=os.path.dirname(command[0]),  # so that no file of the project shadows a module of pip
-        env={**environment, "PIP_USER": "0", "PYTHONUNBUFFERED": "1"},
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-    ) as process:
+    with (
+        Progress("Installing"),
+        subprocess.Popen(
+            command,
+            cwd=cwd,
+            env={**environment, "PIP_USER": "0", "PYTHONUNBUFFERED": "1"},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            errors="replace",
+        ) as process,
+    ):
         assert process.stdout is not None
         for line in process.stdout:
             lines.append(line)
             if download := _LARGE_DOWNLOAD.search(line):
                 print_to_stderr(f"  downloading {download['package']} ({download['size']})")
     if process.returncode == 0:
-        return ""
-    return "".join(lines) or "no output"  # an empty string would mean success
+        return None
+    return "".join(lines) or f"(nothing, and ended with status {process.returncode})\n"
 
 
 def pip_install_into(folder: Path, package: str, *options: str) -> None:
     """Install a package into a folder, without its dependencies. Raises `SetupError`."""
-    error_output = _pip(sys.executable, ["--target", str(folder), "--no-deps", *options, package])
-    if error_output:
-        raise SetupError(_describe_failure([package], error_output, sys.executable))
+    installer = _find_installer(sys.executable)
+    arguments = ["--target", str(folder), "--no-deps", *options, package]
+    if error_output := _run_installer([*installer, *arguments]):
+        raise SetupError(_quote_failure([package], error_output))
 
 
 @contextlib.contextmanager
@@ -460,18 +474,22 @@ def _describe_installation(requirements: list[str], purpose: str, destination: s
     return f"Installing {names} ({max(1, total_size)} MB) for {purpose} into {destination}, once."
 
 
-def _describe_failure(requirements: list[str], pip_output: str, python: str) -> str:
-    """Return one line that says why packages could not be installed, and what to do."""
-    names = _list_names(requirements)
-    cause = install_problems.explain_pip_failure(pip_output)
-    if cause:
-        return f"{names} could not be installed: {cause}"
-    lines = [line.strip() for line in pip_output.splitlines() if line.strip()]
-    # Errors start with "ERROR:" or "error:", and some summaries with a cross.
-    error_lines = [line for line in lines if line.lower().startswith(("error", "× "))]
-    last_line = error_lines[-1] if error_lines else lines[-1]
-    command = format_pip_command(*requirements, python=python)
-    return f"{names} could not be installed: {last_line[:_MAX_ERROR_LENGTH]}; to see why: {command}"
+def _quote_failure(requirements: list[str], output: str) -> str:
+    """Return the names of packages that could not be installed, and the installer's last lines."""
+    lines = [f"  {line}" for line in output.splitlines() if line.strip()]
+    heading = f"{_list_names(requirements)} could not be installed. The installer said:"
+    return "\n".join([heading, *lines[-_MAX_QUOTED_LINES:]])
+
+
+def _describe_failure(requirements: list[str], output: str, python: str) -> str:
+    """Return the quoted failure, and a command that shows more of it if this Python has pip."""
+    failure = _quote_failure(requirements, output)
+    if not _is_working([sys.executable, "-c", _RUN_PIP]):
+        return failure
+    # A new `.venv` is about to be removed, and the Python that has created it must stay as it is.
+    action = "install" if python == sys.executable else "download"
+    command = [relative_to_cwd(Path(sys.executable)), "-m", "pip", action, "-vv", *requirements]
+    return f"{failure}\nFor details, type: {format_command_line(command)}"
 
 
 def _advise_on_getting_pip() -> str:

@@ -14,12 +14,14 @@ import sys
 import venv
 from pathlib import Path
 from types import SimpleNamespace
+from zipfile import ZipFile
 
 import pytest
 from packaging.requirements import Requirement
 
-from emulators.bootstrap import install_problems, qt_plugins, virtualenv
+from emulators.bootstrap import qt_plugins, virtualenv
 from emulators.bootstrap.file_locations import format_command_line
+from emulators.bootstrap.install_problems import PYTHON_IN_VENV
 from emulators.bootstrap.required_packages import OPTIONAL_REQUIREMENTS
 
 if sys.version_info >= (3, 11):
@@ -49,9 +51,11 @@ for name in sys.argv[1:]:
 print("ran in", sys.prefix)
 """
 PIP = """
-import os, sys, sysconfig, time
+import os, random, sys, sysconfig, time
 from pathlib import Path
 
+if "--version" in sys.argv:
+    sys.exit()
 packages = [word for word in sys.argv if ">=" in word]
 with open(os.environ["CALLS"], "a") as calls:
     print(*packages, file=calls)
@@ -61,8 +65,8 @@ if mode == "hangs":
     time.sleep(100)
 if mode == "offline":
     sys.exit("ERROR: No matching distribution found (from versions: none)")
-if mode == "says":
-    sys.exit(name)
+if mode == "reads":
+    open(name).close()
 if "PIP_TARGET" in os.environ:
     sys.exit()
 if mode == "fails" and any(name in package for package in packages):
@@ -140,10 +144,11 @@ def test_the_first_start_installs_what_a_run_needs_and_the_second_nothing(projec
 def test_an_optional_package_is_installed_when_it_is_first_imported(project):
     project.start()
     installing = "Installing PyQt6 (90 MB) for the window into .venv, once."
-    offline = "PyQt6 could not be installed: no connection to the package index."
+    failed = "PyQt6 could not be installed. The installer said:"
     without = f"no PyQt6\nran in {project.venv}\n"
     there = f"ran in {project.venv}\n"
-    assert project.start("PyQt6", mode="offline") == (0, without, [installing, offline])
+    code, out, err = project.start("PyQt6", mode="offline")
+    assert (code, out, err[:2]) == (0, without, [installing, failed])
     assert project.start("PyQt6") == (0, there, [installing])
 
 
@@ -158,25 +163,60 @@ def test_an_environment_that_has_what_a_run_needs_is_used(project):
     )
 
 
-@pytest.mark.sampled(every=5)
-@pytest.mark.parametrize(
-    ("mode", "reason"),
-    [
-        ("offline", "no connection to the package index."),
-        ("says connection broken by [SSL: CERTIFICATE_VERIFY_FAILED]", "the certificate of the"),
-        ("says ERROR: Failed building wheel for greenlet", "there is no wheel for Python 3."),
-        ("says Could not find a version that (from versions: none)", "the package index has no"),
-        ("fails greenlet", "error: subprocess-exited-with-error; to see why: "),
-    ],
-)
-def test_a_first_start_that_fails_ends_with_one_line_and_the_next_begins_anew(
-    project, mode, reason
-):
-    code, out, err = project.start(mode=mode)
-    assert (code, out, len(err)) == (2, "", 2)
-    assert f"could not be installed: {reason}" in err[1]
+@pytest.mark.slow
+def test_a_failed_first_start_quotes_pip_and_the_next_begins_anew(project):
+    code, out, err = project.start(mode="offline")
+    assert (code, out) == (2, "")
+    assert err[1].endswith(" could not be installed. The installer said:")
+    assert err[2] == "  ERROR: No matching distribution found (from versions: none)"
+    assert project.installed() == [RUN]
     assert not project.venv.exists()
     assert project.start()[0] == 0
+
+
+@pytest.mark.slow
+def test_the_advice_after_a_failed_first_start_names_a_python_that_remains(project):
+    advice = project.start(mode="offline")[2][-1]
+    python = project.python.relative_to(project.root)
+    assert advice.startswith(f"For details, type: {python} -m pip download -vv ")
+
+
+@pytest.mark.slow
+def test_pip_finds_a_file_relative_to_the_current_folder(project):
+    (project.root / "campus.pem").touch()
+    assert project.start(mode="reads campus.pem")[0] == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("import_path", ["", "."])
+def test_files_in_the_current_folder_shadow_nothing_for_pip(tmp_path, monkeypatch, import_path):
+    for name in ("pip.py", "random.py", "runpy.py"):
+        (tmp_path / name).write_text("raise SystemExit('shadowed')")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PYTHONPATH", import_path)
+    installer = virtualenv._find_installer(sys.executable)
+    assert installer[0] == sys.executable
+    assert virtualenv._run_installer([*installer, "--help"]) is None
+
+
+@pytest.mark.slow
+def test_a_folder_of_wheels_without_pip_gives_a_venv_with_pip(project, monkeypatch):
+    pytest.importorskip("ensurepip")
+    (project.root / "wheels").mkdir()
+    for name in PACKAGE_GROUPS["run"]:
+        with ZipFile(project.root / "wheels" / f"{name}-99-py3-none-any.whl", "w") as wheel:
+            wheel.writestr(f"{name}.py", "")
+            info = f"{name}-99.dist-info"
+            wheel.writestr(f"{info}/METADATA", f"Metadata-Version: 2.1\nName: {name}\nVersion: 99")
+            wheel.writestr(f"{info}/WHEEL", "Wheel-Version: 1.0\nRoot-Is-Purelib: true")
+            wheel.writestr(f"{info}/RECORD", "")
+    monkeypatch.setenv("PIP_NO_INDEX", "1")
+    monkeypatch.setenv("PIP_FIND_LINKS", "wheels")
+    monkeypatch.chdir(project.root)
+    monkeypatch.setattr(virtualenv, "VENV", project.venv)
+    monkeypatch.setattr(virtualenv, "VENV_PYTHON", project.venv / PYTHON_IN_VENV)
+    virtualenv._create_venv(RUN.split(), "")
+    subprocess.run([virtualenv.VENV_PYTHON, "-c", "import greenlet, msgspec, pip"], check=True)
 
 
 @pytest.mark.slow
@@ -379,11 +419,6 @@ def test_an_advised_installation_keeps_an_upper_bound():
     assert advice.endswith(format_command_line(["PyQt6>=6.7,<6.10", "pyzmq"]))
 
 
-def test_a_failed_build_of_rust_code_asks_for_rust():
-    output = "Error: command ['maturin', 'pep517'] failed\nFailed building wheel for cryptography"
-    assert "install Rust" in install_problems.explain_pip_failure(output)
-
-
 def test_on_a_mac_the_plugins_of_qt_lose_the_hidden_flag_and_keep_others(monkeypatch, tmp_path):
     plugin = tmp_path / "PyQt6/Qt6/plugins/platforms/libqcocoa.dylib"
     plugin.parent.mkdir(parents=True)
@@ -400,20 +435,34 @@ def test_on_a_mac_the_plugins_of_qt_lose_the_hidden_flag_and_keep_others(monkeyp
     assert set(flags.values()) == {stat.UF_COMPRESSED}
 
 
-def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, tmp_path, capsys):
+def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, capsys):
     installed = []
 
-    def pip(python, packages):
-        if "pynput>=1.7.7" in packages:
+    def pip(packages):
+        if OPTIONAL_REQUIREMENTS.intersection(packages):
             return "error: no compiler"
         installed.extend(packages)
-        return ""
+        return None
 
-    monkeypatch.setattr(virtualenv, "_pip", pip)
-    monkeypatch.setattr(sys, "prefix", str(tmp_path))
-    virtualenv._install(sys.executable, ["pyzmq>=26.2", *OPTIONAL_REQUIREMENTS, "tqdm>=4.66"])
+    monkeypatch.setattr(virtualenv, "_run_installer", pip)
+    requirements = ["pyzmq>=26.2", *OPTIONAL_REQUIREMENTS, "tqdm>=4.66"]
+    assert virtualenv._install_most([], requirements) == ([], "")
     assert installed == ["pyzmq>=26.2", "tqdm>=4.66"]
-    assert "pynput could not be installed: error: no compiler" in capsys.readouterr().err
+    quote = "pynput could not be installed. The installer said:\n  error: no compiler\n"
+    assert capsys.readouterr().err == quote
+
+
+def test_separate_installations_end_after_three_failures(monkeypatch):
+    calls = []
+
+    def pip(packages):
+        calls.append(packages)
+        return "offline"
+
+    monkeypatch.setattr(virtualenv, "_run_installer", pip)
+    requirements = ["a", "b", "c", "d", "e"]
+    assert virtualenv._install_most([], requirements) == (requirements, "offline")
+    assert calls == [requirements, ["a"], ["b"], ["c"]]
 
 
 def test_where_nothing_may_be_installed_the_command_that_does_it_is_named(
