@@ -45,6 +45,8 @@ MAX_DURATION = 1_000_000_000
 MAX_DEVICES = 1_000_000
 MAX_SEARCH_DEVICES = 3000
 MAX_PROCESSES = 500
+MAX_HOSTS = 300
+"""For devices that talk over ZeroMQ, which allows 1,023 sockets. Each peer takes three."""
 MAX_RANDOM_GRAPH_DEVICES = 10_000
 """For a random or geometric topology, which has to consider every pair of devices."""
 MAX_RANDOM_GRAPH_CHANNELS = 5_000_000

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import ctypes
 import sys
+import sysconfig
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cache
@@ -55,7 +56,8 @@ def stack_values(frame: FrameType, count: int) -> list[Any]:
     """
     if not is_stack_readable():
         major, minor = python_version()
-        raise NotComparable(f"the stack of Python {major}.{minor}")
+        build = "free-threaded " if sysconfig.get_config_var("Py_GIL_DISABLED") else ""
+        raise NotComparable(f"the stack of {build}Python {major}.{minor}")
     return [_decode_word(word) for word in _read_stack_words(frame, count)]
 
 

@@ -69,7 +69,7 @@ def _parse_addresses(path: Path, entries: Any) -> list[str]:
         raise UsageError(
             f"{path}: devices must be a list of at least 2 addresses, as in {HOSTS_EXAMPLE}"
         )
-    input_limits.check_limit(len(entries), input_limits.MAX_PROCESSES, f"devices in {path}")
+    input_limits.check_limit(len(entries), input_limits.MAX_HOSTS, f"devices in {path}")
     for entry in entries:
         if not _is_address(entry):
             raise UsageError(

@@ -19,6 +19,8 @@ from emulators.base.source_locations import SourceLocation
 
 _LENGTH_BYTES = 4
 """The size of the length prefix before each message."""
+MAX_INTEGER = 2**64 - 1
+"""The largest integer of MessagePack."""
 
 # -- orders from the supervisor
 
@@ -51,7 +53,8 @@ class DeviceJob(msgspec.Struct, tag="job"):
 
     index: int
     config: dict[str, Any]
-    seed: int
+    seed: str
+    """In digits, because it may exceed `MAX_INTEGER`."""
     devices: int
     secret: bytes
     """Known only to the processes of this run, which identify each other with it."""

@@ -98,8 +98,9 @@ class DeviceProcess:
             transport = self._open_transport(job)
             self._transport = transport
             network = Network.parse(job.network)
-            topology = draw_topology(network, job.devices, job.seed)
-            factory = IsolatedDeviceFactory(lambda: _load_exercise(job), job.seed, topology)
+            seed = int(job.seed)
+            topology = draw_topology(network, job.devices, seed)
+            factory = IsolatedDeviceFactory(lambda: _load_exercise(job), seed, topology)
         except UsageError as error:
             self._reports.write(pipes.RefusedReport(str(error)))
             return
@@ -190,7 +191,7 @@ class DeviceProcess:
         setup = ProcessSetup(
             index=job.index,
             transport=transport,
-            seed=job.seed,
+            seed=int(job.seed),
             address_updates=self._address_updates,
             incarnation=job.incarnation,
             start_time=start_time,

@@ -269,7 +269,7 @@ class RealRun:
                 "exercises": str(config.exercises.resolve()),
                 "settings": repr(config.settings),
             },
-            seed=self.seed,
+            seed=str(self.seed),
             devices=config.devices,
             secret=self.supervisor.secret,
             socket_folder=str(socket_folder) if socket_folder else None,
@@ -279,7 +279,7 @@ class RealRun:
             quiet=self._quiet,
             is_recorded=self._recording is not None or self._local_device is None,
             color=supports_color(sys.stdout),
-            max_messages=self.limits.messages,
+            max_messages=self.limits.messages and min(self.limits.messages, pipes.MAX_INTEGER),
             rendezvous=self._rendezvous_options(),
         )
 
@@ -532,6 +532,7 @@ def prepared_in_processes(
         config.devices, input_limits.MAX_PROCESSES, "devices in real processes"
     )
     if config.type == "zeromq":
+        input_limits.check_limit(config.devices, input_limits.MAX_HOSTS, "devices over ZeroMQ")
         _require_zeromq()
     if config.seed is None:
         config = replace(config, seed=_choose_seed(here))

@@ -28,7 +28,7 @@ def main(arguments: list[str]) -> int:
     device_count: int = options.devices
     if device_count < 2:
         raise UsageError(f"a network needs at least 2 devices, not {device_count}")
-    input_limits.check_limit(device_count, input_limits.MAX_PROCESSES, "devices in real processes")
+    input_limits.check_limit(device_count, input_limits.MAX_HOSTS, "devices over ZeroMQ")
     write_keys(folder, device_count)
 
     last_index = device_count - 1

@@ -78,6 +78,8 @@ def test_toml_that_is_too_deep_or_has_a_huge_number_is_refused(reader, text, sai
         (("--lecture", 11, "--algorithm", "ChordNetwork", "--set", "address_size=999999"), "bits"),
         ((*PING, "--max-rounds", 10**400), "too large"),
         ((*PING, "--type", "process", "--devices", 10_000), "too many devices in real"),
+        ((*PING, "--type", "zeromq", "--devices", 301), "too many devices over ZeroMQ"),
+        (("keys", "folder", "--devices", 301), "too many devices over ZeroMQ"),
         ((*PING, "--topology", "random:0.5", "--devices", 100_000), "too many devices in a"),
         ((*PING, "--topology", "random:0.9", "--devices", 9000), "too many channels"),
     ],

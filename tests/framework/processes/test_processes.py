@@ -11,7 +11,7 @@ import pytest
 
 from emulators.processes import pipe_messages, supervised_process, supervisor
 from tests.exercise_runs import EXERCISES
-from tests.framework.command_line import FAILURES, refusal, write_exercise
+from tests.framework.command_line import FAILURES, command, refusal, write_exercise
 from tests.framework.processes.process_runs import TALKERS, real, started
 from tests.framework.simulation.test_student_failures import line_of
 
@@ -269,3 +269,9 @@ def test_a_property_knows_that_its_run_was_in_real_time(tmp_path):
     )
     answer = real("PingPong", "--check", f"{tmp_path / 'pace.py'}:Pace", folder=EXERCISES)
     assert "in real time: True" in answer.out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("option", ["--seed", "--max-messages"])
+def test_real_processes_take_a_number_beyond_64_bits(option):
+    assert command(*DEMO, option, 2**64).status == 0
