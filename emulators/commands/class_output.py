@@ -122,7 +122,7 @@ def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
             yield from (f"  {name}: {reason}" for name, reason in reasons.items())
         else:
             yield f"{heading} {listed(reasons)}"
-        if concern is Concern.REVIEW:
+        if concern in (Concern.REVIEW, Concern.ORIGINAL_TASKS):
             yield from (f"  {reason}" for reason in dict.fromkeys(reasons.values()))
 
 

@@ -97,6 +97,11 @@ class Course(Mapping[int, Lecture]):
         """Whether students may search for a faulty line with ``grade --locate``."""
         return self._settings is None or self._settings.locate
 
+    @property
+    def declared_template(self) -> str | None:
+        """The template that the course's settings name, if any: ``ours`` or ``original``."""
+        return self._settings.template if self._settings else None
+
     def get_points(self, number: int) -> Mapping[str, float]:
         """Return the points that the course's settings give to a lecture's tasks and cases."""
         return self._settings.points.get(number, {}) if self._settings else {}

@@ -76,7 +76,7 @@ def available_properties(
     """Return all properties that can be checked for an algorithm of a lecture, by name.
 
     A more specific definition replaces a general one of the same name. `template` is the kind of
-    template that the file is based on, which is detected by default.
+    template that the file is based on, which `choose_template` decides by default.
     """
     declaration = algorithm_declaration(lecture, algorithm, file)
     for_lecture = load_declared_properties(_lecture_or_default(lecture).properties)
@@ -90,8 +90,8 @@ def _original_template_properties(
 ) -> DeclaredProperties:
     """Return the properties that replace a lecture's own for a file from the original course.
 
-    `template` is the kind of template that the file is based on, or empty to detect it. For any
-    other kind than `ORIGINAL`, there are no replacements.
+    `template` is the kind of template that the file is based on, or empty for `choose_template`.
+    For any other kind than `ORIGINAL`, there are no replacements.
     """
     if lecture is None:
         return ()
@@ -99,10 +99,10 @@ def _original_template_properties(
     if not properties:
         return ()
     if file is not None and not template:
-        from emulators.course.templates.detection import detect_template
+        from emulators.course.templates.choice import choose_template
 
         path = file() if callable(file) else file
-        template = detect_template(lecture, path)
+        template = choose_template(lecture, path)
     return properties if template == ORIGINAL else ()
 
 

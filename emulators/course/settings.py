@@ -1,4 +1,4 @@
-"""Reads course.toml, which has the title of a course, its lectures, their points and its help."""
+"""Reads course.toml, which has the title of a course, its lectures, and how they are graded."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from emulators.base.input_limits import read_toml
+from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError
 
 MAX_POINTS = 10_000
@@ -21,6 +22,8 @@ class CourseSettings(NamedTuple):
     """Whether ``grade --locate`` and its buttons are offered."""
     points: Mapping[int, Mapping[str, float]] = {}
     """For each lecture, the points of those tasks and cases that differ from its suite."""
+    template: str | None = None
+    """The template by whose tasks all files are graded. If None, it is detected for each file."""
 
 
 def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
@@ -33,7 +36,7 @@ def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     if unknown_keys:
         key = next(iter(unknown_keys))
         raise UsageError(
-            f"{file}: there is no key {key}; the keys are title, lectures, locate and points"
+            f"{file}: there is no key {key}; the keys are {listed(CourseSettings._fields)}"
         )
     title = values.get("title", "")
     if not isinstance(title, str):
@@ -41,16 +44,19 @@ def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     locate = values.get("locate", True)
     if not isinstance(locate, bool):
         raise UsageError(f"{file}: locate must be true or false, as in locate = false")
+    template = values.get("template")
+    if template not in (None, "ours", "original"):
+        raise UsageError(f'{file}: template must be "ours" or "original", as in template = "ours"')
     points = _read_points(values.get("points", {}), file, found)
     if "lectures" not in values:
-        return CourseSettings(title, locate=locate, points=points)
+        return CourseSettings(title, locate=locate, points=points, template=template)
     lectures = values["lectures"]
     if not isinstance(lectures, list) or any(type(number) is not int for number in lectures):
         raise UsageError(f"{file}: lectures must be a list of numbers, as in lectures = [0, 42]")
     for number in lectures:
         if number not in found:
             raise UsageError(f"{file}: lecture {number} has no file exercises/exercise{number}.py")
-    return CourseSettings(title, lectures, locate, points)
+    return CourseSettings(title, lectures, locate, points, template)
 
 
 def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int, dict[str, float]]:
@@ -60,6 +66,10 @@ def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int
         if number not in map(str, lectures):
             raise UsageError(f"{file}: [points.{number}] must name a lecture, as [points.1] does")
         for key, points in table.items():
+            if key in CourseSettings._fields and type(points) not in (int, float):
+                raise UsageError(
+                    f"{file}: {key} must come before all tables, such as [points.{number}]"
+                )
             if type(points) not in (int, float) or not 0 <= points <= MAX_POINTS:
                 raise UsageError(
                     f'{file}, [points.{number}]: "{key}" must be a number from 0 to {MAX_POINTS:,}'

@@ -72,6 +72,7 @@ class Concern(Enum):
     UNGRADED_CLASSES = "Classes that were not graded"
     UNTESTED = "Points lost without a test"
     REVIEW = "Code to read"
+    ORIGINAL_TASKS = "Graded by the original tasks"
     CHANGED = "Changed since the last grading"
     RESUBMITTED = "Resubmitted since your decision"
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.templates.detection import detect_template
+from emulators.course.templates.choice import choose_template
 from emulators.course.templates.unchanged import (
     find_duplicated_class,
     has_unfinished_parts,
@@ -48,7 +48,7 @@ class StudentProgram:
     ungraded_classes: tuple[str, ...] = ()
     """The student's classes that stand for nothing, although a published one is still missing."""
     rests_on: str = field(default="", kw_only=True)
-    """The template of the file, `"ours"` or `"original"`. By default, it is detected."""
+    """The template of the file, `"ours"` or `"original"`. Default: declared or else detected."""
 
     # -- the file and its template
 
@@ -68,7 +68,7 @@ class StudentProgram:
     @property
     def template_name(self) -> str:
         """Which course's template the file is based on: ``ours`` or ``original``."""
-        return self.rests_on or detect_template(self.lecture, self.file)
+        return choose_template(self.lecture, self.file, self.rests_on)
 
     @property
     def is_original(self) -> bool:

@@ -99,6 +99,8 @@ def _format_course_settings(course: Course, numbers: Sequence[int], with_hidden:
     lines.append(f"lectures = {list(numbers)}")
     if not course.allows_locate:
         lines.append("locate = false")
+    if course.declared_template:
+        lines.append(f'template = "{course.declared_template}"')
     for number in filter(course.get_points, numbers):
         # Each case is listed, because the hidden ones have a share in the points of their task.
         lines += ["", f"[points.{number}]"]

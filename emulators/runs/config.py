@@ -115,7 +115,7 @@ class RunConfig(ConfigOptions):
     stands_for: str = ""
     """The published class whose promises and properties apply to the algorithm."""
     template: str = ""
-    """The template of the file, `"ours"` or `"original"`. By default, it is detected."""
+    """The template of the file, `"ours"` or `"original"`. Default: declared or else detected."""
     attack: Attack | None = None
     """What an adversary did to the run."""
     third_release: bool = False

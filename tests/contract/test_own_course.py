@@ -424,6 +424,10 @@ def test_a_broken_declaration_stops_no_other_lecture(course):
         ("lectures = [45]", "lecture 45 has no file exercises/exercise45.py"),
         ("title = 1", "title must be a string"),
         ('locate = "no"', "locate must be true or false"),
+        ('template = "theirs"', 'template must be "ours" or "original"'),
+        ('template = ""', 'template must be "ours" or "original"'),
+        ('template = ["ours"]', 'template must be "ours" or "original"'),
+        ('[points.42]\ntemplate = "ours"', "template must come before all tables"),
     ],
 )
 def test_a_mistake_in_the_settings_is_one_line(text, words, course):

@@ -29,6 +29,7 @@ from emulators.classroom.downloads.download import read_download
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.downloads.work_detection import find_work
 from emulators.course.catalog import current_course
+from emulators.course.templates.choice import declared_template
 from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import check_suite_imports, list_helper_files
@@ -51,7 +52,7 @@ class ClassGrader:
     seeds: int | None = None
     limits: ProcessLimits = field(default_factory=ProcessLimits)
     rests_on: str = ""
-    """The template that all files are taken to be based on. If empty, it is detected."""
+    """The template that all files are taken to be based on. If empty, the course decides."""
     chosen: Mapping[str, str] = field(default_factory=dict)
     """The file that the instructor has chosen for grading, by submission."""
     private: tuple[Path, ...] = ()
@@ -77,8 +78,10 @@ class ClassGrader:
         entry = find_work(hand_in, template_name, chosen_file)
         private_paths = (self.submissions, self.results, *self.private)
         hidden_paths = tuple(str(path.resolve()) for path in private_paths)
+        # The job names the template, since a cluster may have an older copy of course.toml.
+        template = self.rests_on or declared_template(self.lecture) or ""
         return GradingJob(
-            self.lecture, entry, self.seeds, self.limits, hidden_paths, rests_on=self.rests_on
+            self.lecture, entry, self.seeds, self.limits, hidden_paths, rests_on=template
         )
 
     def create_jobs(self) -> list[GradingJob]:
@@ -111,7 +114,7 @@ class ClassGrader:
             self.course_digest,
             self.seeds,
             asdict(self.limits),
-            self.rests_on,
+            job.rests_on,
             sys.version_info[:2],
             installed_imports,
         )

@@ -27,6 +27,7 @@ from emulators.classroom.gradebook.class_results import ClassGrader
 from emulators.classroom.gradebook.decisions import Decision
 from emulators.classroom.gradebook.paths import GradebookPaths
 from emulators.classroom.gradebook.table import normalize_cell, read_gradebook
+from emulators.course.templates.choice import declared_template
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
 
@@ -46,6 +47,8 @@ class _Basis(msgspec.Struct):
     course: str | None = None
     points: str | None = None
     options: str | None = None
+    template: str | None = None
+    """The template that course.toml has declared. Here, None means that it has declared none."""
 
 
 class _HistoryFile(msgspec.Struct):
@@ -112,6 +115,7 @@ class GradeHistory:
             course=store.course_digest,
             points=self._points,
             options=repr((store.seeds, store.limits, store.rests_on, sys.version_info[:2])),
+            template=declared_template(store.lecture),
         )
         old = self._previous.get(name)
         if old is None:
@@ -205,6 +209,8 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("new points for the cases")
     if old.options not in (None, new.options):
         reasons.append("other options or another Python")
+    if old.template != new.template:
+        reasons.append("a change to the key template in course.toml")
     if _has_new_decision(old, new):
         reasons.append("a new decision" if new.decision else "the removal of your decision")
     if old.framework is None:

@@ -126,7 +126,7 @@ def _find_common_error(record: GradingRecord) -> str:
 
 
 def _describe_original_template(record: GradingRecord) -> str:
-    note = "based on the original course's template"
+    note = "graded as based on the original course's template"
     outcomes = [verdict["outcome"] for verdict in record.verdicts]
     if not_asked_count := outcomes.count(str(Outcome.NOT_ASKED)):
         note += f", which does not ask for {format_quantity(not_asked_count, 'case')}"

@@ -32,6 +32,7 @@ from emulators.commands.grade_request import (
     GradeRequest,
 )
 from emulators.commands.result import CommandResult
+from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.cases.case import Case
 from emulators.grading.grader import Grader
@@ -271,7 +272,9 @@ class _GradePrinter(TerminalListener, GradeListener):
         if not template or (self.options.quiet and not is_original):
             return
         line = text_report.describe_template(template)
-        if not self.options.template:  # it was detected rather than chosen, so it may be wrong
+        if declared := current_course().declared_template:
+            line += f' (course.toml has template = "{declared}")'
+        elif not self.options.template:  # it was detected rather than chosen, so it may be wrong
             alternative = CURRENT_TEMPLATE if is_original else ORIGINAL
             line += f" (if not: --template {alternative})"
         print(line, flush=True)

@@ -5,6 +5,7 @@ out which template the file is based on:
 
 - `editions` recovers the texts that a template has had, and picks the closest one.
 - `detection` tells this course's templates from those of the original course.
+- `choice` asks `detection` only if neither an option nor the course names the template.
 
 Then it compares the file with that template:
 

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.templates.detection import detect_template
+from emulators.course.templates.choice import choose_template
 from emulators.course.templates.inputs import RandomInput
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code, used_names
 from emulators.inspection.file_parts import Binding, FileParts, names_read
@@ -27,13 +27,13 @@ _IMPORTS = (ast.Import, ast.ImportFrom)
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the inputs and parts of the harness that a file has changed.
 
-    `template` is the kind of template that the file is based on, or empty to detect it.
+    `template` is the kind of template that the file is based on, or empty for `choose_template`.
     Raises SyntaxError and OSError.
     """
     course = current_course()
     if lecture not in course or not course[lecture].harness:
         return []
-    if (template or detect_template(lecture, file)) == ORIGINAL:
+    if choose_template(lecture, file, template) == ORIGINAL:
         # The original course's code cannot be restored, and its tasks often ask for changes to
         # clients.
         return []
@@ -56,8 +56,8 @@ def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> 
     """Return the syntax tree of a file, with its harness restored to that of the template.
 
     Return None if the harness is unchanged, or if the template's harness no longer fits the file.
-    `template` is the kind of template that the file is based on, or empty to detect it. The tree is
-    cached, so do not modify it. Raises SyntaxError and OSError.
+    `template` is as for `changed_harness_parts`. The tree is cached, so do not modify it.
+    Raises SyntaxError and OSError.
     """
     if not changed_harness_parts(lecture, file, template):
         return None

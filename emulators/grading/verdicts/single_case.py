@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -25,6 +25,7 @@ from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.phrases import mentions_devices
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
+from emulators.course.templates.choice import describe_other_template
 from emulators.grading.cases.calling import call_case
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.pytest_marks import get_pytest_exceptions
@@ -83,6 +84,10 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
             for call in debugger_calls
         ]
         verdict = replace(verdict, notes=(*sandbox_warnings, *verdict.notes, *debugger_notes))
+    with suppress(NotPassed, OSError, SyntaxError, ValueError, RecursionError):  # The case says so.
+        warning = describe_other_template(submission.lecture, submission.file, submission.rests_on)
+        if warning:
+            verdict = replace(verdict, notes=(warning, *verdict.notes))
 
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:

@@ -1,0 +1,59 @@
+"""Decides by which template's tasks a file is graded: this course's, or the original course's.
+
+The option ``--template`` comes first, and then the key `template` in course.toml. Only if neither
+says does the file itself decide, through `detection`.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from emulators.course.catalog import current_course
+from emulators.course.earlier_templates import CURRENT_TEMPLATE
+from emulators.course.templates.detection import (
+    detect_template,
+    has_current_imports,
+    has_original_template,
+)
+from emulators.course.templates.editions import provided_template_path, template_editions
+from emulators.inspection.source import cached_syntax_tree
+
+
+def choose_template(lecture: int, file: Path, option: str = "") -> str:
+    """Return the template that counts for a file. `option` is the value of ``--template``."""
+    return option or declared_template(lecture) or detect_template(lecture, file)
+
+
+def declared_template(lecture: int) -> str | None:
+    """Return the template that course.toml declares, or None if it has none for the lecture.
+
+    The key is for the whole course, in which some lectures have only one template.
+    """
+    template = current_course().declared_template
+    return template if template and has_original_template(lecture) else None
+
+
+def describe_other_template(lecture: int, file: Path, option: str = "") -> str | None:
+    """Return a warning if a file is graded by the declared template, but does not look like it.
+
+    Raises SyntaxError and OSError.
+    """
+    declared = declared_template(lecture)
+    if declared is None or choose_template(lecture, file, option) != declared:
+        return None
+    cached_syntax_tree(file.read_bytes())  # Detection would call a file with a syntax error ours.
+    if detect_template(lecture, file) == declared:
+        return None
+    if declared == CURRENT_TEMPLATE:
+        return (
+            "the file looks like the original course's template, but this course grades by its "
+            "own tasks"
+        )
+    edition = provided_template_path(lecture, file).read_bytes()
+    _, *released = template_editions(current_course(), lecture)
+    if edition not in released and not has_current_imports(edition):
+        return None  # The course hands out the original template, which detection then calls ours.
+    return (
+        "the file does not look like the original course's template, but is graded by that "
+        "course's tasks"
+    )

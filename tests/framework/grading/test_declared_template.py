@@ -1,0 +1,122 @@
+"""The key `template` in course.toml decides by which tasks a file is graded, wherever that is."""
+
+import json
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from emulators.checklists.checklist import Checklist
+from emulators.course.catalog import using_course
+from emulators.course.templates.choice import choose_template, describe_other_template
+from emulators.grading.mutants import SOLUTIONS
+from emulators.grading.submission import Submission
+from tests.framework.command_line import ROOT, command
+
+ORIGINAL_FILE = Path(__file__).parent / "originals" / "exercise7.py"
+OUR_FILE = SOLUTIONS / "exercise7.py"
+WARNING = "looks like the original course's template"
+GRADE = ("grade", "--lecture", "7", "--seeds", "1")
+
+
+@pytest.fixture(autouse=True)
+def work_in_a_scratch_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def declare(template, folder="course"):
+    Path(folder).mkdir(exist_ok=True)
+    Path(folder, "course.toml").write_text(f'template = "{template}"' if template else "", "utf-8")
+    return folder
+
+
+def hand_in(file, folder):
+    Path(folder).mkdir(parents=True, exist_ok=True)
+    return Path(shutil.copy(file, folder))
+
+
+def python(*arguments, folder):
+    line = [sys.executable, *map(str, arguments)]
+    return subprocess.run(line, cwd=folder, capture_output=True, encoding="utf-8").stdout
+
+
+@pytest.mark.parametrize(
+    ("option", "key", "file", "template", "is_warned"),
+    [
+        ("", "", ORIGINAL_FILE, "original", False),
+        ("ours", "", ORIGINAL_FILE, "ours", False),
+        ("", "ours", ORIGINAL_FILE, "ours", True),
+        ("", "ours", OUR_FILE, "ours", False),
+        ("", "original", OUR_FILE, "original", True),
+        ("", "original", ORIGINAL_FILE, "original", False),
+        ("original", "ours", ORIGINAL_FILE, "original", False),
+    ],
+)
+def test_option_comes_before_key_and_key_before_file(option, key, file, template, is_warned):
+    with using_course(declare(key)):
+        assert choose_template(7, file, option) == template
+        assert bool(describe_other_template(7, file, option)) is is_warned
+
+
+def test_key_leaves_a_lecture_with_one_template_alone():
+    file = SOLUTIONS / "exercise13.py"
+    with using_course(declare("original")):
+        assert (choose_template(13, file), describe_other_template(13, file)) == ("ours", None)
+
+
+def test_warning_spares_an_original_template_that_the_course_hands_out():
+    hand_in(ORIGINAL_FILE, "course/exercises")
+    with using_course(declare("original")):
+        assert describe_other_template(7, ORIGINAL_FILE) is None
+
+
+@pytest.mark.slow
+def test_warning_spares_a_file_with_a_syntax_error():
+    Path("exercise7.py").write_bytes(ORIGINAL_FILE.read_bytes() + b"def (")
+    out = command(*GRADE, "--file", "exercise7.py", "--course", declare("original")).out
+    assert "invalid syntax" in out
+    assert "look like" not in out
+
+
+@pytest.mark.slow
+def test_checklist_shows_the_warning():
+    with using_course(declare("ours")):
+        checklist = Checklist(Submission(7, ORIGINAL_FILE, seeds=1))
+        case = next(iter(checklist.cases.values()))
+        results = checklist.check([case], lambda *update: None, Path("recordings"))
+    assert WARNING in results[case.name].hint
+
+
+@pytest.mark.slow
+def test_handout_carries_the_key_to_grade_and_pytest():
+    command("handout", "handout", "--course", declare("ours"), "--lectures", 7)
+    hand_in(ORIGINAL_FILE, "handout/exercises")
+    report = json.loads(python("exercise_runner.py", *GRADE, "--json", folder="handout"))
+    assert report["template"] == "ours"
+    assert WARNING in python("-m", "pytest", "--lecture=7", "--grading-seeds=1", folder="handout")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("program", ["--exercises=.", "--file=exercises/exercise7.py"])
+def test_autograder_ignores_the_key_of_a_submission(program):
+    hand_in(OUR_FILE, "student")
+    hand_in(OUR_FILE, "student/exercises")
+    runner = ROOT / "exercise_runner.py"
+    python(runner, *GRADE, program, "--gradescope=out.json", folder=declare("original", "student"))
+    assert "this course's template" in Path("student/out.json").read_text("utf-8")
+
+
+@pytest.mark.slow
+def test_class_names_the_key_and_is_graded_again_once_it_is_set():
+    hand_in(ORIGINAL_FILE, "class/anna")
+    declare("original", "class/anna")
+    before = command(*GRADE, "--submissions", "class", "--course", declare("")).out
+    assert "Graded by the original tasks (1): anna\n" in before
+    assert 'template = "ours"' in before
+
+    after = command(*GRADE, "--submissions", "class", "--course", declare("ours")).out
+    assert "kept from before" not in after
+    assert "original tasks" not in after
+    assert WARNING in Path("grades.csv").read_text("utf-8")
