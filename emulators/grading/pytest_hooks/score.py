@@ -12,7 +12,7 @@ from emulators.base.outcomes import NOT_IMPLEMENTED, outcome_name
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.pytest_hooks.collection import get_lecture_number, using_course_of
-from emulators.grading.pytest_hooks.options import get_exercises_folder, is_xdist_worker
+from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option, is_xdist_worker
 from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade, get_line_number
 from emulators.grading.reports import text_report
 from emulators.grading.submission import Submission
@@ -114,7 +114,8 @@ class ScorePlugin:
                 only_rule=grade["only_rule"],
             )
             verdicts.append(verdict)
-        submission = Submission(lecture, get_exercises_folder(self._config))
+        template = get_option(self._config, "--template") or ""
+        submission = Submission(lecture, get_exercises_folder(self._config), rests_on=template)
         return Report(submission, tuple(verdicts))
 
     def _summarize_lecture(self, suite_file: Path, report: Report) -> Iterator[str]:
