@@ -1,8 +1,8 @@
 """The format of recordings: JSON Lines with a header, a line for each event, and a final line.
 
 Each line also holds the random decisions made since the previous line. A recording therefore
-contains both the events and the schedule, and can be replayed. The same seed gives the same bytes
-on every computer, because times are whole ticks, sets are sorted, and paths are left out.
+contains both the events and the schedule, and can be replayed. The same seed and release give the
+same bytes on every computer, because times are whole ticks, sets are sorted, and paths are omitted.
 
 `recorder` writes this format, and `recording_reader` reads it.
 """
@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from math import isfinite
 from pathlib import PurePosixPath
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 
@@ -42,6 +42,8 @@ class RecordingHeader(msgspec.Struct, omit_defaults=True):
     actions: list[tuple[Any, ...]] = []
     format: str = ""
     version: int = 0
+    release: Annotated[str, msgspec.Meta(pattern=r"\A[0-9][0-9a-z.+]*\Z")] = ""
+    """The version of the framework that made the run. Those before 1.5 did not store it."""
 
     @property
     def has_explicit_schedule(self) -> bool:

@@ -231,6 +231,8 @@ def join_history_parts(paths: list[Path]) -> tuple[RecordingHeader, str, GlobalH
     for device in range(header.devices):
         if device not in path_by_device:
             raise UsageError(f"the part of device {device} is missing")
+    if any(part.header.release != header.release for part in parts):
+        header.release = ""  # no single release has made this run
     # The run counts as "done" only if every machine says so. Otherwise the first other reason wins.
     ended = next((part.ended for part in parts if part.ended != "done"), "done")
     histories = {}

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.phrases import replace_unprintable
 from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.version import __version__
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.options.declaration import options_of
@@ -59,6 +60,7 @@ def build_header(config: RunConfig) -> RecordingHeader:
         options=_header_options(config),
         settings=config.settings,
         actions=[action.to_json() for action in config.actions],
+        release=__version__,
     )
 
 
@@ -78,6 +80,11 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     if config.attack is not None:
         options["attack"] = config.attack.to_json()
     options.update(_changed_options(config))
+    # These two decide whether devices that all wait are in a deadlock.
+    if config.must_end:
+        options["must_end"] = True
+    if config.stands_for:
+        options["stands_for"] = config.stands_for
 
     refers_to_steps = bool(config.actions) or config.steps is not None
     if refers_to_steps and config.counts_operations:
@@ -256,6 +263,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         fifth_release=options.get("fifth_release", False),
         operation_steps=options.get("operation_steps"),
         must_end=options.get("must_end", False),
+        stands_for=options.get("stands_for", ""),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         attack=Attack.parse(options["attack"]) if "attack" in options else None,

@@ -1,4 +1,4 @@
-"""Finds out which release's rules a recording needs, since its header does not say.
+"""Finds out which release's rules a recording needs, if its header names no release.
 
 Some releases changed how a run proceeds, and an option restores each older behavior. If a recording
 diverges under the current rules, it is replayed with each option that could matter to it. The
@@ -29,12 +29,13 @@ def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | No
     events (None if the program cannot run), and the first difference (empty if there is none).
     """
     options = recorded.header.options
-    # A header that has one of the options needs no detection. Each trial replay calls this function
-    # again, so filling in the defaults first also prevents an endless recursion.
+    # A header that names its release has every option that it needs, as has one with any of them.
+    # Each trial replay calls this function again, so filling in the defaults first also prevents an
+    # endless recursion.
     is_decided = any(name in options for name in COMPATIBILITY_OPTIONS)
     for name in COMPATIBILITY_OPTIONS:
         options.setdefault(name, False)
-    if is_decided:
+    if recorded.header.release or is_decided:
         return
     candidates = _candidate_options(recorded)
     if not candidates:

@@ -24,6 +24,7 @@ from tests.contract.published import (
     words_of,
 )
 from tests.framework.command_line import ROOT, Answer, command, process
+from tests.framework.recordings import as_old_recording
 
 RECORDINGS = {**COMMANDS["recordings"], **COMMANDS["files"]}
 
@@ -67,7 +68,7 @@ def test_the_same_command_records_the_same_bytes(name: str, run: Any) -> None:
     with published(f"the recording of {name}: {line}"):
         said = run(line).err
         assert Path("new.jsonl").exists(), said
-        new = Path("new.jsonl").read_bytes().splitlines()
+        new = as_old_recording(Path("new.jsonl").read_bytes()).splitlines()
         old = Path(f"{name}.jsonl").read_bytes().splitlines()
         for number, (then, now) in enumerate(zip(old, new, strict=False), start=1):
             assert now == then, f"line {number} was\n{then.decode()}\nand is now\n{now.decode()}"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import re
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
@@ -95,3 +96,8 @@ def record(config: RunConfig, file: Path) -> bytes:
     ):
         made.go()
     return file.read_bytes()
+
+
+def as_old_recording(content: bytes) -> bytes:
+    """Return a recording without the keys that name its release and its rules."""
+    return re.sub(rb',"release":"[^"]*"|,"(\w+_release|must_end)":true(?=[,}])', b"", content)

@@ -16,6 +16,7 @@ from emulators.runs.config import RunConfig
 from emulators.simulation.deadlock import DeadlockDetector
 from emulators.simulation.simulation import Simulation
 from tests.framework.command_line import command
+from tests.framework.recordings import as_old_recording
 
 SOLUTIONS = ("--exercises", "tests/solutions")
 WAITING = """
@@ -298,6 +299,7 @@ def test_a_deadlock_that_a_release_has_noticed_later_still_replays(waiting, reco
     program = (*waiting, "CancelsTimer", "--type", "async", "--max-time", 2000, "--quiet")
     with mock.patch.object(Simulation, "fifth_release", property(lambda _: True, lambda *_: None)):
         command(*program, "--record", recording)
+    recording.write_bytes(as_old_recording(recording.read_bytes()))
     assert last_line(command("--replay", recording, *waiting[:2])).startswith("Deadlock")
 
 

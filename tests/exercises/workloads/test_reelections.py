@@ -17,6 +17,7 @@ from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import Lookahead
 from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import Case, played
+from tests.framework.recordings import as_old_recording
 
 pytestmark = pytest.mark.content
 ELECTED = "live; request 0 elect; wait"
@@ -85,7 +86,7 @@ def test_a_recording_in_which_the_devices_ended_after_one_election_still_replays
     config = RunConfig(7, "Bully", "stepping", 4, 1, SOLUTIONS, actions=actions, fifth_release=True)
     with prepared(config, quiet=True, record=path) as run:
         run.run_and_record()
-    path.write_bytes(path.read_bytes().replace(b',"fifth_release":true', b""))
+    path.write_bytes(as_old_recording(path.read_bytes()))
     with closing(read_recording(path, SOLUTIONS)) as recorded:
         assert recorded.header.options["fifth_release"]
         assert replay_silently(recorded, SOLUTIONS) == (recorded.event_count, "")
@@ -140,7 +141,7 @@ def test_a_bookmark_on_another_branch_keeps_the_rules_under_which_it_was_made(is
         stepper.bookmark("Elected")
         stepper.undo()
         save_run(config, stepper, path)
-    path.write_bytes(path.read_bytes().replace(b',"fifth_release":true', b""))
+    path.write_bytes(as_old_recording(path.read_bytes()))
     config, stepper = open_recording(path, SOLUTIONS)
     stepper.close()
     assert config.fifth_release == is_old

@@ -6,11 +6,12 @@ from dataclasses import replace
 
 import pytest
 
+from emulators import __version__
 from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, build_header, config_of, prepared
 from tests.framework.command_line import command, refusal, write_exercise
-from tests.framework.recordings import FOLDERS, cases, main_cases, record
+from tests.framework.recordings import FOLDERS, as_old_recording, cases, main_cases, record
 
 RUN = ("--lecture", "0", "--algorithm", "PingPong", "--type", "async")
 
@@ -328,7 +329,7 @@ def test_a_run_in_steps_with_timeouts_replays_whichever_release_has_recorded_it(
     config = config_of(header, tmp_path)
     with prepared(config, quiet=True, record=file) as run:
         run.run_and_record()
-    file.write_bytes(file.read_bytes().replace(b',"first_release":true', b""))
+    file.write_bytes(as_old_recording(file.read_bytes()))
     again = command("--exercises", tmp_path, "--replay", file)
     assert (again.status, again.err) == (0, "")
 
@@ -380,11 +381,42 @@ class MyKing(Device):
 """
 
 
+def record_waiting_king(folder, **options):
+    (folder / "exercise6.py").write_text(POLLING_KING)
+    return record(RunConfig(6, "MyKing", seed=1, exercises=folder, **options), folder / "run")
+
+
 def test_a_deadlock_that_a_release_took_from_the_name_of_a_class_replays(tmp_path):
-    (tmp_path / "exercise6.py").write_text(POLLING_KING)
-    as_released = RunConfig(6, "MyKing", seed=1, exercises=tmp_path, must_end=True)
-    with prepared(as_released, quiet=True, record=tmp_path / "run") as run:
-        run.run_and_record()
+    (tmp_path / "run").write_bytes(as_old_recording(record_waiting_king(tmp_path, must_end=True)))
     _, _, err = command("--replay", tmp_path / "run", "--exercises", tmp_path)
     assert "Stopped: all 3 devices wait" in err
     assert "Replay" not in err
+
+
+# -- the release in the header
+
+
+def test_the_header_names_the_release(tmp_path):
+    command(*RUN, "--record", tmp_path / "run")
+    header = (tmp_path / "run").read_bytes().splitlines()[0]
+    assert json.loads(header)["release"] == __version__
+
+
+@pytest.mark.parametrize("release", [__version__, "99.0rc1"])
+def test_a_named_release_is_not_replayed_by_earlier_rules(tmp_path, release):
+    old = as_old_recording(record_waiting_king(tmp_path, must_end=True))
+    (tmp_path / "run").write_bytes(old.replace(b"{", b'{"release":"%s",' % release.encode(), 1))
+    assert "Replay" in command("--replay", tmp_path / "run", "--exercises", tmp_path).err
+
+
+def test_an_old_recording_that_is_saved_again_names_the_release_and_its_rules(tmp_path):
+    content = record_waiting_king(tmp_path, must_end=True)
+    (tmp_path / "run").write_bytes(as_old_recording(content))
+    command("--replay", tmp_path / "run", "--exercises", tmp_path, "--record", tmp_path / "again")
+    assert replayed(tmp_path / "again", tmp_path, tmp_path / "third") == content
+
+
+def test_a_class_that_was_graded_in_place_of_another_replays_to_its_deadlock(tmp_path):
+    content = record_waiting_king(tmp_path, stands_for="King")
+    assert b"deadlock" in content
+    assert replayed(tmp_path / "run", tmp_path, tmp_path / "again") == content

@@ -15,6 +15,7 @@ from emulators.scenarios.actions import Action
 from emulators.scenarios.network import Network
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.device_runs import Note, device
+from tests.framework.recordings import as_old_recording
 from tests.framework.stepping_helpers import stepper
 
 LIMITS = Limits(rounds=300, time=30.0)
@@ -147,7 +148,7 @@ def test_a_recording_in_which_a_swap_stalled_the_channels_still_replays(tmp_path
     )
     with prepared(config, quiet=True, record=path) as run:
         run.run_and_record()
-    path.write_bytes(path.read_bytes().replace(b',"fifth_release":true', b""))
+    path.write_bytes(as_old_recording(path.read_bytes()))
     with contextlib.closing(read_recording(path, SOLUTIONS)) as recorded:
         assert recorded.header.options["fifth_release"]
         assert replay_silently(recorded, SOLUTIONS) == (recorded.event_count, "")
