@@ -42,7 +42,7 @@ def build_pytest_arguments(arguments: list[str]) -> list[str]:
     overrides = [f"-o{setting}" for setting in SETTINGS]
     marker_expression = "" if "--all" in arguments else "not slow"
     user_options = [argument for argument in arguments if argument != "--all"]
-    return [*WORKERS, *PLUGINS, *overrides, "-m", marker_expression, *user_options]
+    return [*WORKERS, *PLUGINS, *overrides, "-ra", "-m", marker_expression, *user_options]
 
 
 def main() -> int:

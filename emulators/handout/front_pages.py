@@ -47,7 +47,7 @@ def build_front_pages(
         "README.md": _format_readme(course, numbers, with_hidden),
         LECTURE_INDEX: _format_lecture_index(course, numbers, files),
         COURSE_SETTINGS_FILE: _format_course_settings(course, numbers, with_hidden),
-        "pytest.ini": "[pytest]\npythonpath = .\naddopts = --import-mode=importlib -ra\n",
+        "pytest.ini": "[pytest]\npythonpath = .\naddopts = --import-mode=importlib\n",
         ".gitignore": ".venv/\n__pycache__/\n.pytest_cache/\n/grading/\n",
     }
 

@@ -26,7 +26,7 @@ def test_what_uses_a_changed_exercise_is_left_out(tmp_path: Path) -> None:
     shutil.copytree(untouched.EXERCISES, tmp_path / "exercises")
     (tmp_path / "exercises" / "exercise1.py").write_text("solved = True")
     (tmp_path / "tests").mkdir()
-    for name in ("exercises/conftest.py", "untouched.py", "untouched.sha256"):
+    for name in ("exercises/conftest.py", "required_tools.py", "untouched.py", "untouched.sha256"):
         shutil.copy(untouched.DIGESTS.parent / name, tmp_path / "tests")
     (tmp_path / "tests" / "test_one.py").write_text(USES_A_SOLVED_ONE)
     (tmp_path / "tests" / "test_two.py").write_text(USES_AN_OPEN_ONE)

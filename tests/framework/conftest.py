@@ -7,20 +7,26 @@ import sys
 from pathlib import Path
 
 import pytest
-from hypothesis import settings
 
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Event
+from tests.required_tools import require_tools
 from tests.untouched import skip_changed
 
-settings.register_profile("suite", deadline=None, derandomize=True)
-settings.load_profile("suite")
 os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # for a bare `pytest FILE` too
 skip_changed()
 
 if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     # Started with `&` in a script: the programs that tests start would ignore Ctrl-C, too.
     signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def pytest_configure():
+    require_tools()
+    from hypothesis import settings
+
+    settings.register_profile("suite", deadline=None, derandomize=True)
+    settings.load_profile("suite")
 
 
 @pytest.fixture

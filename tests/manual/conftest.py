@@ -1,4 +1,7 @@
-"""Readers in a fresh copy of the project, and in a fresh handout."""
+"""Readers in a fresh copy of the project, and in a fresh handout.
+
+What needs a Markdown parser is imported late, so that `require_tools` can report that as missing.
+"""
 
 import os
 import shutil
@@ -6,15 +9,18 @@ import shutil
 import pytest
 
 from emulators.handout.folder import plan_changes, write_handout
-from emulators.handout.student_files import collect_student_files
 from tests.framework.command_line import ROOT
-from tests.manual.reader import Reader
+from tests.required_tools import require_tools
 from tests.untouched import skip_changed
 
 skip_changed()
 
 _FOLDERS = ("emulators", "exercises", "lectures", "docs", "tests/lectures", "tests/solutions")
 _FILES = ("exercise_runner.py", "exercise_runner_overlay.py", "conftest.py", "pyproject.toml")
+
+
+def pytest_configure():
+    require_tools()
 
 
 @pytest.fixture(scope="session")
@@ -31,6 +37,9 @@ def project(tmp_path_factory):
 @pytest.fixture(scope="session")
 def handout(tmp_path_factory):
     """A handout of the lectures that the manual uses. Tests must not change it."""
+    from emulators.handout.student_files import collect_student_files
+    from tests.manual.reader import Reader
+
     folder = tmp_path_factory.mktemp("handout")
     files = collect_student_files([0, 1, 2, 4, 5]).contents
     write_handout(folder, files, plan_changes(folder, files))
@@ -39,6 +48,8 @@ def handout(tmp_path_factory):
 
 
 def _reader_in_copy(folder, tmp_path):
+    from tests.manual.reader import Reader
+
     return Reader(shutil.copytree(folder, tmp_path / "work", copy_function=os.link))
 
 

@@ -9,7 +9,7 @@ from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import warn
-from emulators.bootstrap.course_folders import SUITES_FOLDER
+from emulators.bootstrap.course_folders import SUITES_FOLDER, list_folder
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
 from emulators.course.course_errors import SOLUTION_FOLDERS, SOLUTION_IMPORT_MESSAGE
@@ -60,6 +60,25 @@ def list_helper_files() -> list[Path]:
             if not is_ignored and file.is_file() and parse_lecture_number(file) is None:
                 helpers.append(file)
     return helpers
+
+
+def is_copy(path: Path) -> bool:
+    """Return whether a module or package has the name of another, extended so as not to import.
+
+    A synchronized folder makes such copies when it has two versions, as in ``conftest 2.py``.
+    """
+    name = path.name.removesuffix(".py")
+    if name.isidentifier():
+        return False
+    siblings = (sibling.removesuffix(".py") for sibling in list_folder(str(path.parent)))
+    return any(sibling.isidentifier() and name.startswith(sibling) for sibling in siblings)
+
+
+def find_copies(course: Path) -> set[Path]:
+    """Return the copies of suites, of their helpers and of ``conftest.py`` in a course's folder."""
+    files = find_paths(course, "conftest*.py") + find_paths(course, "tests*/lectures*/**/*.py")
+    paths = {path for file in files for path in (file, *file.parents) if course in path.parents}
+    return set(filter(is_copy, paths))
 
 
 def check_suite_imports(lecture: int) -> None:

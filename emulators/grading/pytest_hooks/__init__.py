@@ -5,5 +5,5 @@
 options      adds the command-line options
 collection   decides which suites and cases become tests
 outcomes     tests a case, and turns its verdict into pytest's outcome
-score        reports one failure for each cause, and the points
+score        explains each cause only once, and adds up the points
 """

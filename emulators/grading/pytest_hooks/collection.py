@@ -22,6 +22,7 @@ from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, get_cases
 from emulators.grading.cases.suite_files import (
     describe_known_suites,
+    is_copy,
     list_lectures_with_suites,
     parse_lecture_number,
 )
@@ -44,11 +45,6 @@ def using_course_of(suite_file: Path) -> AbstractContextManager[object]:
 def _get_course_folder(suite_file: Path) -> Path:
     """Return COURSE for a file in COURSE/tests/lectures."""
     return suite_file.resolve().parent.parent.parent
-
-
-def get_lecture_number(suite_file: Path) -> int:
-    """Return the number of the lecture in the name of a suite's file, or 0 if it has none."""
-    return parse_lecture_number(suite_file) or 0
 
 
 def get_case(item: pytest.Item) -> Case | None:
@@ -89,7 +85,10 @@ def pytest_collection(session: pytest.Session) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Ignore the suites that are not asked for, and other courses inside this one."""
+    """Ignore the suites that are not asked for, their copies, and other courses inside this one."""
+    is_among_suites = collection_path.match("tests*/lectures*/*")
+    if is_among_suites and any(map(is_copy, (collection_path, *collection_path.parents[:2]))):
+        return True
     lecture = parse_lecture_number(collection_path)
     if lecture is None:
         is_ignored = _is_other_course(collection_path) and _collects_whole_course(config)

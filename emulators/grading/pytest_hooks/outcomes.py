@@ -1,8 +1,8 @@
-"""Outcomes for pytest: grades a case as `grade` does, and passes, fails or skips its test.
+"""Outcomes for pytest: grades a case as `grade` does, and gives its test the matching outcome.
 
-`pytest_pyfunc_call` gets the suite's grader, has it grade the case, and finds the cause of a
-failure. Each step has a section below. On the way it fills in a `CaseGrade`, which
-`pytest_runtest_makereport` attaches to the test's report for `score`.
+A case that could not be tested is an error, as in the file of ``grade --junit``. pytest has errors
+only outside a test's call, so `pytest_runtest_setup` does the grading. `pytest_pyfunc_call` then
+passes, fails or skips the other tests. Each report carries a `CaseGrade` for `score`.
 """
 
 from __future__ import annotations
@@ -18,22 +18,19 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.hashing import has_unwanted_random_hashes
+from emulators.course.catalog import current_course
 from emulators.grading.cases.algorithm_option import parse_algorithm_option
 from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.case_worker import CaseWorkerInitializer
 from emulators.grading.parallel.parallel_grader import ParallelGrader
-from emulators.grading.pytest_hooks.collection import get_case, get_lecture_number, using_course_of
+from emulators.grading.pytest_hooks.collection import get_case, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
-from emulators.grading.reports.causes import compute_mistake_key, compute_symptom
-from emulators.grading.reports.text_report import (
-    describe_further_failure,
-    format_locate_offer,
-    format_verdict,
-    get_headline,
-)
+from emulators.grading.reports.causes import compute_mistake_key
+from emulators.grading.reports.text_report import format_locate_offer, format_verdict, get_headline
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
@@ -44,16 +41,16 @@ class CaseGrade(TypedDict):
     """What the report of a test says about its case, in a form that xdist can send."""
 
     suite: str
+    lecture: int | None
+    """None if the case is not in the suite of a lecture, but in some other file."""
     case: str
     outcome: str
     """Empty for a case that is not graded."""
     happened: str
+    summary: str
+    """One line that says why the test does not pass."""
     cause: str
     """A key that is equal for failures which show the same mistake."""
-    follows: bool
-    """Whether the case is skipped because another test already reports its cause."""
-    further_failures: dict[str, str]
-    """The case's line for the summary, by its symptom, if that differs from its cause's."""
     locate_offer: str | None
     notes: list[str]
     only_rule: bool
@@ -78,51 +75,94 @@ GRADE_ATTRIBUTE = "grade"
 _GRADERS_KEY = pytest.StashKey[dict[Path, Grader]]()
 _POOL_KEY = pytest.StashKey[_FixedHashPool]()
 _GRADE_KEY = pytest.StashKey[CaseGrade]()
-_SUMMARY_KEY = pytest.StashKey[str]()
+_VERDICT_KEY = pytest.StashKey[Verdict]()
+_ERROR_OUTCOMES = (Outcome.COULD_NOT_RUN, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR)
+
+
+@pytest.hookimpl(trylast=True)  # Marks and fixtures come first.
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Grade the case of a test, and make the test an error if the case could not be tested."""
+    collected_case = get_case(item)
+    if collected_case is None or get_option(item.config, "--setup-only"):
+        return
+    report_stuck_code = partial(_print_stuck_code_uncaptured, item.config)
+    with using_course_of(item.path), on_stuck_code(report_stuck_code):
+        lecture = _find_lecture(item)
+        grade = item.stash[_GRADE_KEY] = _create_empty_grade(item.path, lecture, collected_case)
+        if lecture is None:
+            pytest.skip("this file is not the suite of a lecture")
+        try:
+            grader = _get_grader(item.config, item.path, lecture)
+        except (UsageError, CouldNotRun) as error:
+            grade["cause"] = grade["summary"] = str(error).partition("\n")[0]
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
+
+        verdict = item.stash[_VERDICT_KEY] = _grade_or_skip(item, collected_case, grader)
+        grade["outcome"] = str(verdict.outcome)
+        grade["happened"] = verdict.happened_with_names
+        grade["summary"] = get_headline(verdict)
+        grade["only_rule"] = verdict.only_rule
+        grade["notes"] = list(verdict.notes)
+        if verdict.outcome is Outcome.FAILED:
+            grade["locate_offer"] = format_locate_offer(grader.submission)
+        else:
+            grade["summary"] = f"{verdict.outcome.label}: {grade['summary']}"
+    if verdict.outcome in _ERROR_OUTCOMES:
+        _fail(item, verdict)
 
 
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
-    """Test a case with the grader, instead of calling its function. Leave other tests to pytest."""
-    collected_case = get_case(pyfuncitem)
-    if collected_case is None:
+    """Report the verdict on a case instead of calling its function. Leave other tests to pytest."""
+    verdict = pyfuncitem.stash.get(_VERDICT_KEY, None)
+    if verdict is None:
         return None
-    grade = _create_empty_grade(pyfuncitem.path, collected_case)
-    pyfuncitem.stash[_GRADE_KEY] = grade
-
-    report_stuck_code = partial(_print_stuck_code_uncaptured, pyfuncitem.config)
-    with using_course_of(pyfuncitem.path), on_stuck_code(report_stuck_code):
-        try:
-            grader = _get_grader(pyfuncitem.config, pyfuncitem.path)
-        except (UsageError, CouldNotRun) as error:
-            grade["cause"] = grade["happened"] = str(error)
-            raise pytest.fail.Exception(str(error), pytrace=False) from None
-
-        verdict = _grade_or_skip(pyfuncitem, collected_case, grader)
-        grade["outcome"] = str(verdict.outcome)
-        grade["happened"] = verdict.happened_with_names
-        grade["only_rule"] = verdict.only_rule
-        grade["notes"] = list(verdict.notes)
-        if verdict.outcome is Outcome.PASSED:
-            return True
-        cause = _find_cause_or_skip(pyfuncitem, verdict, grader)
-
-    pyfuncitem.stash[_SUMMARY_KEY] = _summarize_failure(cause)
-    pytest.fail(format_verdict(cause), pytrace=False)
+    if verdict.is_failure(get_option(pyfuncitem.config, "--require-all")):
+        _fail(pyfuncitem, verdict)
+    if verdict.outcome is not Outcome.PASSED:
+        pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
+    return True
 
 
-def _create_empty_grade(suite_file: Path, case: Case) -> CaseGrade:
+def _find_lecture(item: pytest.Item) -> int | None:
+    """Return the lecture of a test's file, unless the session has another suite for it."""
+    lecture = parse_lecture_number(item.path)
+    if lecture is None:
+        return None
+    suite = current_course().suite_path(lecture).resolve()
+    if item.path.resolve() == suite:
+        return lecture
+    files = {other.path for other in item.session.items}
+    return None if any(file.resolve() == suite for file in files) else lecture
+
+
+def _create_empty_grade(suite_file: Path, lecture: int | None, case: Case) -> CaseGrade:
     return CaseGrade(
         suite=str(suite_file),
+        lecture=lecture,
         case=case.name,
         outcome="",
         happened="",
+        summary="",
         cause="",
-        follows=False,
-        further_failures={},
         locate_offer=None,
         notes=[],
         only_rule=False,
     )
+
+
+def _fail(item: pytest.Item, verdict: Verdict) -> NoReturn:
+    """Fail a test with the explanation of its cause, which `score` shortens if it is a repeat.
+
+    The cause may be an earlier case, whose own test does not have to be in this session.
+    """
+    grade = item.stash[_GRADE_KEY]
+    grader = item.config.stash[_GRADERS_KEY][item.path]
+    cause = grader.known_verdicts[verdict.blocker] if verdict.blocker else verdict
+    grade["cause"] = repr(compute_mistake_key(cause))
+    explanation = format_verdict(cause)
+    if cause is not verdict:
+        explanation = f"{grade['summary']}\n\nStart with this earlier case: {explanation}"
+    pytest.fail(explanation, pytrace=False)
 
 
 def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation) -> None:
@@ -136,10 +176,10 @@ def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation
 # -- The grader of a suite
 
 
-def _get_grader(config: pytest.Config, suite_file: Path) -> Grader:
+def _get_grader(config: pytest.Config, suite_file: Path, lecture: int) -> Grader:
     graders = config.stash.setdefault(_GRADERS_KEY, {})
     if suite_file not in graders:
-        graders[suite_file] = _create_grader(config, get_lecture_number(suite_file))
+        graders[suite_file] = _create_grader(config, lecture)
     return graders[suite_file]
 
 
@@ -210,56 +250,6 @@ def _close_pool(stash: pytest.Stash) -> None:
     del stash[_POOL_KEY]  # Another order of the tests may return to this suite.
 
 
-# -- The cause of a failure
-
-
-def _find_cause_or_skip(item: pytest.Item, verdict: Verdict, grader: Grader) -> Verdict:
-    """Return the verdict to show for a test whose case has not passed, or skip the test.
-
-    The result is the verdict of the case that has blocked this case, or else `verdict` itself. The
-    test is skipped if `verdict` does not count as a failure, or if the blocking case fails in its
-    own test. The cause is also stored in the test's `CaseGrade`, for the summary.
-    """
-    if not verdict.is_failure(get_option(item.config, "--require-all")):
-        _skip_with_verdict(verdict)
-
-    cause = grader.known_verdicts[verdict.blocker] if verdict.blocker else verdict
-    grade = item.stash[_GRADE_KEY]
-    grade["cause"] = repr(compute_mistake_key(cause))
-    if verdict.outcome is Outcome.FAILED:
-        grade["locate_offer"] = format_locate_offer(grader.submission)
-        symptom = compute_symptom(verdict)
-        if symptom != compute_symptom(cause):
-            grade["further_failures"] = {symptom: describe_further_failure(verdict)}
-
-    if cause is not verdict and _fails_own_test(cause, grader, item):
-        grade["follows"] = True
-        _skip_with_verdict(verdict)
-    return cause
-
-
-def _skip_with_verdict(verdict: Verdict) -> NoReturn:
-    pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
-
-
-def _fails_own_test(verdict: Verdict, grader: Grader, item: pytest.Item) -> bool:
-    """Return whether the case of a verdict has a test in this session, and makes that test fail.
-
-    `item` is any test of the same suite.
-    """
-    suite_cases = (get_case(other) for other in item.session.items if other.path == item.path)
-    has_test = any(case and case.name == verdict.case.name for case in suite_cases)
-    is_failure = verdict.is_failure(get_option(item.config, "--require-all"))
-    return has_test and is_failure and grader.is_asked_for(verdict.case)
-
-
-def _summarize_failure(verdict: Verdict) -> str:
-    first_line = get_headline(verdict)
-    if verdict.outcome is Outcome.FAILED:
-        return first_line
-    return f"{verdict.outcome.label}: {first_line}"
-
-
 # -- The report of a test
 
 
@@ -269,22 +259,15 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Add the grade to the report of a case, and make the report point at the case."""
     report = yield
-    if call.when != "call" or _GRADE_KEY not in item.stash:
+    if call.when == "teardown" or _GRADE_KEY not in item.stash:
         return report
     grade = item.stash[_GRADE_KEY]
     setattr(report, GRADE_ATTRIBUTE, grade)
 
     if isinstance(report.longrepr, tuple):  # The test was skipped, at a line of this module.
         _file, _line, reason = report.longrepr
-        report.longrepr = (str(item.path), get_line_number(item.location), reason)
+        _file, line_index, _name = item.location
+        report.longrepr = (str(item.path), (line_index or 0) + 1, reason)
     elif grade["cause"] and (crash := getattr(report.longrepr, "reprcrash", None)):
-        # pytest shows this message in its short summary of the failures.
-        first_line, _, _ = crash.message.removeprefix("Failed: ").partition("\n")
-        crash.message = item.stash.get(_SUMMARY_KEY, first_line)
+        crash.message = grade["summary"]  # pytest shows this in its short summary of the failures.
     return report
-
-
-def get_line_number(location: tuple[str, int | None, str]) -> int:
-    """Return the line of pytest's location of a test, counted from 1 rather than from 0."""
-    _file, line_index, _name = location
-    return 1 if line_index is None else line_index + 1

@@ -1,32 +1,41 @@
-"""The score of a pytest session: one failure for each cause, and the points of each lecture."""
+"""The score of a pytest session: one explanation for each cause, and the points of each lecture."""
 
 from __future__ import annotations
 
+import os
 from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from emulators.base.outcomes import NOT_IMPLEMENTED, outcome_name
+from emulators.base.phrases import listed
+from emulators.base.source_locations import display_path
+from emulators.bootstrap.required_packages import FRAMEWORK_ROOT
+from emulators.course.catalog import current_course
+from emulators.grading.cases.case import Case
+from emulators.grading.cases.suite_files import find_copies
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.outcome import Outcome
-from emulators.grading.pytest_hooks.collection import get_lecture_number, using_course_of
+from emulators.grading.pytest_hooks.collection import get_case, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option, is_xdist_worker
-from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade, get_line_number
+from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade
 from emulators.grading.reports import text_report
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 
+_Grades = dict[str, CaseGrade]
+"""Grades by the names of their cases."""
 _UNTRUNCATED_VERBOSITY = 2
 """Below this verbosity, pytest cuts the reason of a failure to the width of the terminal."""
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Start keeping the score of this session."""
-    config.pluginmanager.register(ScorePlugin(config))
+    """Start keeping the score of this session. The workers of xdist leave that to their parent."""
+    if not is_xdist_worker(config):
+        config.pluginmanager.register(ScorePlugin(config))
 
 
 class ScorePlugin:
@@ -34,75 +43,68 @@ class ScorePlugin:
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
-        self._grades_by_suite: dict[str, dict[str, CaseGrade]] = {}
+        self._has_collected_cases = False
+        self._grades: dict[tuple[int, Path], _Grades] = {}
+        """The grades of each lecture and suite."""
+        self._ignored_paths: set[Path] = set()
         self._first_failures: dict[tuple[str, str], str] = {}
-        """For each suite and cause, the node id of the first test that has failed with it."""
+        """For each suite and cause, the name of the first test that has failed with it."""
         self._summary_lines: list[str] = []
 
-    # -- After each test
+    def pytest_itemcollected(self, item: pytest.Item) -> None:
+        """Notice that the session is about grading, even if it will not run any case."""
+        self._has_collected_cases |= get_case(item) is not None
 
-    @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_logreport(self, report: pytest.TestReport) -> Generator[None]:
-        """Record the grade of a case, and skip a failure whose cause has already been reported."""
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """Record the grade of a case, and shorten a failure whose cause is already explained."""
         grade: CaseGrade | None = getattr(report, GRADE_ATTRIBUTE, None)
-        if grade and not is_xdist_worker(self._config):
-            suite_grades = self._grades_by_suite.setdefault(grade["suite"], {})
-            suite_grades[grade["case"]] = grade
-            if report.failed and grade["cause"]:
-                self._skip_if_repeated(report, grade)
-        return (yield)
-
-    def _skip_if_repeated(self, report: pytest.TestReport, grade: CaseGrade) -> None:
-        """Turn a failure into a skip if an earlier test has failed with the same cause."""
-        key = (grade["suite"], grade["cause"])
-        first_node_id = self._first_failures.setdefault(key, report.nodeid)
-        if first_node_id == report.nodeid:
+        if grade is None:
             return
-        outcome = Outcome(grade["outcome"]) if grade["outcome"] else Outcome.COULD_NOT_RUN
-        reason = f"{outcome.label}, as {first_node_id}: {grade['happened']}"
-        grade["follows"] = True
-        report.outcome = "skipped"
-        report.longrepr = (grade["suite"], get_line_number(report.location), reason)
+        suite_file = Path(grade["suite"])
+        if grade["lecture"] is None:
+            self._ignored_paths.add(suite_file)
+            return
+        self._grades.setdefault((grade["lecture"], suite_file), {})[grade["case"]] = grade
 
-    def pytest_report_teststatus(self, report: pytest.TestReport) -> tuple[str, str, str] | None:
-        """Return the category, the letter and the word with which pytest shows a skipped case."""
-        grade: CaseGrade | None = getattr(report, GRADE_ATTRIBUTE, None)
-        if not grade or not report.skipped:
-            return None
-        category = outcome_name(grade["outcome"]) or "not graded"
-        if category == NOT_IMPLEMENTED:
-            return category, "t", category.upper()
-        if grade["further_failures"]:
-            return "also failed", "f", "ALSO FAILED"
-        if grade["follows"]:
-            return "with the same cause", "f", "WITH THE SAME CAUSE"
-        return category, "s", category.upper()
+        if report.failed and grade["cause"]:
+            _file, _line, name = report.location
+            first_name = self._first_failures.setdefault((grade["suite"], grade["cause"]), name)
+            if first_name != name:
+                # A case that was tested and has failed may also have a mistake of its own.
+                same = "probably the same" if grade["outcome"] == str(Outcome.FAILED) else "same"
+                report.longrepr = f"{same} cause as {first_name}: {grade['summary']}"
 
     # -- At the end of the session
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_sessionfinish(self) -> None:
+    def pytest_sessionfinish(self, exitstatus: int) -> None:
         """Add up the points, for the terminal and for the file of ``--junitxml``."""
-        suite_files = [Path(suite) for suite in self._grades_by_suite]
         all_verdicts: list[Verdict] = []
-        for file in sorted(suite_files, key=get_lecture_number):
-            with using_course_of(file):
-                report = self._build_report(file)
-                if report.verdicts:
-                    self._summary_lines.extend(self._summarize_lecture(file, report))
-                    self._summary_lines.extend(self._summarize_failures(file))
+        is_complete = True
+        for (lecture, suite_file), grades in sorted(self._grades.items()):
+            if not any(grade["outcome"] for grade in grades.values()):
+                continue
+            with using_course_of(suite_file):
+                cases = load_cases(lecture)
+                report = self._build_report(lecture, cases, grades)
+                self._summary_lines.extend(self._summarize_lecture(report, cases, grades))
+                self._ignored_paths |= find_copies(Path(current_course().folder))
+            is_complete &= all(case.name in grades for case in cases)
             all_verdicts += report.verdicts
-        if all_verdicts:
+
+        if all_verdicts and is_complete:
             # The total depends only on the verdicts, so the submission of any lecture will do.
             total = Report(report.submission, tuple(all_verdicts))
             self._add_total_to_junit(total)
             self._add_total_to_last_line(total)
+        lacks_tasks = any(verdict.is_failure(require_all=True) for verdict in all_verdicts)
+        if exitstatus == pytest.ExitCode.OK and lacks_tasks:
+            self._summary_lines.append("Unfinished tasks are skipped; --require-all fails them.")
 
-    def _build_report(self, suite_file: Path) -> Report:
-        lecture = get_lecture_number(suite_file)
-        grades = self._grades_by_suite[str(suite_file)]
+    def _build_report(self, lecture: int, cases: list[Case], grades: _Grades) -> Report:
         verdicts = []
-        for case in load_cases(lecture):
+        for case in cases:
             grade = grades.get(case.name)
             if not grade or not grade["outcome"]:
                 continue
@@ -118,34 +120,26 @@ class ScorePlugin:
         submission = Submission(lecture, get_exercises_folder(self._config), rests_on=template)
         return Report(submission, tuple(verdicts))
 
-    def _summarize_lecture(self, suite_file: Path, report: Report) -> Iterator[str]:
+    def _summarize_lecture(
+        self, report: Report, cases: list[Case], grades: _Grades
+    ) -> Iterator[str]:
         """Yield a lecture's points and notes. If it is the only one, add what is left to do."""
-        lecture = report.submission.lecture
-        cases = load_cases(lecture)
+        run_count = sum(case.name in grades for case in cases)
+        if run_count == len(cases):
+            result = text_report.format_summary(report)
+        else:
+            counts = text_report.format_outcome_counts(report)
+            result = f"no total, because only {run_count} of {len(cases)} cases ran: {counts}"
+        yield f"Lecture {report.submission.lecture}: {result}"
 
-        headline = f"Lecture {lecture}: {text_report.format_summary(report)}"
-        missing_count = len(cases) - len(self._grades_by_suite[str(suite_file)])
-        if missing_count > 0:
-            headline += f"; {missing_count} more did not run"
-        yield headline
-
-        if len(self._grades_by_suite) == 1:
+        if len(self._grades) == 1:
             yield from text_report.format_unimplemented(report)
         yield from text_report.format_notes(report)
         if hidden_note := text_report.describe_hidden_cases(report):
             yield f"  {hidden_note}"
         if changes_note := describe_provided_changes(report.submission, cases):
             yield f"  {changes_note}"
-
-    def _summarize_failures(self, suite_file: Path) -> Iterator[str]:
-        """Yield the headlines that no failed test has shown, and the offer to find the line."""
-        grades = self._grades_by_suite[str(suite_file)].values()
-        lines_by_symptom: dict[str, str] = {}
-        for grade in grades:
-            for symptom, line in grade["further_failures"].items():
-                lines_by_symptom.setdefault(symptom, line)
-        yield from lines_by_symptom.values()
-        yield from {grade["locate_offer"] for grade in grades if grade["locate_offer"]}
+        yield from {grade["locate_offer"] for grade in grades.values() if grade["locate_offer"]}
 
     def _add_total_to_junit(self, total: Report) -> None:
         points = text_report.format_total(total)
@@ -175,7 +169,8 @@ class ScorePlugin:
         """Let pytest print the whole reason of each failed case, then print the points below."""
         options = self._config.option
         original_verbosity = options.verbose
-        failures = terminalreporter.stats.get("failed", [])
+        stats = terminalreporter.stats
+        failures = stats.get("failed", []) + stats.get("error", [])
         if failures and all(hasattr(report, GRADE_ATTRIBUTE) for report in failures):
             options.verbose = max(original_verbosity, _UNTRUNCATED_VERBOSITY)
         try:
@@ -187,3 +182,15 @@ class ScorePlugin:
             terminalreporter.section("points")
         for line in self._summary_lines:
             terminalreporter.line(line)
+        if self._ignored_paths:
+            names = listed(sorted(display_path(str(path)) for path in self._ignored_paths))
+            terminalreporter.line(f"Ignored, as a copy or as cases outside a suite: {names}")
+        if (self._grades or self._has_collected_cases) and _is_in_checkout():
+            subject = "This graded" if self._grades else "These tests grade"
+            python = "python" if os.name == "nt" else "python3"
+            terminalreporter.line(f"{subject} the exercises; `{python} tests` tests the framework.")
+
+
+def _is_in_checkout() -> bool:
+    has_own_tests = Path(FRAMEWORK_ROOT, "tests", "framework").is_dir()
+    return has_own_tests and os.path.samefile(current_course().folder, FRAMEWORK_ROOT)

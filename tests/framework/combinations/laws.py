@@ -562,12 +562,15 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
             name, _, _ = name.partition("[")
         outcome = outcomes.pop(name, None)
         skip = test.find("skipped")
-        if skip is not None:  # This includes a case that fails because an earlier one does.
-            agrees = outcome is None or skip.get("message").startswith(outcome.label)
+        if skip is not None:
+            is_open = outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED)
+            agrees = outcome is None or (is_open and skip.get("message").startswith(outcome.label))
         elif test.find("failure") is not None:
-            agrees = outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN)
+            agrees = outcome is Outcome.FAILED
+        elif test.find("error") is not None:
+            agrees = outcome is Outcome.COULD_NOT_RUN
         else:
-            agrees = outcome is Outcome.PASSED and test.find("error") is None
+            agrees = outcome is Outcome.PASSED
         assert agrees, f"{name}: {outcome} <> {ET.tostring(test, 'unicode')}"
     assert not outcomes, f"pytest has no test for {', '.join(outcomes)}"
 

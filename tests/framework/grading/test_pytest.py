@@ -6,6 +6,7 @@ import shutil
 import subprocess
 import sys
 import venv
+from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
@@ -33,11 +34,20 @@ def typed(folder, *options, python=sys.executable, **variables):
         encoding="utf-8",
     )
     assert "Traceback" not in done.stdout
-    return done.returncode, done.stdout.strip().splitlines()
+    return done.returncode, [line for line in done.stdout.splitlines() if line]
 
 
 def failures(lines):
-    return [line for line in lines if line.startswith("FAILED ")]
+    return [line for line in lines if line.startswith(("FAILED ", "ERROR "))]
+
+
+def explained_failures(lines):
+    return [line for line in failures(lines) if "same cause as test_" not in line]
+
+
+def junit_counts(file):
+    suite = ET.parse(file).find("testsuite")
+    return [int(suite.get(kind)) for kind in ("failures", "errors", "skipped")]
 
 
 def solve(handout, lecture, more="", replaced=()):
@@ -82,7 +92,14 @@ def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
     status, lines = typed(ROOT, *options, "--grading-seeds=1")
     graded = command("grade", *options[:4], "--seeds", 1).out.splitlines()[-1]
     assert (status, f"Lecture 7: {graded}" in lines) == (0, True)
+    assert lines[-2].startswith("This graded the exercises; `python")
     assert f" {graded.partition(': ')[2]}, {graded.partition(':')[0]} in " in lines[-1]
+
+
+@slow
+def test_a_checkout_names_its_own_tests_when_it_only_collects():
+    _, lines = typed(ROOT, "tests", "--lecture=1", "--collect-only", "-q", "-p", "no:cacheprovider")
+    assert lines[-2].endswith(" tests` tests the framework.")
 
 
 def test_undone_work_fails_grade_only_if_all_is_required(tmp_path):
@@ -104,10 +121,19 @@ def test_an_undone_bonus_is_never_required():
 def test_an_untouched_handout_has_no_points_and_says_so(handout):
     status, lines = typed(handout, "--junitxml=j.xml")
     assert status == 0
-    assert "= 18 not implemented yet, 0 of 19 points, 0 of 8 bonus points in " in f"={lines[-1]}"
+    assert "= 18 skipped, 0 of 19 points, 0 of 8 bonus points in " in f"={lines[-1]}"
+    assert lines[-2] == "Unfinished tasks are skipped; --require-all fails them."
     report = ET.parse(handout / "j.xml")
     assert report.find(".//property[@name='points']").get("value").startswith("0 of 19 points")
     assert "not implemented yet: Gossip.run" in report.find(".//skipped").get("message")
+
+
+@slow
+def test_skips_have_their_reasons(untouched):
+    _, lines = typed(untouched, "--lecture", 1, "-rs")
+    skips = [line for line in lines if line.startswith("SKIPPED [1] ")]
+    assert len(skips) == 10
+    assert all(": not implemented yet: " in line for line in skips)
 
 
 @slow
@@ -119,43 +145,102 @@ def test_undone_work_fails_if_all_is_required(handout):
 
 @slow
 @pytest.mark.parametrize("more", [(), ("-p", "xdist", "-n", "2")], ids=["alone", "xdist"])
-def test_one_mistake_is_one_failure_with_its_reason_and_the_points_of_grade(wrong, more):
-    status, lines = typed(wrong, "--lecture", 2, SEEDS, *more)
+def test_one_mistake_is_explained_once_with_the_counts_and_points_of_grade(wrong, more):
+    status, lines = typed(wrong, "--lecture", 2, SEEDS, "--junitxml=pytest.xml", *more)
     grade = ("grade", "--lecture", 2, "--seeds", 2, "--exercises", wrong / "exercises", "--json")
-    graded = json.loads(command(*grade, "--record", wrong / "by grade").out)
-    first = next(case for case in graded["cases"] if case["outcome"] == "failed")
-    (failure,) = failures(lines)
-    assert (status, failure.partition(" - ")[2]) == (1, first["happened"])
+    files = ("--record", wrong / "by grade", "--junit", wrong / "grade.xml")
+    graded = json.loads(command(*grade, *files).out)
+    assert (status, len(explained_failures(lines))) == (1, 1)
+    assert sum("Step through it" in line for line in lines) == 1
+    assert junit_counts(wrong / "pytest.xml") == junit_counts(wrong / "grade.xml")
+    failed = [case for case in graded["cases"] if case["outcome"] == "failed"]
+    assert any(line.endswith(failed[0]["happened"]) for line in failures(lines))
     required = sum(case["points"] for case in graded["cases"] if not case["bonus"])
     points = f"{required:g} of 8 points, {graded['points'] - required:g} of 6 bonus points"
-    assert f" also failed, {points} in " in lines[-1]
-    assert lines[-3].startswith("Also failed in task ")
+    assert f" {len(failed)} failed, " in lines[-1]
+    assert f", {points} in " in lines[-1]
     assert lines[-2].endswith("grade --lecture 2 --seeds 2 --locate")
 
 
 @slow
-def test_an_exception_that_all_cases_meet_is_one_failure(handout):
-    solve(handout, 1, "GossipMessage.__init__ = lambda *_: {}[0]")
-    status, lines = typed(handout, "--lecture", 1, SEEDS)
-    (failure,) = failures(lines)
-    assert (status, "KeyError: 0" in failure) == (1, True)
+@pytest.mark.parametrize(
+    ("code", "reason"),
+    [("GossipMessage.__init__ = lambda *_: {}[0]", "KeyError: 0"), ("def (", "invalid syntax")],
+)
+def test_an_exception_that_all_cases_meet_is_explained_once(handout, code, reason):
+    solve(handout, 1, code)
+    status, lines = typed(handout, "--lecture", 1, SEEDS, "--junitxml=pytest.xml")
+    (failure,) = explained_failures(lines)
+    assert (status, reason in failure) == (1, True)
+    grade = ("grade", "--lecture", 1, "--seeds", 2, "--exercises", handout / "exercises")
+    command(*grade, "--record", handout / "by grade", "--junit", handout / "grade.xml")
+    assert junit_counts(handout / "pytest.xml") == junit_counts(handout / "grade.xml")
 
 
 @slow
-def test_a_case_that_is_chosen_alone_fails_with_the_reason_of_the_one_it_needs(wrong):
+def test_a_case_that_is_chosen_alone_explains_the_one_it_needs(wrong):
     _, whole = typed(wrong, "--lecture", 2, SEEDS, "-x")
     status, alone = typed(wrong, "-k", "no_table_is_sent", SEEDS)
     assert status == 1
-    assert failures(alone)[0].partition(" - ")[2] == failures(whole)[0].partition(" - ")[2]
-    assert any(line.endswith("; 7 more did not run") for line in alone)
+    assert failures(whole)[0].partition(" - ")[2] in " ".join(" ".join(alone).split())
 
 
 @slow
-def test_the_last_failure_is_tried_again_alone(wrong):
-    typed(wrong, "--lecture", 2, SEEDS)
-    solve(wrong, 2)
-    status, lines = typed(wrong, "--lf", SEEDS)
-    assert (status, " 1 passed" in lines[-1]) == (0, True)
+def test_a_partial_run_has_no_points(handout):
+    solve(handout, 1)
+    _, lines = typed(handout, "-k", "ring_is_respected", SEEDS, "--junitxml=j.xml")
+    assert lines[-2] == "Lecture 1: no total, because only 1 of 10 cases ran: 1 passed"
+    assert "points" not in lines[-1]
+    assert ET.parse(handout / "j.xml").find(".//property[@name='points']") is None
+
+
+FORGETFUL_GOSSIP = """
+class Gossip(Gossip):
+    def run(self):
+        if self.number_of_devices not in {sizes}:
+            super().run()
+"""
+
+
+@slow
+def test_last_failed_finds_a_second_mistake_behind_the_first(handout):
+    solve(handout, 1, FORGETFUL_GOSSIP.format(sizes=(2, 50)))
+    typed(handout, "--lecture", 1, "--algorithm", "Gossip", SEEDS)
+    solve(handout, 1, FORGETFUL_GOSSIP.format(sizes=(50,)))
+    status, lines = typed(handout, "--lf", SEEDS)
+    (failure,) = failures(lines)
+    assert (status, "::test_fifty_devices" in failure) == (1, True)
+
+
+@slow
+@pytest.mark.parametrize(
+    ("original", "copy"),
+    [
+        ("tests/lectures/test_lecture1.py", "tests/lectures/test_lecture1 2.py"),
+        ("tests/lectures/test_lecture1.py", "tests/lectures/test_lecture1-LAPTOP.py"),
+        ("tests/lectures/test_lecture1.py", "tests/lectures/test_lecture1 (conflicted copy).py"),
+        ("tests/lectures/test_lecture1.py", "tests/lectures/test_lecture1.sync-conflict-7.py"),
+        ("tests/lectures/test_lecture1.py", "tests/lectures/test_lecture1_old.py"),
+        ("tests/lectures/test_lecture1.py", "tests/test_lecture1.py"),
+        ("tests/lectures/lecture01", "tests/lectures/lecture01 2"),
+        ("tests/lectures", "tests/lectures 2"),
+        ("conftest.py", "conftest-LAPTOP.py"),
+    ],
+)
+def test_a_copy_is_named_and_changes_no_points(handout, original, copy):
+    duplicate = shutil.copy if original.endswith(".py") else shutil.copytree
+    duplicate(handout / original, handout / copy)
+    status, lines = typed(handout, "--lecture", 1)
+    assert (status, " skipped, 0 of 11 points, 0 of 2 bonus points" in lines[-1]) == (0, True)
+    assert lines[-2] == f"Ignored, as a copy or as cases outside a suite: {copy}"
+
+
+@slow
+def test_a_broken_copy_in_a_course_of_ones_own_is_not_imported(tmp_path):
+    course = own_course(tmp_path / "course")
+    (course / "tests/lectures/test_lecture43 2.py").write_text("<<<<<<< half a file")
+    status, lines = typed(course, "tests/lectures", "--lecture", 43, PYTHONPATH=str(ROOT))
+    assert (status, lines[-2].endswith(": tests/lectures/test_lecture43 2.py")) == (0, True)
 
 
 @slow
@@ -214,7 +299,7 @@ def run_with_random_hashes(folder, script):
 def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, untouched):
     append(handout / "test_mine.py", "def test_mine():\n    assert True\n")
     shutil.copytree(untouched, handout / "last year")
-    assert " 1 passed, 18 not implemented yet" in f" {typed(handout)[1][-1]}"
+    assert " 1 passed, 18 skipped" in f" {typed(handout)[1][-1]}"
 
 
 @slow
@@ -279,6 +364,17 @@ def test_a_pytest_without_our_packages_continues_in_the_venv(handout, bare_pytho
     (packages / "ours.pth").write_text(os.path.dirname(os.path.dirname(pytest.__file__)))
     status, lines = typed(handout, "--lecture", 2, python=bare_python, PIP_NO_INDEX="1")
     assert (status, "0 of 8 points" in lines[-1]) == (0, True)
+
+
+@slow
+@pytest.mark.parametrize("folder", ["contract", "exercises", "framework/kernel", "manual"])
+def test_missing_tools_of_the_frameworks_tests_are_one_line(folder, bare_python):
+    installed = Path(pytest.__file__).parents[1]
+    packages = next(bare_python.parents[1].rglob("site-packages"))
+    for name in ("greenlet", "msgspec"):
+        shutil.copytree(installed / name, packages / name)
+    status, (line,) = typed(ROOT, f"tests/{folder}", python=bare_python)
+    assert (status, "`python3 tests`" in line, "tests/requirements.txt" in line) == (4, True, True)
 
 
 @slow
