@@ -306,6 +306,12 @@ class FilledSheet:
                 "updating records that have been modified more recently in Moodle than in the "
                 'spreadsheet".'
             )
+        if system is System.CANVAS:
+            yield (
+                "Canvas imports every column, so an old sheet undoes newer grades, also of other "
+                f"assignments. If any were entered since you exported {sheet.path}, fill a fresh "
+                "export."
+            )
         if system is not None and isinstance(sheet.table, WorkbookTable):
             yield f"Save the workbook as CSV before you upload it to {system}."
 

@@ -23,6 +23,7 @@ _IMPLAUSIBLE_STUDENT_NAME = re.compile(r"[\s.]|^20\d\d(_|$)")
 """Canvas removes spaces and dots from names, and no student is named after a year."""
 _EXERCISE_OR_YEAR = re.compile(r"\d\d?|20\d\d")
 _MAX_FILES_OF_ONLY_STUDENT = 8
+_PLAUSIBLE_ID_DIGITS = 3
 
 
 class _CanvasFile(NamedTuple):
@@ -71,8 +72,15 @@ def _parse_name(item: DownloadFile) -> _CanvasFile | None:
         match = _AFTER_STUDENT_NAME.fullmatch(name, position)
         if match and not _IMPLAUSIBLE_STUDENT_NAME.search(name[:position]):
             readings.append(_build_file(item, name[:position], match))
-    # Real ids have more digits than a number within a name, so the shorter id should be long.
-    return max(readings, key=lambda file: min(len(file.user_id), len(file.file_id)), default=None)
+    # Canvas puts the ids first, so a later number, such as a student number, is the file's. Only a
+    # short number can precede them, as in ``team_12``. Of equally good readings, the first wins.
+    return max(readings, key=_count_id_digits, default=None)
+
+
+def _count_id_digits(file: _CanvasFile) -> int:
+    """Return the length of the shorter id, but no more than it takes to be plausible."""
+    lengths = [len(number) for number in (file.user_id, file.file_id) if number]
+    return min(*lengths, _PLAUSIBLE_ID_DIGITS)
 
 
 def _build_file(item: DownloadFile, student: str, match: re.Match[str]) -> _CanvasFile:
