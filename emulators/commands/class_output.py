@@ -14,7 +14,7 @@ from emulators.base.phrases import listed
 from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.gradebook.decisions import format_table_header
 from emulators.classroom.gradebook.history import GradeHistory
-from emulators.classroom.gradebook.table import read_gradebook, write_gradebook
+from emulators.classroom.gradebook.table import match_rows, read_gradebook, write_gradebook
 from emulators.classroom.gradebook.written_files import SUPERSEDED
 from emulators.classroom.sheets import FilledSheet, write_feedback
 from emulators.commands.class_input import ClassInput
@@ -69,10 +69,9 @@ def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: 
     """
     gradebook = class_input.paths.gradebook
     written_files = class_input.written_files
-    dropped_count = class_input.paths.count_missing_students(
-        {grade.student.submission for grade in grades}
-    )
     old_rows = read_gradebook(gradebook)
+    submissions = [grade.student.submission for grade in grades]
+    dropped_count = match_rows(old_rows, submissions).missing_count
     with written_files.replacing(gradebook, always_copy=True):
         write_gradebook(gradebook, grades, class_input.cases, lecture)
     copy = written_files.copies.get(gradebook)
@@ -81,8 +80,9 @@ def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: 
 
     if not dropped_count or gradebook not in written_files.copies:
         return None
-    # Removing the entry keeps `report_backups` from mentioning this backup a second time.
-    backup, _ = written_files.copies.pop(gradebook)
+    backup, reason = written_files.copies[gradebook]
+    if reason == SUPERSEDED:  # `report_backups` would add nothing, whereas it warns of lost edits.
+        del written_files.copies[gradebook]
     return f"{gradebook} had {dropped_count} who are not in this download: kept as {backup}"
 
 

@@ -157,7 +157,8 @@ class _GradingSession:
         self._listener = listener
         self._hand_ins = class_input.download.hand_ins
         self._written_files = class_input.written_files
-        self.history = GradeHistory(class_input.paths, store, class_input.cases)
+        submissions = [hand_in.student.submission for hand_in in self._hand_ins]
+        self.history = GradeHistory(class_input.paths, store, class_input.cases, submissions)
 
     def grade_all(self) -> list[Grade]:
         """Grade the submissions without a stored result, write all pages, and return all grades."""

@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-import csv
-import io
-from collections.abc import Sequence
-
-_SEPARATORS = ",;\t"
+from collections.abc import Iterable, Sequence
 
 
-def read_named_rows(rows: Sequence[Sequence[str]], header: str) -> list[dict[str, str]]:
+def read_named_rows(rows: Iterable[Sequence[str]], header: str) -> list[dict[str, str]]:
     """Return the rows of a table as dictionaries from lowercase column headers to stripped cells.
 
     `header` is the lowercase name of a column that the table must have. The first row with that
@@ -26,19 +22,3 @@ def read_named_rows(rows: Sequence[Sequence[str]], header: str) -> list[dict[str
         if named_row.get(header):
             named_rows.append(named_row)
     return named_rows
-
-
-def parse_named_rows(text: str, header: str) -> list[dict[str, str]]:
-    """Apply `read_named_rows` to CSV text. Return an empty list if the text is not valid CSV.
-
-    The separator is the most frequent one in the first line that contains `header`.
-    """
-    header_lines = (line for line in text.lower().splitlines() if header in line)
-    header_line = next(header_lines, "")
-    separator = max(_SEPARATORS, key=header_line.count)
-    reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=True)
-    try:
-        rows = list(reader)
-    except csv.Error:
-        return []
-    return read_named_rows(rows, header)

@@ -11,7 +11,7 @@ import contextlib
 import hashlib
 import json
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import Literal
@@ -26,7 +26,8 @@ from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
 from emulators.classroom.gradebook.decisions import Decision
 from emulators.classroom.gradebook.paths import GradebookPaths
-from emulators.classroom.gradebook.table import normalize_cell, read_gradebook
+from emulators.classroom.gradebook.table import match_rows, normalize_cell, read_gradebook
+from emulators.classroom.sheets.table import parse_number
 from emulators.course.templates.choice import declared_template
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
@@ -63,15 +64,19 @@ class GradeHistory:
     `compare` each new grade, and `commit` once the gradebook is written.
     """
 
-    def __init__(self, paths: GradebookPaths, store: ClassGrader, cases: Sequence[Case]) -> None:
+    def __init__(
+        self,
+        paths: GradebookPaths,
+        store: ClassGrader,
+        cases: Sequence[Case],
+        submissions: Iterable[str],
+    ) -> None:
         self._file = paths.results / ".history"
         self._log = paths.results / "changes.txt"
         self._store = store
         points = sorted((case.name, float(case.points)) for case in cases)
         self._points = hashlib.sha256(repr(points).encode()).hexdigest()
-        self._rows = {
-            normalize_cell(row["submission"]): row for row in read_gradebook(paths.gradebook)
-        }
+        self._rows = match_rows(read_gradebook(paths.gradebook), submissions).by_submission
         self._files: dict[str, str] = {}
         self._previous: dict[str, _Basis] = {}
         self._current: dict[str, _Basis] = {}
@@ -88,7 +93,7 @@ class GradeHistory:
         """Take note of a student's files. Without a history, use their old row and result."""
         name = hand_in.student.submission
         self._files[name] = hash_contents(hand_in.attempts[-1])
-        row = self._rows.get(normalize_cell(name))
+        row = self._rows.get(name)
         if name in self._previous or row is None:
             return
         basis = _Basis(_read_total(row), normalize_cell(row.get("decision", "")))
@@ -138,7 +143,7 @@ class GradeHistory:
         return replace(grade, concerns=concerns)
 
     def _describe_change(self, grade: Grade, old: _Basis, new: _Basis) -> str | None:
-        row = self._rows.get(normalize_cell(grade.student.submission), {})
+        row = self._rows.get(grade.student.submission, {})
         before = _read_total(row) if row else old.total
         after = new.total
         reasons = _list_reasons(old, new)
@@ -147,7 +152,7 @@ class GradeHistory:
         elif before != old.total:
             reasons.append("replacing an edited or outdated entry")
 
-        old_maximum = _read_number(row.get("of", ""))
+        old_maximum = parse_number(row.get("of", ""))
         has_numbers = _NO_GRADE not in (before, after) and old_maximum is not None
         if has_numbers and _format_total(old_maximum) != _format_total(grade.most):
             before += f" of {old_maximum:g}"
@@ -158,7 +163,7 @@ class GradeHistory:
         text = f"from {before} to {after}, after {listed(reasons) or 'grading the same file again'}"
         case_changes = []
         for case_name, points in grade.by_case.items():
-            old_points = _read_number(row.get(case_name.lower(), ""))
+            old_points = parse_number(row.get(case_name.lower(), ""))
             if old_points is not None and f"{old_points:g}" != f"{points:g}":
                 case_changes.append(f"{case_name} {points - old_points:+g}")
         return f"{text} ({listed(case_changes)})" if case_changes else text
@@ -227,18 +232,11 @@ def _has_new_decision(old: _Basis, new: _Basis) -> bool:
 def _read_total(row: dict[str, str]) -> str:
     """Return the total in a row of a gradebook, which a person may have replaced with any text."""
     if "total" in row:
-        total = _read_number(row["total"])
+        total = parse_number(row["total"])
         return row["total"] if row["total"] and total is None else _format_total(total)
-    points = _read_number(row.get("points", ""))  # The first releases had no such column.
-    bonus = _read_number(row.get("bonus", "")) or 0
+    points = parse_number(row.get("points", ""))  # The first releases had no such column.
+    bonus = parse_number(row.get("bonus", "")) or 0
     return _format_total(None if points is None else points + bonus)
-
-
-def _read_number(cell: str) -> float | None:
-    try:
-        return float(cell.replace(",", "."))
-    except ValueError:
-        return None
 
 
 def _format_total(total: float | None) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -12,7 +12,7 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.file_copies import append_to_stem
 from emulators.bootstrap.file_locations import format_command_line
-from emulators.classroom.gradebook.table import LEADING_COLUMNS, normalize_cell, read_gradebook
+from emulators.classroom.gradebook.table import LEADING_COLUMNS, read_gradebook
 from emulators.grading.cases.case import Case
 
 
@@ -24,12 +24,6 @@ class GradebookPaths:
     results: Path
     overview: Path
     decisions: Path
-
-    def count_missing_students(self, submissions: Collection[str]) -> int:
-        """Return how many students in the existing gradebook are not among `submissions`."""
-        names = set(map(normalize_cell, submissions))
-        rows = read_gradebook(self.gradebook)
-        return sum(1 for row in rows if normalize_cell(row["submission"]) not in names)
 
 
 def choose_paths(

@@ -5,19 +5,23 @@ Add new columns at the end, because scripts may refer to the existing ones by po
 
 from __future__ import annotations
 
-import codecs
 import csv
 import io
+import unicodedata
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from emulators.base.errors import UsageError
+from emulators.base.phrases import replace_unprintable
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
 from emulators.classroom.batch.record import GradingRecord
-from emulators.classroom.downloads.named_rows import parse_named_rows, read_named_rows
+from emulators.classroom.downloads.named_rows import read_named_rows
 from emulators.classroom.gradebook.rows import compute_grade
-from emulators.classroom.sheets import read_workbook, write_workbook
+from emulators.classroom.sheets import read_table, write_workbook
+from emulators.classroom.sheets.joining import normalize_key
 from emulators.classroom.sheets.suffixes import check_suffix
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade, Student
@@ -36,6 +40,17 @@ _STUDENT_FIELDS = ("name", "number", "login", "email", "group", "attempt", "late
 _TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture", "to check")
 _LISTED_CONCERNS = (Concern.RESUBMITTED, Concern.UNTESTED, Concern.REVIEW)
 _SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
+_CODE_PAGES = ("cp1252", "cp1250", "cp1251", "cp850", "mac_roman")
+"""The encodings in which spreadsheets save plain CSV. Such a file does not say which it has."""
+
+
+class MatchedRows(NamedTuple):
+    """The rows of a gradebook, compared with the submissions of a download."""
+
+    by_submission: dict[str, dict[str, str]]
+    """It lacks the submissions whose names a spreadsheet has made equal."""
+    missing_count: int
+    """How many rows are for nobody in the download."""
 
 
 def write_gradebook(
@@ -122,16 +137,43 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
     There are no rows if the file is missing, cannot be read, or is not a gradebook.
     """
     try:
-        if not path.is_file():
-            return []
-        if is_workbook(path):
-            return read_named_rows(read_workbook(path), "submission")
-        content = path.read_bytes()
+        rows = read_table(path).rows if path.is_file() else []
     except (OSError, UsageError):
         return []
-    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    encoding = "utf-16" if is_utf16 else "utf-8-sig"
-    return parse_named_rows(content.decode(encoding, "replace"), "submission")
+    # The table keeps the bytes that it cannot decode, in a form that cannot be printed.
+    printable_rows = ([replace_unprintable(cell) for cell in row] for row in rows)
+    return read_named_rows(printable_rows, "submission")
+
+
+def match_rows(rows: Sequence[dict[str, str]], submissions: Iterable[str]) -> MatchedRows:
+    """Find the submission of each row, although a spreadsheet may have changed its name.
+
+    Spreadsheets drop the leading zeros of a student number, and garble letters outside ASCII.
+    """
+    names = [normalize_cell(row["submission"]) for row in rows]
+    name_counts = Counter(names)
+    unchanged = {}
+    changed = defaultdict(set)
+    for submission in submissions:
+        if name_counts[normalize_cell(submission)] == 1:
+            unchanged[normalize_cell(submission)] = submission
+            continue
+        composed_name = unicodedata.normalize("NFC", normalize_cell(submission))
+        changed[normalize_key(composed_name)].add(submission)
+        for code_page in _CODE_PAGES:
+            garbled_name = composed_name.encode(code_page, "replace").decode("cp1252", "replace")
+            changed[normalize_key(garbled_name)].add(submission)
+
+    by_submission = {}
+    missing_count = 0
+    for name, row in zip(names, rows, strict=True):
+        candidates = {unchanged[name]} if name in unchanged else changed[normalize_key(name)]
+        if not candidates:
+            missing_count += 1
+        elif len(candidates) == 1:
+            [submission] = candidates
+            by_submission[submission] = row
+    return MatchedRows(by_submission, missing_count)
 
 
 def normalize_cell(text: str) -> str:

@@ -11,15 +11,15 @@ The questions about which column to use are worded in `reading`, and the summary
 
 from emulators.classroom.sheets.feedback import check_feedback, write_feedback
 from emulators.classroom.sheets.filling import FilledSheet, GradeSheet
-from emulators.classroom.sheets.reading import read_sheet
-from emulators.classroom.sheets.workbook import read_workbook, write_workbook
+from emulators.classroom.sheets.reading import read_sheet, read_table
+from emulators.classroom.sheets.workbook import write_workbook
 
 __all__ = [
     "FilledSheet",
     "GradeSheet",
     "check_feedback",
     "read_sheet",
-    "read_workbook",
+    "read_table",
     "write_feedback",
     "write_workbook",
 ]

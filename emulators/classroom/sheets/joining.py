@@ -83,8 +83,8 @@ class _RowFinder:
     def __init__(self, students: Sequence[Student], layout: SheetLayout) -> None:
         rows = layout.rows
         self._system = layout.system
-        self._by_system_id = _RowIndex(rows, lambda row: [_normalize_key(row.system_id)])
-        self._by_key = _RowIndex(rows, lambda row: [_normalize_key(key) for key in row.keys])
+        self._by_system_id = _RowIndex(rows, lambda row: [normalize_key(row.system_id)])
+        self._by_key = _RowIndex(rows, lambda row: [normalize_key(key) for key in row.keys])
         self._by_login_tail = _RowIndex(rows, _list_login_tails)
         self._by_name = _RowIndex(rows, _spell_row_names)
         download_names = [_get_download_name(student) for student in students]
@@ -116,7 +116,7 @@ class _RowFinder:
         group.
         """
         name = _get_download_name(student)
-        numbered_rows = self._by_system_id.find(_normalize_key(student.number))
+        numbered_rows = self._by_system_id.find(normalize_key(student.number))
         participant_rows = [row for row in numbered_rows if self._is_participant(name, row)]
         columns = [column for column, index in self._group_indices.items() if index.find(name)]
         if not columns:  # no group has this name
@@ -147,7 +147,7 @@ class _RowFinder:
         return any(_is_same_person(download_name, full_name) for full_name in row.names)
 
     def _match_in_blackboard(self, student: Student) -> RowMatch:
-        login = _normalize_key(student.login)
+        login = normalize_key(student.login)
         rows = self._by_system_id.find(login) or self._by_key.find(login)
         if rows and not student.name:
             # Without Blackboard's receipt, the login comes from a file name. Its beginning may have
@@ -157,7 +157,7 @@ class _RowFinder:
 
     def _match_in_canvas(self, student: Student) -> RowMatch:
         """Match by the user id. A group's submission has its own name, but one member's id."""
-        rows = self._by_system_id.find(_normalize_key(student.number))
+        rows = self._by_system_id.find(normalize_key(student.number))
         name = "".join(split_name(student.name))
         if len(rows) == 1 and name and rows[0] not in self._by_name.find(name):
             return RowMatch(rows, is_perhaps_group=True)
@@ -170,7 +170,7 @@ class _RowFinder:
         keyed_rows: dict[int, StudentRow] = {}
         has_name_conflict = False
         for identifier in (student.email, student.login, number, folder_name):
-            key = _normalize_key(identifier)
+            key = normalize_key(identifier)
             for row in self._by_key.find(key):
                 # Two systems may number people differently, so a number needs a name that fits.
                 if key.isdigit() and _has_different_name(student, row):
@@ -245,7 +245,7 @@ class _RowIndex:
         return self._rows_by_text.get(text, [])
 
 
-def _normalize_key(text: str) -> str:
+def normalize_key(text: str) -> str:
     """Normalize an email address, login or number. Spreadsheets add and drop zeros in numbers."""
     key = fold_text(text)
     match = _WHOLE_NUMBER.fullmatch(key)
@@ -254,7 +254,7 @@ def _normalize_key(text: str) -> str:
 
 def _list_login_tails(row: StudentRow) -> list[str]:
     """Return what follows each underscore in a row's login: ``b_c`` and ``c`` for ``a_b_c``."""
-    login = _normalize_key(row.system_id)
+    login = normalize_key(row.system_id)
     return [login[underscore.end() :] for underscore in re.finditer("_", login)]
 
 

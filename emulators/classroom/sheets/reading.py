@@ -51,7 +51,7 @@ def read_sheet(
     of several assignments, the one with the lecture's `title` in its name is taken. The `students`
     of the download help to recognize a Moodle worksheet in an unknown language.
     """
-    table = _read_table(path)
+    table = read_table(path)
     try:
         columns = _split_into_columns(table)
     except UsageError:
@@ -74,7 +74,7 @@ def read_sheet(
     return GradeSheet(path, table, columns, layout, assignment, comments, chooser.notes)
 
 
-def _read_table(path: Path) -> Table:
+def read_table(path: Path) -> Table:
     """Read a workbook or a text file. The content decides, because a suffix may mislead."""
     content = read_bytes(path, "sheet", MAX_SHEET_BYTES)
     if content.startswith(b"PK\3\4"):  # A workbook is a zip archive.

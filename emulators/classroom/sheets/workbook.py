@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
-from emulators.base.input_limits import check_limit, read_bytes, too_large_error
+from emulators.base.input_limits import check_limit, too_large_error
 from emulators.base.phrases import replace_unprintable
 from emulators.classroom.sheets.formulas import CellAddress, find_stale_formulas
 from emulators.classroom.sheets.table import (
@@ -48,15 +48,6 @@ _SUFFIXES_BY_CONTENT_TYPE = {
 }
 _FORMULA_TAG = re.compile(r"<(?:\w+:)?f[ >]")
 _MERGED_RANGE = re.compile(r"""<(?:\w+:)?mergeCell ref=["']([\w:]+)""")
-
-
-def read_workbook(path: Path) -> list[list[str]]:
-    """Return the cells of a workbook as texts, in rows of equal length. Raises `UsageError`."""
-    content = read_bytes(path, "workbook", MAX_SHEET_BYTES)
-    rows = WorkbookTable(path, content).rows
-    width = max((len(row) for row in rows), default=0)
-    check_limit(width * len(rows), MAX_CELLS, f"cells in {path}")
-    return [row + [""] * (width - len(row)) for row in rows]
 
 
 class WorkbookTable:

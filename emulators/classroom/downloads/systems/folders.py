@@ -8,10 +8,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from pathlib import Path
 
+from emulators.base.errors import UsageError
 from emulators.classroom.downloads.archives import DownloadFolder, DownloadItem, strip_suffix
 from emulators.classroom.downloads.hand_in import Upload, read_text_leniently, restore_name
-from emulators.classroom.downloads.named_rows import parse_named_rows
+from emulators.classroom.downloads.named_rows import read_named_rows
+from emulators.classroom.sheets.delimited import DelimitedTable
 from emulators.grading.grades import Student
 
 _TABLE_SUFFIXES = (".csv", ".tsv", ".xls", ".xlsx", ".xlsm")
@@ -58,8 +61,12 @@ def _identify_student(submission: str, students_by_login: Mapping[str, Student])
 def _read_scores(items: Sequence[DownloadItem]) -> dict[str, Student]:
     """Return the students in Classroom 50's table of scores, by their logins in lower case."""
     text = "".join(read_text_leniently(item) for item in items if item.name == _SCORES_FILE)
+    try:
+        table = DelimitedTable(Path(_SCORES_FILE), text.encode(errors="replace"))
+    except UsageError:  # The submissions can be graded without these details.
+        return {}
     rows_by_login: dict[str, list[dict[str, str]]] = {}
-    for row in parse_named_rows(text, "username"):
+    for row in read_named_rows(table.rows, "username"):
         rows_by_login.setdefault(row["username"].lower(), []).append(row)
     return {login: _build_student(rows) for login, rows in rows_by_login.items()}
 

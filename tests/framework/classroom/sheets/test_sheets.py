@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
-from emulators.classroom.sheets import delimited, read_sheet, read_workbook, write_workbook
+from emulators.classroom.sheets import delimited, read_sheet, read_table, write_workbook
 from emulators.grading.grades import Grade, Status, Student, System
 
 ENGLISH = (
@@ -182,6 +182,12 @@ def test_what_is_in_doubt_or_locked_is_not_filled_but_told(fill, sheet, students
     filled = fill(sheet, *students, title="Gossip")
     assert (filled.cells, filled.is_complete) == ({}, False)
     assert cause in filled.said
+
+
+def test_canvas_sheet_asks_for_a_fresh_export(fill):
+    ida = grade(System.CANVAS, "holmida", "4021")
+    assert "fill a fresh export" in fill(CANVAS, ida, title="Gossip").said
+    assert "fresh export" not in fill(MOODLE, moodle()).said
 
 
 def test_a_group_of_canvas_is_told(fill):
@@ -364,7 +370,8 @@ def test_a_sheet_that_was_saved_as_a_workbook_is_filled_as_one(tmp_path):
     filled = read_sheet(path, "routing").fill([ida])
     filled.write(path)
     rows[3][1], rows[3][6] = "4021", "2.5"
-    assert read_workbook(path) == rows
+    padded_rows = [row + [""] * (len(rows[0]) - len(row)) for row in read_table(path).rows]
+    assert padded_rows == rows
     with pytest.raises(UsageError, match=r"--to .*filled\.xlsx"):
         filled.write(tmp_path / "filled.csv")
 
@@ -376,5 +383,5 @@ def test_a_workbook_has_numbers_as_numbers_and_text_as_text(tmp_path):
     write_workbook(path, iter([["a", "b", "c", "d", "e"], ["=1+1", "#N/A", "0\x007", None, 9.5]]))
     sheet = openpyxl.load_workbook(path).active
     assert [cell.data_type for cell in sheet[2]] == ["s", "s", "s", "n", "n"]
-    assert read_workbook(path)[1] == ["=1+1", "#N/A", "0\ufffd7", "", "9.5"]
+    assert read_table(path).rows[1] == ["=1+1", "#N/A", "0\ufffd7", "", "9.5"]
     assert (sheet["A1"].font.bold, sheet.freeze_panes) == (True, "B2")

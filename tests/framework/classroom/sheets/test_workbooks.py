@@ -6,7 +6,7 @@ import openpyxl
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.classroom.sheets import read_sheet, read_workbook, workbook
+from emulators.classroom.sheets import read_sheet, read_table, workbook
 from emulators.grading.grades import Grade, Status, Student
 
 SHEET = "xl/worksheets/sheet1.xml"
@@ -50,13 +50,13 @@ def fill(path, column, comments=""):
 def test_a_workbook_whose_names_are_formulas_can_be_filled_again(made):
     once, _ = fill(made("=TRIM(D2)", None, None, "Ida Holm"), "One")
     twice, _ = fill(once, "Two", "Last")
-    assert read_workbook(twice)[1] == ["Ida Holm", "9.5", "9.5", "Ida Holm", "a < b & c"]
+    assert read_table(twice).rows[1] == ["Ida Holm", "9.5", "9.5", "Ida Holm", "a < b & c"]
 
 
 @pytest.mark.parametrize("formula", ["=SUM(A2:C2)", "=Sheet!$B:$B", "=marks", '=INDIRECT("B2")'])
 def test_a_result_that_depends_on_the_grade_is_not_kept(formula, made):
     target, _ = fill(made("Ida Holm", 1, None, formula, "=D2"), "One")
-    assert read_workbook(target)[1] == ["Ida Holm", "9.5", "", "", ""]
+    assert read_table(target).rows[1] == ["Ida Holm", "9.5", "", "", ""]
     assert openpyxl.load_workbook(target).active["D2"].value == formula
 
 
@@ -102,7 +102,7 @@ def test_the_copy_of_a_misnamed_workbook_has_the_right_ending(made):
 def test_cells_need_not_tell_their_places(made):
     places = dict.fromkeys((' r="2"', ' r="A2"', ' r="B2"'), "")
     target, _ = fill(made("Ida Holm", 1, edits=places), "Two")
-    assert read_workbook(target)[1][:3] == ["Ida Holm", "1", "9.5"]
+    assert read_table(target).rows[1][:3] == ["Ida Holm", "1", "9.5"]
 
 
 def test_empty_rows_at_the_end_count_as_no_cells(made, monkeypatch):
