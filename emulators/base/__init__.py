@@ -16,6 +16,7 @@ Start reading at `errors`.
 - `device_names`: putting the names of devices into text.
 - `time_units`: the units of virtual time, and the limits of a run.
 - `clock`: the clock for limits on real time, which leaves out pauses.
+- `missing_modules`: the modules that programs have failed to import.
 - `positional_fields`: positional arguments for keyword-only dataclass fields.
 - `former_names`: where the modules and names of earlier releases are today.
 """

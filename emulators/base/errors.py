@@ -26,7 +26,11 @@ from emulators.base.source_locations import (
 )
 from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
 from emulators.bootstrap.file_locations import IN_BROWSER
-from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
+from emulators.bootstrap.required_packages import (
+    ALL_PACKAGES,
+    AUTO_INSTALLED_PACKAGES,
+    requirement_for,
+)
 
 _PORT_METHOD_PREFIX = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")
 """During a run, these methods of a medium are really those of a port, and Python's error messages
@@ -248,15 +252,13 @@ def describe(error: BaseException) -> str:
 
 
 def explain_missing_package(error: BaseException) -> str:
-    """Explain which package an exception says is missing, and how to install it.
+    """Explain which package an exception says is missing, and what to try.
 
-    Return an empty string if the exception is about something else.
+    Return an empty string if the exception is about something else, such as a part of a package.
     """
-    if not isinstance(error, ModuleNotFoundError) or not error.name:
+    if not isinstance(error, ModuleNotFoundError) or not error.name or "." in error.name:
         return ""
-    name, _, _ = error.name.partition(".")
-    if name in ("", "emulators"):
-        return ""
+    name = error.name
     if IN_BROWSER and name in AUTO_INSTALLED_PACKAGES:
         return (
             f"the browser does not have the package {name!r}. try: do without it here, or work on "
@@ -269,11 +271,16 @@ def explain_missing_package(error: BaseException) -> str:
         )
     from emulators.bootstrap.virtualenv import format_pip_command, relative_to_cwd
 
+    if name in ALL_PACKAGES:
+        advice = format_pip_command(requirement_for(name))
+    else:
+        # Anybody can publish a package under a name such as `utils`, so we give no command.
+        advice = (
+            "check its spelling; if it is a file of yours, put it next to this one; about "
+            "other people's packages, see docs/how-to/install.md"
+        )
     environment = relative_to_cwd(Path(sys.prefix))
-    return (
-        f"there is no package {name!r} in {environment}, where this runs. try: "
-        f"{format_pip_command(name)} (or, if it is a file of yours, put it next to this one)"
-    )
+    return f"there is no package {name!r} in {environment}, where this runs. try: {advice}"
 
 
 def find_file_shadowing_stdlib(error: BaseException) -> str:

@@ -17,6 +17,7 @@ from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError
+from emulators.base.missing_modules import remember_missing_module
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables
@@ -64,6 +65,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     except SyntaxError as error:
         raise unparsable_file_error(Path(error.filename or path), error) from None
     except _LOAD_FAILURES as error:
+        remember_missing_module(error)
         raise execution_error(path, error) from None
 
     if labels := current_course().get(config.lecture, Lecture()).picture.labels:

@@ -14,6 +14,7 @@ from emulators.base.errors import (
     location_of_error,
     safe_str,
 )
+from emulators.base.missing_modules import remember_missing_module
 from emulators.base.source_locations import (
     ProvidedCodeTest,
     SourceLocation,
@@ -134,6 +135,7 @@ class Diagnostics:
         `where` names the code that raised it, such as "in print_result", and is empty for `run`.
         `default_location` is shown if the exception points at no line of the student's.
         """
+        remember_missing_module(error)  # A library that the device calls may lack one.
         student_line = location_of_error(error, self.is_provided)
         # Without `is_provided`, the result may be a line of provided code that the student called.
         raising_line = location_of_error(error)

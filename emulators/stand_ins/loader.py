@@ -34,6 +34,7 @@ from types import CodeType, ModuleType
 from typing import Any, NamedTuple, Protocol
 
 from emulators.base.file_cache import cached_while_files_unchanged
+from emulators.base.missing_modules import remember_missing_module
 from emulators.base.source_locations import is_library_file
 from emulators.bootstrap import file_locations
 from emulators.bootstrap.course_folders import course_roots
@@ -304,7 +305,13 @@ class Loader:
             package = importer_globals.get("__package__") or ""
             name = resolve_name("." * level + name, package)
         importer = importer_globals.get("__file__", "")
-        module = self.import_for(name, tuple(imported_names), importer)
+        try:
+            module = self.import_for(name, tuple(imported_names), importer)
+        except ModuleNotFoundError as error:
+            # Even if the program catches the error, it may do worse without the module.
+            if not is_library_file(importer) and importer not in self._lecture_files:
+                remember_missing_module(error)
+            raise
         if on_import is not None and not is_library_file(importer):
             on_import(name, imported_names)
         return module
@@ -330,7 +337,14 @@ class Loader:
     ) -> ModuleType:
         module = self._find_module(name, importer)
         if module is None:
-            module = builtins.__import__(name, fromlist=imported_names)
+            try:
+                module = builtins.__import__(name, fromlist=imported_names)
+            except ModuleNotFoundError as error:
+                # Python does not know the packages of this run, and takes them for what is missing.
+                missing = error.name or ""
+                if name.startswith(f"{missing}.") and self._find_module(missing, importer):
+                    raise ModuleNotFoundError(f"No module named {name!r}", name=name) from None
+                raise
             if name.startswith(_LECTURES_PREFIX):
                 module = lecture_module_for_run(name, imported_names, self._load_afresh)
             elif "." in name and not imported_names:  # `import os.path` binds `os`
@@ -390,7 +404,11 @@ class Loader:
             if debuggers.stand_in(name) is module:
                 # Let Python raise its usual error if the real debugger is not installed.
                 builtins.__import__(name, fromlist=[child])
-            self._find_module(f"{name}.{child}", importer)  # makes it an attribute of `module`
+            submodule_name = f"{name}.{child}"
+            submodule = self._find_module(submodule_name, importer)  # now an attribute of `module`
+            if submodule is None and "__path__" in vars(module):
+                # Python will raise a plain ImportError, which names only the package.
+                remember_missing_module(ModuleNotFoundError(name=submodule_name))
 
     def _find_module(self, name: str, importer: str) -> ModuleType | None:
         """Return this run's module for an import, or None if Python should import it.

@@ -83,15 +83,17 @@ class GradingRecord:
     """If there are such classes, the ones that the cases ask for and that the file lacks."""
     timed_out: bool = False
     """Whether a limit on real time has cost a case. On a quieter machine, it might not have."""
+    missing_modules: list[str] = field(default_factory=list)
+    """The modules that the program has tried to import, and that the grader lacks."""
 
     @property
     def needs_a_look(self) -> bool:
         """Whether a person has to decide, for example since the program may do better at home."""
         if self.undecided or self.timed_out:
             return True
-        if not self.offences:
+        if not self.offences and not self.missing_modules:
             return False
-        # A program may catch the refusal and fail much later, so any loss may be due to it.
+        # A program may catch the error and fail much later, so any loss may be due to it.
         losses = (str(Outcome.FAILED), str(Outcome.COULD_NOT_RUN))
         outcomes = [verdict["outcome"] for verdict in self.verdicts if verdict["most"]]
         return bool(self.problem) or any(outcome in losses for outcome in outcomes)

@@ -19,8 +19,8 @@ from emulators.classroom.batch.record import GradingRecord, join_remarks
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.grading.outcome import Outcome
 
-_MISSING_PART_ERROR = re.compile(r"\b(Name|Import|ModuleNotFound|FileNotFound)Error\b")
-"""The errors of a run that needs a module, a statement or a file which is not there."""
+_MISSING_PART_ERROR = re.compile(r"\b(Name|Import|FileNotFound)Error\b")
+"""The errors of a run that needs a statement or a file which is not there."""
 
 
 class _GradedVersion(NamedTuple):
@@ -43,6 +43,7 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
     started_versions = [version for version in all_versions if _is_started(version.record)]
     best = started_versions[0] if started_versions else all_versions[0]
     if doubt := _find_doubt(best, started_versions):
+        missing_modules = {name for record in records for name in record.missing_modules}
         return GradingRecord(
             name=best.record.name,
             digest="",
@@ -51,6 +52,7 @@ def choose_version(versions: Sequence[Entry], records: Sequence[GradingRecord]) 
             problem=doubt,
             undecided=True,
             timed_out=any(record.timed_out for record in records),
+            missing_modules=sorted(missing_modules),
         )
 
     rejections = []
@@ -76,7 +78,8 @@ def _find_doubt(best: _GradedVersion, started_versions: list[_GradedVersion]) ->
         # A rival that does not load is of no interest if it could not have done better anyway.
         is_outdone = record is not best.record and _has_full_points(best.record)
         if record.needs_a_look and record is not best.record and not is_outdone:
-            problem = f"{entry.file} may be the submission, but was stopped or blocked"
+            obstacle = "lacks a module" if record.missing_modules else "was stopped or blocked"
+            problem = f"{entry.file} may be the submission, but {obstacle}"
             return join_remarks(problem, record.problem, *record.offences[:1])
         if entry.is_extract and not is_outdone and (cause := _find_load_failure(record)):
             problem = f"the program in {entry.file} does not load: {cause}"

@@ -28,6 +28,7 @@ import msgspec
 
 from emulators.base import clock
 from emulators.base.clock import wait_up_to
+from emulators.base.missing_modules import missing_module_names
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import declaration_folders
@@ -109,7 +110,8 @@ def _grade_and_exit(
     restore_stdlib = detector.make_restorer()
     gc.freeze()  # Nothing of the framework is garbage, so collections can skip it.
     graded_names: list[str] = []
-    time_outs = clock.time_outs  # Student code could replace the global.
+    time_outs = clock.time_outs  # Student code could replace these globals.
+    missing_modules = missing_module_names
 
     def grade_confined(case: Case, submission: Submission) -> Verdict:
         send("uses", _list_used_files(file_tracker))
@@ -141,6 +143,7 @@ def _grade_and_exit(
             break
         send("offences", confinement.offences[sent_offence_count:])
         sent_offence_count = len(confinement.offences)
+        send("missing_modules", missing_modules.decode(errors="replace"))
         send("verdict", _build_verdict_message(verdict))
         graded_names.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):

@@ -24,6 +24,7 @@ ISOLATION_HINT = (
 )
 _MAX_RECORDING_BYTES = 20_000_000
 _MAX_OFFENCES = 20
+_MAX_MISSING_MODULES = 20
 _MISSING_FILE_ERROR = re.compile(r"\b(FileNotFound|ModuleNotFound)Error\b")
 _SEPARATORS = r"[\\/]+"
 """The pattern for what separates the parts of a path. `repr` doubles a backslash."""
@@ -75,6 +76,8 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
         case "offences":
             distinct_offences = list(dict.fromkeys(record.offences + value))
             record.offences = distinct_offences[:_MAX_OFFENCES]
+        case "missing_modules":
+            record.missing_modules = replace_unprintable(value).split()[:_MAX_MISSING_MODULES]
         case "tampered":
             record.problem = f"it modifies the code that grades it: {', '.join(value)}"
             record.verdicts.clear()

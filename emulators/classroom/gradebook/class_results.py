@@ -9,11 +9,9 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import sys
-import sysconfig
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
-from importlib.machinery import PathFinder
 from pathlib import Path
 
 from emulators.base.clutter import find_paths
@@ -105,7 +103,6 @@ class ClassGrader:
         entry = job.entry
         # The digest covers the content of the files, so only what else is known of them is added.
         versions = [replace(version, files=(), rivals=()) for version in (entry, *entry.rivals)]
-        installed_imports = sorted(module for module in entry.imports if _is_installed(module))
         inputs = (
             entry.digest,
             versions,
@@ -116,7 +113,6 @@ class ClassGrader:
             asdict(self.limits),
             job.rests_on,
             sys.version_info[:2],
-            installed_imports,
         )
         return hashlib.sha256(repr(inputs).encode()).hexdigest()[:_DIGEST_LENGTH]
 
@@ -142,7 +138,9 @@ class ClassGrader:
         record = load_record(self.get_result_path(job), self.compute_key(job))
         if record is None or record.name in self._fresh_results:
             return record
-        if record.timed_out or changed_paths(record.uses.items(), self._fingerprint_file):
+        # By now, the machine may be quieter, or somebody may have installed the module.
+        may_do_better = record.timed_out or (record.missing_modules and record.needs_a_look)
+        if may_do_better or changed_paths(record.uses.items(), self._fingerprint_file):
             return None
         return record
 
@@ -252,8 +250,3 @@ def _hash_files(files: Iterable[Path]) -> str:
             digest.update(file.name.encode(errors="replace"))
             digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
     return digest.hexdigest()[:_DIGEST_LENGTH]
-
-
-def _is_installed(module: str) -> bool:
-    """Return whether a module is installed in this Python, whatever the current folder contains."""
-    return PathFinder.find_spec(module, [sysconfig.get_path("purelib")]) is not None

@@ -8,6 +8,7 @@ from __future__ import annotations
 import textwrap
 from dataclasses import replace
 
+from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.gradebook.concerns import find_concerns
 from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
@@ -103,6 +104,10 @@ def compose_note(record: GradingRecord) -> str:
         if offence not in problem
     ]
     if status is Status.NEEDS_A_LOOK:
+        if record.missing_modules:  # A common error would repeat this, with advice for the student.
+            names = listed(repr(name) for name in record.missing_modules)
+            lack = f"it imports a module that is neither installed here nor handed in: {names}"
+            problem = _join_notes([record.problem, lack])
         reasons = [problem, *offences]
         if record.timed_out:
             reasons.append("a limit on real time was reached, so grading again may help")

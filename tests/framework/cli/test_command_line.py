@@ -228,7 +228,7 @@ def test_a_folder_without_the_file_of_the_lecture_is_refused(typed, file, lectur
 
 NO_SUCH = (
     r"[/\\]demo.py, line 2: there is no package 'nonesuch' in .*, where this runs\. "
-    r"try: .* -m pip install nonesuch .*"
+    r"try: check its spelling; if it is a file of yours, put it next to this one; .*"
 )
 
 

@@ -47,3 +47,10 @@ def test_a_rival_that_times_out_matters_only_if_it_could_do_better(ends, is_open
     entries = [Entry("anna", file="new.py", claim=(0,)), Entry("anna", file="old.py", claim=(1,))]
     result = choose_version(entries, [record(ends), replace(record([]), timed_out=True)])
     assert (result.timed_out, "old.py" in result.problem) == (is_open, is_open)
+
+
+def test_rival_that_lacks_a_module_keeps_its_name():
+    entries = [Entry("anna", file="new.py", claim=(0,)), Entry("anna", file="old.py", claim=(1,))]
+    rival = replace(record([BROKEN]), missing_modules=["plots"])
+    result = choose_version(entries, [record([WRONG]), rival])
+    assert (result.needs_a_look, result.missing_modules) == (True, ["plots"])

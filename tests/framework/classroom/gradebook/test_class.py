@@ -4,7 +4,6 @@ A submission here says in its last line which cases pass, so that no process has
 """
 
 import csv
-import importlib
 import io
 import os
 import re
@@ -18,9 +17,12 @@ import pytest
 
 from emulators.classroom.batch import isolated_process
 from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.downloads.archives import DownloadFile
 from emulators.classroom.downloads.file_names import make_portable
+from emulators.classroom.downloads.systems import canvas
 from emulators.classroom.gradebook import class_results
 from emulators.classroom.gradebook.decisions import format_table_header
+from emulators.classroom.gradebook.table import match_rows
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.reports.class_page import ClassOverview
 from tests.framework.command_line import ROOT, command, refusal
@@ -143,6 +145,21 @@ def moodle(name):
 )
 def test_the_names_in_a_download_tell_who_has_handed_in(files, submissions):
     assert sorted(totals(dict.fromkeys(files, ALL))) == submissions.split()
+
+
+@pytest.mark.parametrize(
+    ("file", "submission"),
+    [
+        ("ida_402117_9931055_20260001_exercise1.py", "ida_402117"),
+        ("ida_LATE_4021_99310_20260001_20260002_a.py", "ida_4021"),
+        ("team_12_4021_99310_20260001_a.py", "team_12_4021"),
+        ("team_1_4021_text.html", "team_1_4021"),
+        ("ida_7_12_1_a.py", "ida_7"),
+    ],
+)
+def test_canvas_ids_are_the_first_long_numbers(file, submission):
+    [upload] = canvas.find_uploads([DownloadFile.from_bytes(file, b"")])
+    assert upload.student.submission == submission
 
 
 @pytest.mark.sampled(every=2)
@@ -316,14 +333,11 @@ def test_the_files_of_a_desktop_leave_kept_results_valid(runs):
 
 
 @pytest.mark.slow
-def test_who_missed_a_package_is_graded_again_when_it_is_there(runs, monkeypatch, tmp_path):
-    monkeypatch.setattr("sysconfig.get_path", lambda name: str(tmp_path / "packages"))
-    hand_in({"anna.py": f"import plots\n{ALL}", "ben.py": ALL})
-    grade()
-    (tmp_path / "packages" / "plots").mkdir(parents=True)
-    importlib.invalidate_caches()
-    grade()
-    assert sorted(runs) == ["anna", "anna", "ben"]
+def test_who_missed_a_package_is_graded_again_when_it_is_there():
+    record = GradingRecord("gus", "", 1, "", problem="it ended", missing_modules=["plots"])
+    with mock.patch.object(isolated_process, "_grade_once", return_value=record):
+        assert "1 needs a look: gus" in regrade({"gus.py": ALL})
+    assert "gus: from no grade to 13" in grade().out
 
 
 @pytest.mark.sampled(every=2)
@@ -521,6 +535,53 @@ def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook):
     assert Path(gradebook).with_stem("grades-before1").read_bytes() == before
     assert "by hand" not in out
     assert "kept as" not in grade("--gradebook", gradebook).out
+
+
+def type_totals(total, encoding="utf-8", separator=","):
+    """Enter a total for everybody, and save the gradebook as a spreadsheet does."""
+    table = [row | {"submission": name.lstrip("0"), "total": total} for name, row in rows().items()]
+    with Path("grades.csv").open("w", encoding=encoding, errors="replace", newline="") as file:
+        writer = csv.DictWriter(file, table[0], delimiter=separator)
+        writer.writeheader()
+        writer.writerows(table)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("encoding", "separator"),
+    [("cp1252", ";"), ("cp1250", ";"), ("mac_roman", ","), ("utf-16", "\t"), ("utf-16-be", "|")],
+)
+def test_typed_totals_are_listed_after_a_spreadsheet_has_saved_them(encoding, separator):
+    names = ["0071234", "Åse", "Łucja", "ivo"]
+    regrade({f"{name}.py": ALL for name in names})
+    type_totals("4,5", encoding, separator)
+    out = grade().out
+    assert [name for name in names if f"  {name}: from 4.5 to 13" in out] == names
+    assert "not in this download" not in out
+
+
+@pytest.mark.slow
+def test_typed_totals_are_warned_of_even_if_a_student_has_left():
+    regrade({"dan.py": ALL, "ivo.py": ALL})
+    type_totals("4.5")
+    out = regrade({"dan.py": ALL})
+    assert "had 1 who are not in this download" in out
+    assert "Grades entered by hand are not carried over" in out
+
+
+@pytest.mark.parametrize(
+    ("cells", "submissions", "matched", "missing_count"),
+    [
+        (["007", "7"], ["007", "7"], ["007", "7"], 0),
+        (["007", "7"], ["7"], ["7"], 1),
+        (["7", "7"], ["007", "7"], [], 0),
+        (["??", "??"], ["李明", "王芳"], [], 0),
+        (["李明"], ["王芳"], [], 1),
+    ],
+)
+def test_match_rows_gives_nobody_the_row_of_another(cells, submissions, matched, missing_count):
+    result = match_rows([{"submission": cell} for cell in cells], submissions)
+    assert result == ({name: {"submission": name} for name in matched}, missing_count)
 
 
 def test_a_change_is_announced_once_and_stays_in_the_log():

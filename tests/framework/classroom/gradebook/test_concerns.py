@@ -17,7 +17,7 @@ PROGRAMS = {
     "fine": FIRST_TASK,
     "silent": FIRST_TASK.replace("self.tell(other)", "return"),
     "syntax": f"def broken(:\n{FIRST_TASK}",
-    "imports": f"import no_such_module\n{FIRST_TASK}",
+    "imports": f"from math import no_such_name\n{FIRST_TASK}",
     "renamed": FIRST_TASK + IDLE_RING,
     "debugs": f"import pdb; pdb.set_trace()\n{FIRST_TASK}",
 }
@@ -49,9 +49,7 @@ def test_the_terminal_lists_them(graded):
 def test_the_class_page_lists_them_with_their_reasons(graded):
     _, page, _ = graded
     assert re.search("No points: 3 imports .* silent no device sends a message syntax", page)
-    assert re.search(
-        "does not load: 2 imports .*no_such_module.* syntax exercise1.py, line 1", page
-    )
+    assert re.search("does not load: 2 imports .*no_such_name.* syntax exercise1.py, line 1", page)
     assert re.search("not graded: 1 renamed not graded: Circle; missing: .*RingGossip", page)
 
 
