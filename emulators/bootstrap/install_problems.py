@@ -45,6 +45,16 @@ def _is_noexec(path: Path) -> bool:
         return False
 
 
+def module_command(python: str, module: str) -> list[str]:
+    """Return the words of `python -m module`, such that no file in the current folder breaks it."""
+    local_modules = {file.stem for file in Path().glob("*.py")}
+    if local_modules.isdisjoint({module, *sys.stdlib_module_names}):
+        return [python, "-m", module]
+    # Python 3.10 has only `-I`, which also hides the packages that a user has installed.
+    has_safe_path = sys.version_info >= (3, 11) and Path(python).absolute() == Path(sys.executable)
+    return [python, "-P" if has_safe_path else "-I", "-m", module]
+
+
 def suggest_venv_elsewhere() -> str:
     """Return advice on how to create an environment outside the project and run this in it."""
     venv = _find_folder_for_venv() / "venv-teaching"
@@ -53,8 +63,8 @@ def suggest_venv_elsewhere() -> str:
     if sys.version_info >= (3, 11):
         packages.remove("tomli")  # the standard library has tomllib instead
     steps = chain_commands(
-        format_command_line([BASE_PYTHON, "-m", "venv", venv]),
-        format_command_line([python, "-m", "pip", "install", *packages]),
+        format_command_line([*module_command(BASE_PYTHON, "venv"), venv]),
+        format_command_line([*module_command(str(python), "pip"), "install", *packages]),
         format_command_line([python, *sys.orig_argv[1:]]),
     )
     return f"to create an environment elsewhere, type: {steps}"
@@ -84,7 +94,7 @@ def explain_unloadable_package(error: BaseException) -> str:
     if Path(sys.prefix).name == ".venv":  # the framework creates this one again by itself
         advice = f"delete {sys.prefix} and type the same command again"
     else:
-        pip_install = [sys.executable, "-m", "pip", "install"]
+        pip_install = [*module_command(sys.executable, "pip"), "install"]
         reinstall = format_command_line([*pip_install, "--force-reinstall", requirement_for(name)])
         advice = f"type: {reinstall}"
     return f"{name} cannot be loaded ({error}). If it was installed on another system, {advice}"

@@ -345,7 +345,7 @@ def _run_installer(command: _Command, cwd: str | None = None) -> str | None:
     # Editors put the user's folder on this path, and an empty entry stands for it too.
     import_folders = environment.get("PYTHONPATH", "").split(os.pathsep)
     environment["PYTHONPATH"] = os.pathsep.join(
-        folder for folder in import_folders if Path(folder).resolve() != Path.cwd()
+        folder for folder in import_folders if Path(folder).resolve() != Path.cwd().resolve()
     )
     lines = []
     with (
@@ -488,7 +488,7 @@ def _describe_failure(requirements: list[str], output: str, python: str) -> str:
         return failure
     # A new `.venv` is about to be removed, and the Python that has created it must stay as it is.
     action = "install" if python == sys.executable else "download"
-    command = [relative_to_cwd(Path(sys.executable)), "-m", "pip", action, "-vv", *requirements]
+    command = [*_pip_command(sys.executable), action, "-vv", *requirements]
     return f"{failure}\nFor details, type: {format_command_line(command)}"
 
 
@@ -509,12 +509,30 @@ def format_pip_command(*packages: str, python: str = "") -> str:
     if not python:
         uses_this_python = _can_install_here() or IS_INSTALLED
         python = sys.executable if uses_this_python else str(VENV_PYTHON)
-    words = [relative_to_cwd(Path(python)), "-m", "pip", "install"]
+    is_for_venv = is_in_venv() if python == sys.executable else python == str(VENV_PYTHON)
+    if is_for_venv and _is_venv_without_pip():
+        # A Python without `ensurepip` leaves it so, if the package index has no pip either.
+        target = ["--python", relative_to_cwd(Path(python))]
+        if shutil.which("uv"):
+            words = ["uv", "pip", "install", *target]
+        else:
+            words = [*_pip_command(install_problems.BASE_PYTHON), *target, "install"]
+    else:
+        words = [*_pip_command(python), "install"]
     if python == sys.executable and _is_managed():
         words.append("--break-system-packages")  # or pip refuses to change the system's Python
     # A lower bound makes no difference to a fresh installation, but an upper bound does.
     words.extend(package if "<" in package else _package_name(package) for package in packages)
     return format_command_line(words)
+
+
+def _pip_command(python: str) -> _Command:
+    return install_problems.module_command(relative_to_cwd(Path(python)), "pip")
+
+
+def _is_venv_without_pip() -> bool:
+    pip_folders = [*VENV.glob("lib/*/site-packages/pip"), *VENV.glob("Lib/site-packages/pip")]
+    return VENV_PYTHON.exists() and not pip_folders
 
 
 def advice_for_pytest(requirements: list[str]) -> str:

@@ -135,7 +135,7 @@ def test_the_first_start_installs_what_a_run_needs_and_the_second_nothing(projec
     assert err[0].startswith("Installing greenlet")
     assert err[0].endswith("for a run into .venv, once.")
     assert err[-1].startswith(f"{project.root / 'own'} stays as it is.")
-    assert err[-1].endswith("-m pip install NAME")
+    assert err[-1].endswith(" NAME")
     assert project.start() == (0, f"ran in {project.venv}\n", [])
     assert project.installed() == [RUN]
 
@@ -197,6 +197,31 @@ def test_files_in_the_current_folder_shadow_nothing_for_pip(tmp_path, monkeypatc
     installer = virtualenv._find_installer(sys.executable)
     assert installer[0] == sys.executable
     assert virtualenv._run_installer([*installer, "--help"]) is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["pip.py", "random.py"])
+def test_advised_pip_command_is_not_shadowed_by_a_local_file(tmp_path, monkeypatch, name):
+    (tmp_path / name).write_text("raise SystemExit('shadowed')")
+    monkeypatch.chdir(tmp_path)
+    advice = virtualenv.format_pip_command("--help", python=sys.executable)
+    subprocess.run(advice, shell=True, check=True)
+
+
+@pytest.mark.parametrize("uv", [None, "uv"])
+def test_advice_for_a_venv_names_its_pip_only_if_it_has_one(tmp_path, monkeypatch, uv):
+    python = tmp_path / PYTHON_IN_VENV
+    venv.create(tmp_path, symlinks=os.name != "nt")
+    monkeypatch.setattr(virtualenv, "VENV", tmp_path)
+    monkeypatch.setattr(virtualenv, "VENV_PYTHON", python)
+    monkeypatch.setattr(shutil, "which", lambda _: uv)
+    advice = virtualenv.format_pip_command("sympy", python=str(python))
+    assert format_command_line(["--python", python]) in advice
+    assert advice.startswith("uv ") == bool(uv)
+
+    (next(tmp_path.glob("[Ll]ib/**/site-packages")) / "pip").mkdir()
+    advice = virtualenv.format_pip_command("sympy", python=str(python))
+    assert advice == format_command_line([python, "-m", "pip", "install", "sympy"])
 
 
 @pytest.mark.slow
