@@ -181,6 +181,16 @@ class HistoryPart(msgspec.Struct):
     """When incarnations crashed, by their number."""
 
 
+def check_part_header(header: RecordingHeader) -> None:
+    """Raise `UsageError` now if a part with this header could not be written after the run."""
+    try:
+        _encode(header)
+    except OverflowError:
+        raise UsageError(
+            "with --hosts and --record, the seed, the limits and the settings must fit in 64 bits"
+        ) from None
+
+
 def write_history_part(file: BinaryIO, part: HistoryPart) -> None:
     """Stamp `part` with the current format and version, and write it to a file."""
     part.format = _PART_FORMAT

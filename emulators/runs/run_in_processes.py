@@ -38,7 +38,12 @@ from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.processes import pipe_messages as pipes
 from emulators.processes.history import GlobalHistory
-from emulators.processes.history_files import HistoryJournal, HistoryPart, write_history_part
+from emulators.processes.history_files import (
+    HistoryJournal,
+    HistoryPart,
+    check_part_header,
+    write_history_part,
+)
 from emulators.processes.hosts import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
@@ -536,6 +541,8 @@ def prepared_in_processes(
         _require_zeromq()
     if config.seed is None:
         config = replace(config, seed=_choose_seed(here))
+    if here is not None and record is not None:
+        check_part_header(build_header(config))
     if _has_chosen_checks(config):
         # Load the run once in the simulator, to report a bad property now and not after the run.
         with suppress_output():

@@ -14,7 +14,9 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from docs.examples.monitor.starting import free_addresses
+from emulators.events.recording import RecordingHeader
 from emulators.processes.history import GlobalHistory
+from emulators.processes.history_files import HistoryPart, join_history_parts, write_history_part
 from tests.framework.command_line import command, refusal
 from tests.framework.processes.process_runs import TALKERS, started
 
@@ -98,6 +100,24 @@ def test_a_joined_recording_has_the_crashes_and_restarts_of_its_parts(tmp_path):
     replay = json.loads(command("--exercises", TALKERS, "--replay", recording, "--json").out)
     assert (replay["ended"], replay["departure"]) == ("done", "")
     assert (replay["statistics"]["crashes"], replay["statistics"]["restarts"]) == (2, 2)
+
+
+@pytest.mark.parametrize(
+    ("releases", "joined"), [(("1.5", "1.5"), "1.5"), (("1.5", "1.6"), ""), (("1.5", ""), "")]
+)
+def test_a_joined_run_names_a_release_only_if_all_parts_do(tmp_path, releases, joined):
+    parts = [tmp_path / f"part-{index}" for index in range(2)]
+    for index, release in enumerate(releases):
+        header = RecordingHeader(0, "PingPong", "zeromq", 2, 1, "digest", release=release)
+        with parts[index].open("wb") as file:
+            write_history_part(file, HistoryPart(index, header, "done", []))
+    assert join_history_parts(parts)[0].release == joined
+
+
+@pytest.mark.parametrize("option", ["--seed", "--max-messages"])
+def test_a_number_that_no_part_can_hold_is_refused_before_the_run(tmp_path, option):
+    here = ("--hosts", hosts_file(tmp_path), "--index", 0, "--record", tmp_path / "part")
+    assert "64 bits" in refusal(*DEMO, *here, option, 2**64)
 
 
 @pytest.mark.slow
