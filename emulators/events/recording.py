@@ -9,6 +9,7 @@ same bytes on every computer, because times are whole ticks, sets are sorted, an
 
 from __future__ import annotations
 
+import re
 from math import isfinite
 from pathlib import PurePosixPath
 from typing import Annotated, Any
@@ -16,6 +17,7 @@ from typing import Annotated, Any
 import msgspec
 
 from emulators.base.errors import Failure
+from emulators.bootstrap.version import __version__
 from emulators.events.canonical_json import to_canonical_json
 from emulators.events.envelopes import CLASS, FIELDS, IS_PLAIN, SERIAL
 from emulators.events.log_files import LogLine
@@ -42,7 +44,7 @@ class RecordingHeader(msgspec.Struct, omit_defaults=True):
     actions: list[tuple[Any, ...]] = []
     format: str = ""
     version: int = 0
-    release: Annotated[str, msgspec.Meta(pattern=r"\A[0-9][0-9a-z.+]*\Z")] = ""
+    release: Annotated[str, msgspec.Meta(pattern=r"\A[0-9][0-9a-z.+]{0,40}\Z")] = ""
     """The version of the framework that made the run. Those before 1.5 did not store it."""
 
     @property
@@ -53,6 +55,18 @@ class RecordingHeader(msgspec.Struct, omit_defaults=True):
         """
         # A header has the option "follow" if the seed alone would not repeat the run.
         return bool(self.options.get("follow"))
+
+    def describe_later_release(self) -> str | None:
+        """Return a note that a later release than this one has made the run, if that is so."""
+        if _release_numbers(self.release) <= _release_numbers(__version__):
+            return None
+        return f"it was recorded by release {self.release}, and this is only {__version__}"
+
+
+def _release_numbers(release: str) -> list[int]:
+    """Return the numbers before any suffix, such as [1, 10] for ``1.10rc1``."""
+    numbers = re.split(r"[a-z+]", release)[0]
+    return [int(number) for number in numbers.split(".") if number]
 
 
 class RecordingLine(msgspec.Struct, omit_defaults=True, gc=False):

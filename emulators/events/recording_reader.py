@@ -126,6 +126,7 @@ class Recorded:
         self.has_key_error = False
         """Whether a device failed with a `KeyError` for its own index."""
 
+        self._later_release: str | None = None
         self._file = _open_recording(path)
         try:
             self.header = self._read_header()
@@ -153,6 +154,7 @@ class Recorded:
                 f"{self.path} was recorded by version {header.version} of the format, but this is "
                 f"version {RECORDING_VERSION}: record the run again with --seed {header.seed}"
             )
+        self._later_release = header.describe_later_release()
         fields = msgspec.structs.asdict(header)
         if _is_too_deep(text, fields) or not is_valid_header(fields):
             raise self.damaged_line_error(line=1)
@@ -273,6 +275,8 @@ class Recorded:
 
     def damaged_line_error(self, line: int) -> UsageError:
         """Return the error that reports the line with this number as damaged."""
+        if self._later_release:  # the line may be intact, and hold something new
+            return UsageError(f"{self.path}, line {line} cannot be read: {self._later_release}")
         return UsageError(f"{self.path}, line {line} is damaged: record the run again")
 
     def lines(self) -> Iterator[RecordingLine]:

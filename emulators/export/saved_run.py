@@ -27,7 +27,7 @@ from emulators.export.stored_story import DAMAGE_ERRORS, pack_story, unpack_stor
 from emulators.runs.config import RunConfig
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
-from emulators.runs.replay import describe_other_hashes
+from emulators.runs.replay import describe_possible_cause
 from emulators.runs.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.bookmark_file import (
     BookmarkedRecording,
@@ -168,8 +168,8 @@ def _replay_story(
     if result.departure:
         problem = f"the program does not reproduce the run in {path}"
         with closing(Recorded(path)) as recorded:
-            if other_hashes := describe_other_hashes(result.config, recorded):
-                problem += f" (a possible cause: {other_hashes})"
+            if possible_cause := describe_possible_cause(result.config, recorded):
+                problem += f" (a possible cause: {possible_cause})"
         raise UsageError(f"{problem}: name the recorded one with --exercises DIR or --file FILE")
 
     is_cut_short = result.config.steps is not None

@@ -345,13 +345,13 @@ def _prepare_replay(config: RunConfig, recorded: Recorded) -> tuple[RunConfig, R
     release with other rules has made it.
     """
     from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
-    from emulators.runs.replay import Replay, describe_other_hashes
+    from emulators.runs.replay import Replay, describe_possible_cause
 
     # This stores the options in the recording's header.
     detect_release_rules(recorded, partial(replay_silently, recorded, config.exercises))
     rules = {name: recorded.header.options[name] for name in COMPATIBILITY_OPTIONS}
     replay = Replay(recorded)
-    replay.other_hashes = describe_other_hashes(config, recorded)
+    replay.possible_cause = describe_possible_cause(config, recorded)
     return replace(config, **rules), replay
 
 

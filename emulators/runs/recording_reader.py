@@ -114,11 +114,11 @@ def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
     that has changed, or that is not deterministic, seldom differs in so few lines. But a small set
     in another order looks just like two swapped lines, so the error names that cause too.
     """
-    from emulators.runs.replay import describe_other_hashes
+    from emulators.runs.replay import describe_possible_cause
 
     is_same_program = program_digest(config) == recorded.header.program
     follows_from_seed = not recorded.header.has_explicit_schedule and config.plan is None
-    if not is_same_program or not follows_from_seed:
+    if not is_same_program or not follows_from_seed or recorded.header.describe_later_release():
         return
     rerun_config = _limit_to_recording(replace(config, checks=()), recorded)
     with temporary_folder() as folder:
@@ -129,7 +129,7 @@ def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
         differing_lines = _find_differing_lines(recorded.path, new_path, _MAX_DAMAGED_LINES + 1)
     if 0 < len(differing_lines) <= _MAX_DAMAGED_LINES:
         damage = recorded.damaged_line_error(differing_lines[0])
-        raise UsageError(f"{damage} (if it is intact: {describe_other_hashes(config, recorded)})")
+        raise UsageError(f"{damage} (if it is intact: {describe_possible_cause(config, recorded)})")
 
 
 def _limit_to_recording(config: RunConfig, recorded: Recorded) -> RunConfig:

@@ -40,10 +40,12 @@ class ReplayDivergence(ReplayDiverged):
     """Raised if a replayed program behaves differently from its recording. The text says where."""
 
 
-def describe_other_hashes(config: RunConfig, recorded: Recorded) -> str | None:
+def describe_possible_cause(config: RunConfig, recorded: Recorded) -> str | None:
     """Return why a replay may diverge although its exercise file is unchanged, if it is."""
     if program_digest(config) != recorded.header.program:
         return None
+    if later_release := recorded.header.describe_later_release():
+        return later_release
     if config.real_run is not None and not sys.flags.hash_randomization:
         return None  # real processes have fixed hashes too
     return (
@@ -75,8 +77,8 @@ class Replay(Observer):
         self._is_over = False
         self._adds_conclusions = "stopped" in recorded.header.options
         """Whether the recording is of real processes, whose replay adds what they cannot know."""
-        self.other_hashes: str | None = None
-        """The result of `describe_other_hashes`, for the report of a divergence."""
+        self.possible_cause: str | None = None
+        """The result of `describe_possible_cause`, for the report of a divergence."""
 
     def decision_source(self) -> DecisionSource:
         """Return a source of the recorded decisions, which stops the replay if one does not fit."""
@@ -177,8 +179,8 @@ class Replay(Observer):
             f"  recorded: {recorded}\n"
             f"  now:      {now}"
         )
-        if self.other_hashes:
-            text += f"\n  a possible cause: {self.other_hashes}"
+        if self.possible_cause:
+            text += f"\n  a possible cause: {self.possible_cause}"
         return text
 
     def finish_comparison(self) -> str:

@@ -220,9 +220,9 @@ def open_recording(
             stepper.close()
             raise_if_damaged(header_config, recorded)
             file = exercise_file(header_config)
-            from emulators.runs.replay import describe_other_hashes
+            from emulators.runs.replay import describe_possible_cause
 
-            cause = describe_other_hashes(header_config, recorded)
+            cause = describe_possible_cause(header_config, recorded)
             raise OtherProgram(recorded.path, file, event_number, bool(bookmarked.story), cause)
     stepper.bookmarks = Bookmarks(bookmarked.bookmarks)
     return config, stepper

@@ -409,6 +409,25 @@ def test_a_named_release_is_not_replayed_by_earlier_rules(tmp_path, release):
     assert "Replay" in command("--replay", tmp_path / "run", "--exercises", tmp_path).err
 
 
+@pytest.mark.parametrize("mode", [(), ("--type", "stepping")])
+@pytest.mark.parametrize(
+    ("release", "is_later"), [("1.1000", True), ("99rc1", True), (__version__, False), ("1", False)]
+)
+def test_a_departing_replay_names_a_later_release(tmp_path, mode, release, is_later):
+    old = as_old_recording(record_waiting_king(tmp_path, must_end=True))
+    (tmp_path / "run").write_bytes(old.replace(b"{", b'{"release":"%s",' % release.encode(), 1))
+    err = command("--replay", tmp_path / "run", "--exercises", tmp_path, *mode).err
+    assert (f"recorded by release {release}" in err) == is_later
+
+
+def test_a_header_of_a_later_release_is_not_called_damaged(tmp_path):
+    header, *lines = record_waiting_king(tmp_path).splitlines()
+    later = json.loads(header) | {"release": "99", "type": "quantum"}
+    (tmp_path / "run").write_bytes(b"\n".join([json.dumps(later).encode(), *lines]))
+    said = refusal("--replay", tmp_path / "run")
+    assert "line 1 cannot be read: it was recorded by release 99" in said
+
+
 def test_an_old_recording_that_is_saved_again_names_the_release_and_its_rules(tmp_path):
     content = record_waiting_king(tmp_path, must_end=True)
     (tmp_path / "run").write_bytes(as_old_recording(content))
