@@ -22,7 +22,13 @@ from emulators.cli.options.parsed_options import (
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.terminal.closed_pipe import outlive_reader
 from emulators.cli.terminal.presenter import TerminalListener
-from emulators.commands.grade import GradeListener, GradeResult, NotGraded, grade
+from emulators.commands.grade import (
+    GradeListener,
+    GradeResult,
+    NotGraded,
+    grade,
+    use_trusted_course,
+)
 from emulators.commands.grade_request import (
     CLASS_GROUP,
     LIMITS_GROUP,
@@ -182,16 +188,17 @@ def _grade_submission(options: argparse.Namespace, request: GradeRequest) -> Gra
     request = replace(request, isolated=is_for_platform, pages=options.html is not None)
     printer = _GradePrinter(options)
     text_stream = sys.stderr if options.json else sys.stdout  # keep stdout free for the JSON
-    with contextlib.redirect_stdout(text_stream):
-        try:
-            result = grade(request, printer)
-        except NotGraded as error:  # a report would be mistaken for a real grade
-            sys.exit(f"{error}; no file was written: run the command again")
-        except KeyboardInterrupt:
-            printer.on_abort()
-            raise
-        printer.print_summary(result)
-    _write_reports(result, options)
+    with use_trusted_course(request):
+        with contextlib.redirect_stdout(text_stream):
+            try:
+                result = grade(request, printer)
+            except NotGraded as error:  # a report would be mistaken for a real grade
+                sys.exit(f"{error}; no file was written: run the command again")
+            except KeyboardInterrupt:
+                printer.on_abort()
+                raise
+            printer.print_summary(result)
+        _write_reports(result, options)
     return result
 
 
