@@ -48,15 +48,13 @@ def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     if template not in (None, "ours", "original"):
         raise UsageError(f'{file}: template must be "ours" or "original", as in template = "ours"')
     points = _read_points(values.get("points", {}), file, found)
-    if "lectures" not in values:
-        return CourseSettings(title, locate=locate, points=points, template=template)
-    lectures = values["lectures"]
+    lectures = values.get("lectures", [])
     if not isinstance(lectures, list) or any(type(number) is not int for number in lectures):
         raise UsageError(f"{file}: lectures must be a list of numbers, as in lectures = [0, 42]")
     for number in lectures:
         if number not in found:
             raise UsageError(f"{file}: lecture {number} has no file exercises/exercise{number}.py")
-    return CourseSettings(title, lectures, locate, points, template)
+    return CourseSettings(title, values.get("lectures"), locate, points, template)
 
 
 def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int, dict[str, float]]:

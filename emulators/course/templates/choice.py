@@ -10,13 +10,8 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE
-from emulators.course.templates.detection import (
-    detect_template,
-    has_current_imports,
-    has_original_template,
-)
-from emulators.course.templates.editions import provided_template_path, template_editions
-from emulators.inspection.source import cached_syntax_tree
+from emulators.course.templates.detection import detect_template, has_original_template
+from emulators.inspection.imported_files import imported_module_names
 
 
 def choose_template(lecture: int, file: Path, option: str = "") -> str:
@@ -39,21 +34,13 @@ def describe_other_template(lecture: int, file: Path, option: str = "") -> str |
     Raises SyntaxError and OSError.
     """
     declared = declared_template(lecture)
-    if declared is None or choose_template(lecture, file, option) != declared:
+    if declared is None or option not in ("", declared):
         return None
-    cached_syntax_tree(file.read_bytes())  # Detection would call a file with a syntax error ours.
     if detect_template(lecture, file) == declared:
         return None
     if declared == CURRENT_TEMPLATE:
-        return (
-            "the file looks like the original course's template, but this course grades by its "
-            "own tasks"
-        )
-    edition = provided_template_path(lecture, file).read_bytes()
-    _, *released = template_editions(current_course(), lecture)
-    if edition not in released and not has_current_imports(edition):
-        return None  # The course hands out the original template, which detection then calls ours.
-    return (
-        "the file does not look like the original course's template, but is graded by that "
-        "course's tasks"
-    )
+        return "the file looks like the original course's template, whose tasks do not count here"
+    # If the course hands out the original template, detection calls that ours.
+    if "emulators.Device" in imported_module_names(file.read_bytes()):
+        return None
+    return "the file does not look like the original course's template, but is graded by its tasks"

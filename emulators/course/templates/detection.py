@@ -65,7 +65,7 @@ def detect_template(lecture: int, file: Path) -> str:
         for template in (closest, *earlier):
             if _classify_source(source, template, original_editions) == CURRENT_TEMPLATE:
                 return CURRENT_TEMPLATE
-        if has_current_imports(source) and not _has_code_of_original_only(lecture, source):
+        if _has_current_imports(source) and not _has_code_of_original_only(lecture, source):
             return CURRENT_TEMPLATE
     except (OSError, SyntaxError, ValueError, RecursionError):
         return CURRENT_TEMPLATE
@@ -129,8 +129,7 @@ def _similarity(file: Traits, template: Traits) -> int:
     return score
 
 
-def has_current_imports(source: bytes) -> bool:
-    """Return whether a file imports the framework in a way that the original course could not."""
+def _has_current_imports(source: bytes) -> bool:
     modules = imported_module_names(source)
     uses_api = any(module.startswith("emulators.api") for module in modules)
     return uses_api and "emulators.Device" not in modules

@@ -86,7 +86,7 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
         verdict = replace(verdict, notes=(*sandbox_warnings, *verdict.notes, *debugger_notes))
     with suppress(NotPassed, OSError, SyntaxError, ValueError, RecursionError):  # The case says so.
         warning = describe_other_template(submission.lecture, submission.file, submission.rests_on)
-        if warning:
+        if warning and submission.evidence:  # Without evidence, nobody reads this as a report.
             verdict = replace(verdict, notes=(warning, *verdict.notes))
 
     evidence = verdict.evidence
