@@ -276,7 +276,7 @@ class _GradingSession:
         report = self._store.build_report(record, self._input.cases)
         decision = self._input.decisions.students.get(hand_in.student.submission)
         grade = compute_grade(hand_in.student, record, report, decision)
-        if record.template == ORIGINAL and not job.rests_on:
+        if record.template == ORIGINAL and not job.rests_on and grade.points is not None:
             advice = (
                 'To grade all files by the same tasks, put template = "ours" or '
                 'template = "original" into course.toml.'

@@ -214,7 +214,7 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("new points for the cases")
     if old.options not in (None, new.options):
         reasons.append("other options or another Python")
-    if old.template != new.template:
+    if old.framework is not None and old.template != new.template:
         reasons.append("a change to the key template in course.toml")
     if _has_new_decision(old, new):
         reasons.append("a new decision" if new.decision else "the removal of your decision")

@@ -9,10 +9,14 @@ from pathlib import Path
 import pytest
 
 from emulators.checklists.checklist import Checklist
+from emulators.classroom.batch import isolated_process
+from emulators.classroom.batch.record import GradingRecord
 from emulators.course.catalog import using_course
 from emulators.course.templates.choice import choose_template, describe_other_template
+from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import SOLUTIONS
 from emulators.grading.submission import Submission
+from emulators.grading.verdicts.single_case import grade_case
 from tests.framework.command_line import ROOT, command
 
 ORIGINAL_FILE = Path(__file__).parent / "originals" / "exercise7.py"
@@ -81,6 +85,13 @@ def test_warning_spares_a_file_with_a_syntax_error():
 
 
 @pytest.mark.slow
+def test_warning_spares_the_solution_when_a_handout_tests_a_suite():
+    with using_course(declare("original")):
+        verdict = grade_case(load_cases(7)[0], Submission(7, OUR_FILE, seeds=1, evidence=False))
+    assert not verdict.notes
+
+
+@pytest.mark.slow
 def test_checklist_shows_the_warning():
     with using_course(declare("ours")):
         checklist = Checklist(Submission(7, ORIGINAL_FILE, seeds=1))
@@ -109,6 +120,30 @@ def test_autograder_ignores_the_key_of_a_submission(program):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [("course.toml", "title = ["), ("lectures/lecture7.py", "open('imported', 'w')")],
+)
+def test_autograder_reports_without_the_course_of_a_submission(file, text):
+    hand_in(OUR_FILE, "student")
+    Path("student/lectures").mkdir()
+    Path("student", file).write_text(text, "utf-8")
+    reports = ("--gradescope=out.json", "--html=out.html")
+    python(ROOT / "exercise_runner.py", *GRADE, "--exercises=.", *reports, folder="student")
+    assert json.loads(Path("student/out.json").read_text("utf-8"))["score"] > 0
+    assert not Path("student/imported").exists()
+
+
+@pytest.mark.slow
+def test_autograder_of_a_handout_keeps_its_key_wherever_the_file_is():
+    command("handout", "handout", "--course", declare("ours"), "--lectures", 7)
+    hand_in(ORIGINAL_FILE, "student/src")
+    options = ("--file=src/exercise7.py", "--gradescope=out.json")
+    python("../handout/exercise_runner.py", *GRADE, *options, folder=declare("original", "student"))
+    assert "this course's template" in Path("student/out.json").read_text("utf-8")
+
+
+@pytest.mark.slow
 def test_class_names_the_key_and_is_graded_again_once_it_is_set():
     hand_in(ORIGINAL_FILE, "class/anna")
     declare("original", "class/anna")
@@ -120,3 +155,25 @@ def test_class_names_the_key_and_is_graded_again_once_it_is_set():
     assert "kept from before" not in after
     assert "original tasks" not in after
     assert WARNING in Path("grades.csv").read_text("utf-8")
+
+
+@pytest.mark.slow
+def test_class_does_not_list_a_file_without_a_grade(monkeypatch):
+    hand_in(ORIGINAL_FILE, "class/anna")
+    record = GradingRecord("anna", "", 7, "", template="original", timed_out=True)
+    monkeypatch.setattr(isolated_process, "_grade_once", lambda job: record)
+    out = command(*GRADE, "--submissions", "class").out
+    assert "needs a look" in out
+    assert "original tasks" not in out
+
+
+@pytest.mark.slow
+def test_class_blames_no_key_if_its_history_is_lost():
+    hand_in(OUR_FILE, "class/anna")
+    grade_class = (*GRADE, "--submissions", "class", "--course", declare("ours"))
+    command(*grade_class)
+    Path("grades.results/.history").unlink()
+    Path("class/anna/exercise7.py").write_bytes((ROOT / "exercises/exercise7.py").read_bytes())
+    out = command(*grade_class).out
+    assert "changes that are not on record" in out
+    assert "key template" not in out
