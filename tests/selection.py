@@ -1,6 +1,6 @@
-"""A plugin that decides which tests are quick, and which heavy ones `--rotate` leaves out.
+"""A plugin that decides which tests are quick, and which slow ones `--rotate` leaves out.
 
-The choice depends only on git and heavy.txt, so a clean checkout of a commit repeats it.
+The choice depends only on git and the tests' names, so a clean checkout of a commit repeats it.
 """
 
 import re
@@ -11,16 +11,18 @@ from zlib import crc32
 
 import pytest
 
-HEAVY = Path(__file__).with_name("heavy.txt")
 SHARES = 10
 RECENT_COMMITS = 30
-SECONDS_FOR_CHANGES = 600
+MAX_TESTS_FOR_CHANGES = 200
 """Without this limit, a change to every package would make the usual check as long as `all`."""
-ALWAYS = re.compile(r"tests/contract/|test_house\.py|test_combinations\.py|release|original")
+ALWAYS = re.compile(
+    r"tests/contract/(?!.*test_a_suite_passes_the_solution)|test_house\.py|test_combinations\.py"
+)
+"""The two promises, the types and the laws. Only the many suites of earlier releases take turns."""
 
 
 def pytest_addoption(parser):
-    parser.addoption("--rotate", action="store_true", help="run only some of the heavy tests")
+    parser.addoption("--rotate", action="store_true", help="run only a share of the slow tests")
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -35,53 +37,45 @@ def pytest_collection_modifyitems(config, items):
         elif item.get_closest_marker("content"):
             item.add_marker(pytest.mark.slow)
     if config.option.rotate:
-        left_out = choose_left_out(read_heavy_tests(), *read_history())
+        slow_tests = [item.nodeid for item in items if item.get_closest_marker("slow")]
+        left_out = choose_left_out(slow_tests, *read_history())
         items[:] = [item for item in items if item.nodeid not in left_out]
 
 
 def pytest_terminal_summary(terminalreporter, config):
     if config.option.rotate:
-        left_out = choose_left_out(read_heavy_tests(), *read_history())
-        terminalreporter.section(f"left out: {len(left_out)} heavy tests; see tests/README.md")
-        for file, count in sorted(Counter(test.split("::")[0] for test in left_out).items()):
-            terminalreporter.line(f"{count:5} in {file}")
-
-
-def read_heavy_tests():
-    totals = Counter()  # A costly fixture has a line of its own.
-    for line in HEAVY.read_text("utf-8").splitlines():
-        seconds, test = line.split(" ", 1)
-        totals[test] += float(seconds)
-    return totals
+        terminalreporter.line("Most slow tests were left out: they take turns (tests/README.md).")
 
 
 def read_history():
     """Return the number of commits, and the files of each recent change, newest first."""
 
     def git(*arguments):
-        return subprocess.check_output(["git", *arguments], cwd=HEAVY.parent, text=True)
+        return subprocess.check_output(["git", *arguments], cwd=Path(__file__).parent, text=True)
 
     changes = git("diff", "--name-only", "HEAD")
     changes += git("log", f"-{RECENT_COMMITS}", "--name-only", "--format=%x00")
     return int(git("rev-list", "--count", "HEAD")), [text.split() for text in changes.split("\0")]
 
 
-def choose_left_out(seconds, turn, changes):
-    """Return the heavy tests that are neither in this turn's share nor needed for the changes."""
-    left_out = {test for test in seconds if not ALWAYS.search(test)}
-    left_out -= {test for test in seconds if crc32(test.encode()) % SHARES == turn % SHARES}
+def choose_left_out(tests, turn, changes):
+    """Return the tests that are neither in this turn's share nor chosen for the changes."""
+    left_out = set()
+    case_counts = Counter()
+    for test in tests:
+        # The cases of a table are dealt out like cards, so that a costly table is spread evenly.
+        function = test.partition("[")[0]
+        share = crc32(function.encode()) + case_counts[function]
+        case_counts[function] += 1
+        if share % SHARES != turn % SHARES and not ALWAYS.search(test):
+            left_out.add(test)
 
-    ranks = {}  # The latest change comes first. For the others, a test's cost counts too.
-    for age, files in enumerate(filter(None, changes)):
+    ranks = {}  # The latest change comes first, and its tests in another order in each turn.
+    for age, files in enumerate(changes):
         for pattern in set(map(build_test_pattern, files)):
             for test in filter(re.compile(pattern).search, left_out):
-                ranks.setdefault(test, (age * seconds[test], seconds[test], test))
-    spent = 0
-    for test in sorted(ranks, key=ranks.get):
-        spent += seconds[test]
-        if spent <= SECONDS_FOR_CHANGES:
-            left_out.remove(test)
-    return left_out
+                ranks.setdefault(test, (age, crc32(f"{test} {turn}".encode()), test))
+    return left_out - set(sorted(ranks, key=ranks.get)[:MAX_TESTS_FOR_CHANGES])
 
 
 def build_test_pattern(file):

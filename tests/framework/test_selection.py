@@ -1,21 +1,27 @@
-"""Which heavy tests the usual check leaves out."""
+"""Which slow tests the usual check leaves out."""
 
 import pytest
 
-from tests.selection import SECONDS_FOR_CHANGES, SHARES, choose_left_out
+from tests.selection import MAX_TESTS_FOR_CHANGES, SHARES, choose_left_out
 
 MUTANT = "tests/framework/grading/test_suites.py::test_a_mutant[4-early]"
 WINDOW = "tests/framework/window/test_walk.py::test_it_walks"
 PAGE = "tests/manual/test_examples.py::test_a_page"
 
 
-def count_runs(test, changes=(), seconds=None):
+def count_runs(test, changes=(), others=()):
     turns = range(SHARES)
-    return sum(test not in choose_left_out(seconds or {test: 5}, turn, changes) for turn in turns)
+    return sum(test not in choose_left_out([test, *others], turn, changes) for turn in turns)
 
 
-def test_a_heavy_test_runs_once_in_each_rotation():
+def test_a_slow_test_runs_once_in_each_rotation():
     assert count_runs(MUTANT) == 1
+
+
+@pytest.mark.parametrize("turn", range(SHARES))
+def test_a_table_gives_each_turn_the_same_number_of_cases(turn):
+    table = [f"{PAGE}[{number}]" for number in range(3 * SHARES)]
+    assert len(table) - len(choose_left_out(table, turn, changes=[])) == 3
 
 
 @pytest.mark.parametrize("file", ["tests/contract/test_files.py", "tests/framework/test_house.py"])
@@ -42,6 +48,6 @@ def test_a_change_selects_its_own_tests(file, test):
 
 
 def test_the_newer_change_comes_first_if_time_is_short():
-    seconds = dict.fromkeys([WINDOW, PAGE], SECONDS_FOR_CHANGES)
-    changes = [["README.md"], ["emulators/window/app.py"]]
-    assert count_runs(WINDOW, changes, seconds) < count_runs(PAGE, changes, seconds) == SHARES
+    pages = [f"{PAGE}[{number}]" for number in range(2 * MAX_TESTS_FOR_CHANGES)]
+    assert count_runs(WINDOW, [["README.md"], ["emulators/window/app.py"]], pages) == 1
+    assert count_runs(WINDOW, [["emulators/window/app.py"], ["README.md"]], pages) == SHARES
