@@ -8,7 +8,7 @@ import _signal  # `signal` itself takes a while to import
 import sys
 
 from emulators.bootstrap.dependencies import ensure, library_first
-from emulators.bootstrap.hashing import fix_hashes
+from emulators.bootstrap.hashing import restart_with_fixed_hashes
 
 _EXIT_USAGE_ERROR = 2
 
@@ -29,7 +29,7 @@ def main(arguments=None):  # type: (list[str] | None) -> int
     package_group = "run" if needs_packages else ""  # the empty group has no packages
     ensure(package_group)
     if owns_process and needs_packages and words:
-        fix_hashes()  # this may restart the process, so that seeded runs are reproducible
+        restart_with_fixed_hashes()  # so that seeded runs are reproducible
 
     if owns_process and _signal.getsignal(_signal.SIGINT) is _signal.default_int_handler:
         # Until the command line installs its handler, Ctrl-C ends the process without a traceback.
@@ -45,7 +45,7 @@ def run_file(path):  # type: (str) -> int
     from emulators.bootstrap.file_locations import command
     from emulators.cli.options.suggestions import suggest_correction
 
-    fix_hashes()
+    restart_with_fixed_hashes()
     # For a file name typed as a command, the suggested correction is the options that run it.
     options = suggest_correction(path, known=()).split()
     if not options:

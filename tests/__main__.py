@@ -23,7 +23,12 @@ import pytest
 from tests.untouched import find_changed_exercises
 
 WORKERS = ["-n", str(os.cpu_count() or 1), "--dist", "worksteal"]
-PLUGINS = ["-p", "tests.selection", "-p", "tests.garbage_collection", "-p", "tests.windows_lacks"]
+PLUGINS = [
+    *("-p", "tests.selection"),
+    *("-p", "tests.garbage_collection"),
+    *("-p", "tests.own_hashes"),
+    *("-p", "tests.windows_lacks"),
+]
 # Settings that only this suite has, with plugins that nobody else needs.
 SETTINGS = [
     "testpaths=tests/contract tests/exercises tests/framework tests/manual",

@@ -9,13 +9,20 @@ exercise files call is a separate matter, see stand_ins/built_ins.py.
 import os
 import sys
 
+from emulators.bootstrap import host
+
 KEEP_HASHES_VARIABLE = "TEACHING_FRAMEWORK_HASHES"
 """If this environment variable is set, the hashes stay as they are."""
 
 
-def has_unwanted_random_hashes() -> bool:
-    """Return whether this process has random hashes, and the user has not asked to keep them."""
-    return bool(sys.flags.hash_randomization) and not os.environ.get(KEEP_HASHES_VARIABLE)
+def needs_other_process() -> bool:
+    """Return whether programs should run in another process, because this one has random hashes.
+
+    They stay here if the user wants these hashes, or has a debugger or a similar tool attached.
+    """
+    if not sys.flags.hash_randomization or os.environ.get(KEEP_HASHES_VARIABLE):
+        return False
+    return not host.is_traced()
 
 
 def fix_hashes() -> None:
@@ -25,33 +32,28 @@ def fix_hashes() -> None:
     always gives the same run. Call it right after `ensure`. It does nothing in a notebook, at the
     interactive prompt, or under a debugger.
     """
-    if not has_unwanted_random_hashes():
-        return
-    is_interactive = hasattr(sys, "ps1") or "ipykernel" in sys.modules
-    is_debugged = sys.gettrace() is not None or "pdb" in sys.modules
-    if is_interactive or is_debugged:  # a restart would lose the input or the debugger
+    if not host.is_interactive():
+        restart_with_fixed_hashes()
+
+
+def restart_with_fixed_hashes() -> None:
+    """Start the running script again with fixed hashes, or return if it cannot or need not be."""
+    if not needs_other_process() or not host.can_restart():
         return
     if sys.flags.ignore_environment:  # the new process would ignore PYTHONHASHSEED
         print(
             "python -E and -I: sets of strings have a different order in each run", file=sys.stderr
         )
         return
-    _restart_with_fixed_hashes()
-
-
-def _restart_with_fixed_hashes() -> None:
-    """Replace this process with the same command under a fixed hash seed. Does not return."""
-    command = [sys.executable, *sys.orig_argv[1:]]
     # The user may override the encoding, but not the hash seed.
     environment = {"PYTHONUTF8": "1", **os.environ, "PYTHONHASHSEED": "0"}
-    if sys.stdout is not None:
-        sys.stdout.flush()
-    if os.name == "nt":
-        from emulators.bootstrap.restart import restart
+    if os.name == "nt" or host.is_hosted():
+        from emulators.bootstrap.restart import restart_script  # slow to import
 
-        restart(command, environment)  # does not return
+        restart_script(sys.executable, environment)
     import signal
 
+    print(end="", flush=True)  # unlike sys.stdout.flush(), this works if sys.stdout is None
     # Hold back Ctrl-C until `main` in the new process is ready to handle it.
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
-    os.execve(command[0], command, environment)
+    os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)

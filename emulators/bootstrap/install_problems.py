@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 from emulators.bootstrap.file_locations import chain_commands, format_command_line
+from emulators.bootstrap.host import get_script_arguments
 from emulators.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
     PACKAGE_GROUPS,
@@ -65,7 +66,7 @@ def suggest_venv_elsewhere() -> str:
     steps = chain_commands(
         format_command_line([*module_command(BASE_PYTHON, "venv"), venv]),
         format_command_line([*module_command(str(python), "pip"), "install", *packages]),
-        format_command_line([python, *sys.orig_argv[1:]]),
+        format_command_line([python, *get_script_arguments()]),
     )
     return f"to create an environment elsewhere, type: {steps}"
 

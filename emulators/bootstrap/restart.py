@@ -1,19 +1,22 @@
-"""Replaces this process with another command.
+"""Starts the running script again, with another Python or another environment.
 
-Windows cannot replace a process. There, this process starts the command and waits for it, and a job
-object makes sure that the command ends if this process is killed. This module uses only the
-standard library, because nothing else may be installed yet.
+Normally the new process replaces this one. Windows cannot replace a process, and that of an editor
+or a notebook is not ours to replace. There, this process starts the script and waits for it. This
+module uses only the standard library, because nothing else may be installed yet.
 """
 
 from __future__ import annotations
 
+import codecs
 import contextlib
+import io
 import os
 import subprocess
 import sys
 from pathlib import Path
-from typing import NoReturn
+from typing import Any, NoReturn
 
+from emulators.bootstrap import host
 from emulators.bootstrap.status_line import hide_status_line
 
 # Constants of the Windows API.
@@ -23,6 +26,17 @@ _JOB_OBJECT_LIMIT_SILENT_BREAKAWAY_OK = 0x1000  # the command's own children are
 _LIMITS_LAYOUT = "16xI2NINII48x4N"
 """The `struct` format of JOBOBJECT_EXTENDED_LIMIT_INFORMATION: the flags, and ten other fields."""
 _LIMITS_FIELDS_AFTER_FLAGS = 10
+
+
+def restart_script(python: str, environment: dict[str, str]) -> NoReturn:
+    """Start the running script again with `python`, and end with its exit status.
+
+    `environment` is added to the current environment variables. `host.can_restart` must hold.
+    """
+    command = [python, *host.get_script_arguments()]
+    if host.is_hosted():
+        sys.exit(_run_for_host(command, environment))
+    restart(command, environment)
 
 
 def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
@@ -35,11 +49,37 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
     with hide_status_line():
         if os.name != "nt":
             os.execve(command[0], command, full_environment)
-        process = _start_in_job(command, full_environment)
+        process = _start(command, env=full_environment)
         while process.poll() is None:
             with contextlib.suppress(KeyboardInterrupt):  # the command receives Ctrl-C too
                 process.wait()
     sys.exit(process.returncode)
+
+
+def _run_for_host(command: list[str], environment: dict[str, str]) -> int:
+    """Run a command, print its output where the host shows it, and return its exit status."""
+    process = _start(
+        command,
+        env={**os.environ, **environment, "PYTHONUNBUFFERED": "1", "PYTHONIOENCODING": "utf-8"},
+        # If the host has replaced a stream, the real one may carry the host's own messages.
+        stdin=None if sys.stdin is sys.__stdin__ else subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=None if sys.stderr is sys.__stderr__ else subprocess.STDOUT,
+        creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
+    )
+    output = process.stdout
+    assert output is not None
+    decoder = codecs.getincrementaldecoder("utf-8")("replace")
+    text_decoder = io.IncrementalNewlineDecoder(decoder, translate=True)
+    with process:
+        try:
+            # Not line by line: an editor is slow with each piece, and a prompt ends no line.
+            while data := os.read(output.fileno(), io.DEFAULT_BUFFER_SIZE):
+                print(text_decoder.decode(data), end="", flush=True)
+        except BaseException:  # as when the user presses the host's Stop button
+            process.terminate()
+            raise
+    return process.returncode
 
 
 def is_pytest_command(arguments: tuple[str, ...]) -> bool:
@@ -55,8 +95,10 @@ def is_pytest_command(arguments: tuple[str, ...]) -> bool:
     return program_name in ("pytest", "py.test", "pytest-3") and arguments == tuple(sys.argv[1:])
 
 
-def _start_in_job(command: list[str], environment: dict[str, str]) -> subprocess.Popen[bytes]:
-    """Start a process in a Windows job object, which kills it when this process is gone."""
+def _start(command: list[str], **options: Any) -> subprocess.Popen[bytes]:
+    """Start a process. On Windows, a job object kills it when this process is gone."""
+    if os.name != "nt":
+        return subprocess.Popen(command, **options)
     import ctypes
     import struct
 
@@ -72,7 +114,7 @@ def _start_in_job(command: list[str], environment: dict[str, str]) -> subprocess
         job, _JOB_OBJECT_EXTENDED_LIMIT_INFORMATION, limits, len(limits)
     )
 
-    process = subprocess.Popen(command, env=environment)
+    process = subprocess.Popen(command, **options)
     process_handle = ctypes.c_void_p(vars(process)["_handle"])
     kernel32.AssignProcessToJobObject(job, process_handle)
     return process

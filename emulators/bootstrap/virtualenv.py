@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NoReturn
 
-from emulators.bootstrap import install_problems
+from emulators.bootstrap import host, install_problems
 from emulators.bootstrap.file_locations import (
     IS_INSTALLED,
     RUNNER_SCRIPT,
@@ -43,7 +43,7 @@ from emulators.bootstrap.required_packages import (
     print_to_stderr,
     requirement_for,
 )
-from emulators.bootstrap.restart import restart
+from emulators.bootstrap.restart import restart, restart_script
 
 VENV = Path(FRAMEWORK_ROOT, ".venv")
 VENV_PYTHON = VENV / install_problems.PYTHON_IN_VENV
@@ -85,7 +85,7 @@ def install_packages(requirements: list[str], purpose: str = "", restarted: bool
     """
     if _can_install_here():
         _install_here(requirements, purpose)
-    elif IS_INSTALLED or restarted or _is_interactive():
+    elif IS_INSTALLED or restarted or host.is_interactive() or not host.can_restart():
         # A restart in `.venv` is not possible. Only a checkout of the framework has one, a second
         # restart would not help, and an interactive session would lose its input.
         advice = format_pip_command(*requirements, python=sys.executable)
@@ -93,7 +93,7 @@ def install_packages(requirements: list[str], purpose: str = "", restarted: bool
     else:
         if not _is_venv_usable():
             _create_venv(requirements, purpose)
-        restart([str(VENV_PYTHON), *sys.orig_argv[1:]], {RESTARTED_VARIABLE: "restarted"})
+        restart_script(str(VENV_PYTHON), {RESTARTED_VARIABLE: "restarted"})
 
 
 def _install_here(requirements: list[str], purpose: str) -> None:
@@ -136,12 +136,6 @@ def _is_managed() -> bool:
     """Return whether only the system's package manager may install for this Python (PEP 668)."""
     marker = os.path.join(sysconfig.get_path("stdlib"), "EXTERNALLY-MANAGED")
     return sys.prefix == sys.base_prefix and os.path.exists(marker)
-
-
-def _is_interactive() -> bool:
-    """Return whether this is a prompt, notebook or pipe, where a restart would lose the input."""
-    is_prompt_or_notebook = hasattr(sys, "ps1") or "ipykernel" in sys.modules
-    return is_prompt_or_notebook or sys.argv[0] in ("", "-")  # the script comes from standard input
 
 
 # -- the virtual environment

@@ -143,9 +143,10 @@ class CommandResult:
 
     def _repr_html_(self) -> str:
         """Render the result for a notebook: a player for its run, or else its text."""
-        from emulators.export.notebook_cell import render_result_html
+        import html
 
-        if self.recorded is None:
-            return render_result_html(str(self))
-        recording, exercises, checks = self.recorded
-        return render_result_html(self.summary, recording, exercises, checks)
+        from emulators.export.notebook_cell import render_recording
+
+        if self.recorded is not None and (player := render_recording(*self.recorded)):
+            return f"<pre>{html.escape(self.summary)}</pre>{player}"
+        return f"<pre>{html.escape(str(self))}</pre>"

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, ParamSpec, Protocol, TypeVar
 
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.bootstrap.host import is_notebook
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.script_classes import (
@@ -262,7 +263,7 @@ def reject_file_options(options: Mapping[str, Any]) -> None:
 
 def make_notebook_recording_path() -> Path | None:
     """Return a new path for a recording that a notebook can play, or None outside a notebook."""
-    if "ipykernel" not in sys.modules:
+    if not is_notebook():
         return None
     folder = tempfile.mkdtemp(dir=get_scratch_folder())
     return Path(folder, "run.jsonl")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import html
 import sys
 from collections.abc import Sequence
@@ -168,21 +167,15 @@ def _render_statistics(emulator: Simulation) -> str:
     return f"<b>{title}</b><table>{header}{rows}</table><pre>{summary}</pre>"
 
 
-def render_result_html(
-    text: str,
-    recording: Path | None = None,
-    exercises: Path | None = None,
-    checks: Sequence[str] = (),
-) -> str:
-    """Return the HTML that shows a command's result in a cell: its text, and its recorded run."""
-    iframe = ""
-    if recording is not None:
-        with contextlib.suppress(UsageError):  # The recording or its program may be gone.
-            data, _ = load_recorded_data(
-                recording, exercises, tuple(checks), most=_MAX_NOTEBOOK_EVENTS, for_text=False
-            )
-            iframe = _render_iframe(data)
-    return f"<pre>{html.escape(text)}</pre>{iframe}"
+def render_recording(recording: Path, exercises: Path | None, checks: Sequence[str]) -> str | None:
+    """Return the HTML of a player for a recorded run, or None if it cannot be repeated here."""
+    try:
+        data, departure = load_recorded_data(
+            recording, exercises, tuple(checks), most=_MAX_NOTEBOOK_EVENTS, for_text=False
+        )
+    except UsageError:  # The recording or its program is gone.
+        return None
+    return None if departure else _render_iframe(data)
 
 
 def _render_iframe(data: dict[str, Any]) -> str:

@@ -126,6 +126,7 @@ class LoadedRun:
             run_options=config,
             **options,
         )
+        emulator.is_built_by_hand = False
         emulator.deadlock_detector.promises = config.liveness_promises
         emulator.operation_steps = config.counts_operations
         emulator.declared_workload = config.workload

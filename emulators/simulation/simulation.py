@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.base.errors import Failure, StudentError, UsageError
 from emulators.base.source_locations import ProvidedCodeTest, SourceLocation, never_provided
 from emulators.base.time_units import Limits, ticks
+from emulators.bootstrap.host import is_notebook
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
@@ -116,6 +117,8 @@ class Simulation(EmulatorStub):
     """Whether to look for devices that poll forever. Off under a schedule or a real clock."""
     warns_about_code = True
     """Whether the devices' code is searched for likely mistakes when the run is over."""
+    is_built_by_hand = True
+    """Whether the user's code has created it. A command shows its runs through their results."""
     is_altered = False
     """Whether the user has intervened in the run, beyond what its configuration says."""
     is_user_acting = False
@@ -338,7 +341,7 @@ class Simulation(EmulatorStub):
             name = type(self).__name__
             print(f"This run is over; for another run, create a new {name}(…)", file=sys.stderr)
             return
-        if "ipykernel" in sys.modules:  # in a notebook
+        if self.is_built_by_hand and is_notebook():  # only then may a cell show the emulator
             notebook_hook.record(self)
         started_at = time.perf_counter()
         self._set_deadline()

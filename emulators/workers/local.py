@@ -303,6 +303,20 @@ class LocalPool(ThreadPool):
         return run_in_worker
 
 
+class FixedHashPool(LocalPool):
+    """A pool for a process with random hashes: it takes all the work, and never forks."""
+
+    _uses_workers = True
+
+    def capacity(self) -> int:
+        """Return how many jobs may run now. With 0, the caller must do the work itself."""
+        return self._size if self._uses_workers else 0
+
+    def fall_back(self, error: BaseException) -> None:
+        """Leave the remaining jobs to the caller, whatever the error is."""
+        self._uses_workers = False
+
+
 class ElasticPool(LocalPool):
     """A pool for work that may be over in a moment, which adds workers as the work goes on.
 

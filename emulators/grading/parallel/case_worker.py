@@ -2,7 +2,8 @@
 
 Workers cannot disturb each other, because they do nothing but compute. Just before a case writes a
 file, prints, or asks for input, its worker ends and hands the case back to the main process. It
-does the same with a case that changes a global variable of its suite.
+does the same with a case that changes a global variable of its suite. A worker that is the only one
+may write files.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import pickle
 import sys
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 from types import FrameType
 from typing import Any, NoReturn
 
@@ -40,33 +42,39 @@ _grader: Grader | None = None
 class CaseWorkerInitializer:
     """Prepares a worker process for `grade_in_worker`, by giving it a copy of a grader."""
 
-    def __init__(self, grader: Grader) -> None:
+    def __init__(self, grader: Grader, is_only_worker: bool = False) -> None:
         self._grader = grader
+        self._is_only_worker = is_only_worker
 
     def __call__(self) -> None:
         """Install the grader in this process, and intercept all side effects from now on."""
         global _grader
         _grader = self._grader
-        _intercept_side_effects()
+        _intercept_side_effects(_DEBUGGER_EVENTS if self._is_only_worker else _SIDE_EFFECT_EVENTS)
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Pickle this for a new interpreter, which has to load the suite before the grader."""
         grader = copy.copy(self._grader)
         grader.known_verdicts = {}  # Another thread is adding to the original.
         lecture = grader.submission.lecture
-        arguments = (sys.path, SCRIPT_BY_TEMP_FILE, lecture, pickle_without_cases(grader))
+        pickled_grader = pickle_without_cases(grader)
+        arguments = (sys.path, SCRIPT_BY_TEMP_FILE, lecture, pickled_grader, self._is_only_worker)
         return _rebuild_initializer, arguments
 
 
 def _rebuild_initializer(
-    import_path: list[str], scripts: dict[str, str], lecture: int, pickled_grader: bytes
+    import_path: list[str],
+    scripts: dict[str, str],
+    lecture: int,
+    pickled_grader: bytes,
+    is_only_worker: bool,
 ) -> CaseWorkerInitializer:
     """Unpickle a `CaseWorkerInitializer` in a new interpreter."""
     sys.path[:] = import_path
     SCRIPT_BY_TEMP_FILE.update(scripts)
     with capture_output():  # The main process has already shown what loading the suite prints.
         cases = load_cases(lecture)
-    return CaseWorkerInitializer(unpickle_with_cases(pickled_grader, cases))
+    return CaseWorkerInitializer(unpickle_with_cases(pickled_grader, cases), is_only_worker)
 
 
 # -- Grading a case
@@ -141,35 +149,32 @@ class _CaseUnpickler(pickle.Unpickler):
 # -- Side effects, at which the worker hands its case back
 
 _WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
-_SIDE_EFFECT_EVENTS = frozenset(
-    {
-        "open",
-        "os.remove",
-        "os.rename",
-        "os.mkdir",
-        "os.rmdir",
-        "os.link",
-        "os.symlink",
-        "os.truncate",
-        "os.chdir",
-        "os.fork",
-        "os.system",
-        "subprocess.Popen",
-        "socket.bind",
-        "sqlite3.connect",
-        "builtins.breakpoint",
-        "pdb.Pdb",
-    }
-)
+_DEBUGGER_EVENTS = frozenset({"builtins.breakpoint", "pdb.Pdb"})
+_SIDE_EFFECT_EVENTS = _DEBUGGER_EVENTS | {
+    "open",
+    "os.remove",
+    "os.rename",
+    "os.mkdir",
+    "os.rmdir",
+    "os.link",
+    "os.symlink",
+    "os.truncate",
+    "os.chdir",
+    "os.fork",
+    "os.system",
+    "subprocess.Popen",
+    "socket.bind",
+    "sqlite3.connect",
+}
 """The audit events (PEP 578) with which code may act on something outside its process."""
 
 
-def _intercept_side_effects() -> None:
-    """Hand the case back before it prints, reads input, installs a package or changes a file."""
+def _intercept_side_effects(events: frozenset[str]) -> None:
+    """Hand the case back before it prints, reads input, installs a package or raises an event."""
     sys.stdout = sys.stderr = _InterceptedOutput()
     builtins.input = _hand_case_back
     sys.meta_path.insert(0, _InstallationInterceptor())
-    audit_hook.add_listener(_intercept_audit_event)
+    audit_hook.add_listener(partial(_intercept_audit_event, events))
 
 
 class _CaseHandedBack(Exception):
@@ -198,9 +203,11 @@ class _InstallationInterceptor:
             _hand_case_back()
 
 
-def _intercept_audit_event(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> None:
+def _intercept_audit_event(
+    events: frozenset[str], event: str, arguments: tuple[Any, ...], frame: FrameType | None
+) -> None:
     """Hand the case back if a program or a suite acts outside the process."""
-    if event not in _SIDE_EFFECT_EVENTS:
+    if event not in events:
         return
     if event == "open":
         flags = arguments[2]  # The arguments are the path, the mode and the flags.

@@ -6,10 +6,11 @@ itself while no worker has one. `choose_next_case` decides the order.
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Collection, Generator, Iterator, Sequence
 from concurrent.futures import Future
 
+from emulators.bootstrap.hashing import needs_other_process
+from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.grader import Grader
@@ -23,7 +24,7 @@ from emulators.grading.parallel.case_worker import (
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.processes.child_process import available_cores
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
-from emulators.workers.local import ElasticPool
+from emulators.workers.local import ElasticPool, FixedHashPool
 from emulators.workers.pool import Pool, WorkerLost
 
 SOLO_SECONDS = 1.0
@@ -33,14 +34,16 @@ SOLO_SECONDS = 1.0
 class ParallelGrader:
     """Grades the `asked` cases in up to `jobs` processes, by default one for each core.
 
-    The verdicts are also entered into the grader `judging`. With a single job, this process does
-    the work itself. It also does all that is left once a worker has handed a case back.
+    The verdicts are also entered into the grader `judging`. With `jobs=1`, this process does the
+    work itself. It also does all that is left once a worker has handed a case back.
     """
 
     def __init__(self, judging: Grader, asked: Sequence[Case], jobs: int | None = None) -> None:
         self._grader = judging
         self._requested_cases = asked
         self._job_count = _choose_job_count(judging.submission.lecture, jobs)
+        # A notebook has random hashes, but must give the points of a terminal.
+        self._needs_fixed_hashes = jobs != 1 and needs_other_process()
         self._cases_in_workers: dict[Future[bytes], Case] = {}
         self._local_case: Case | None = None
 
@@ -52,8 +55,13 @@ class ParallelGrader:
 
     def grade_all(self) -> Generator[Verdict]:
         """Yield the verdict on each requested case as soon as it is known."""
-        initializer = CaseWorkerInitializer(self._grader)
-        with ElasticPool(self._job_count, SOLO_SECONDS, initializer) as pool:
+        initializer = CaseWorkerInitializer(self._grader, is_only_worker=self._job_count == 1)
+        pool: Pool
+        if self._needs_fixed_hashes:
+            pool = FixedHashPool(self._job_count, initializer)
+        else:
+            pool = ElasticPool(self._job_count, SOLO_SECONDS, initializer)
+        with pool:
             yield from self.grade_in(pool)
 
     def grade_in(self, pool: Pool) -> Iterator[Verdict]:
@@ -126,8 +134,7 @@ def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
         return 1
     if requested_jobs:
         return min(requested_jobs, available_cores())
-    is_debugging = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
-    return 1 if is_debugging else available_cores()
+    return 1 if is_traced() else available_cores()
 
 
 def _shares_files(lecture_number: int) -> bool:

@@ -17,7 +17,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
-from emulators.bootstrap.hashing import has_unwanted_random_hashes
+from emulators.bootstrap.hashing import needs_other_process
 from emulators.course.catalog import current_course
 from emulators.grading.cases.algorithm_option import parse_algorithm_option
 from emulators.grading.cases.case import Case
@@ -34,7 +34,7 @@ from emulators.grading.reports.text_report import format_locate_offer, format_ve
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
-from emulators.workers.local import LocalPool
+from emulators.workers.local import FixedHashPool
 
 
 class CaseGrade(TypedDict):
@@ -56,24 +56,10 @@ class CaseGrade(TypedDict):
     only_rule: bool
 
 
-class _FixedHashPool(LocalPool):
-    """A pool that takes every case from the start. It never forks, which would copy the hashes."""
-
-    _uses_workers = True
-
-    def capacity(self) -> int:
-        """Return how many cases may run now. With 0, the caller must do the work itself."""
-        return self._size if self._uses_workers else 0
-
-    def fall_back(self, error: BaseException) -> None:
-        """Leave the remaining cases to the caller, whatever the error is."""
-        self._uses_workers = False
-
-
 GRADE_ATTRIBUTE = "grade"
 """The attribute of a test's report that holds its `CaseGrade`."""
 _GRADERS_KEY = pytest.StashKey[dict[Path, Grader]]()
-_POOL_KEY = pytest.StashKey[_FixedHashPool]()
+_POOL_KEY = pytest.StashKey[FixedHashPool]()
 _GRADE_KEY = pytest.StashKey[CaseGrade]()
 _VERDICT_KEY = pytest.StashKey[Verdict]()
 _ERROR_OUTCOMES = (Outcome.COULD_NOT_RUN, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR)
@@ -214,32 +200,19 @@ def _grade_or_skip(item: pytest.Item, collected_case: Case, grader: Grader) -> V
         if grader.submission.names:
             pytest.skip("--algorithm asks for another one")
         pytest.skip("given, and unchanged")
-    if case.name in grader.cases and _needs_worker_for_hashes():
+    # pytest cannot restart with fixed hashes if an editor or a notebook has called `pytest.main()`.
+    if case.name in grader.cases and needs_other_process():
         _grade_in_worker(item, case, grader)
     return grader.grade(case)
-
-
-def _needs_worker_for_hashes() -> bool:
-    """Return whether cases should go to a worker, to have the same hashes as on the command line.
-
-    pytest cannot restart itself with these hashes if an editor has called `pytest.main()`.
-    """
-    if "ipykernel" in sys.modules:  # A notebook replays a failed run itself, with its own hashes.
-        return False
-    # A debugger would not stop in a worker, and coverage would not be measured there. pytest always
-    # imports `pdb`, so that is no sign of a debugger.
-    is_traced = sys.gettrace() is not None
-    if sys.version_info >= (3, 12):
-        tools = (sys.monitoring.DEBUGGER_ID, sys.monitoring.COVERAGE_ID)
-        is_traced |= any(sys.monitoring.get_tool(tool) for tool in tools)
-    return has_unwanted_random_hashes() and not is_traced
 
 
 def _grade_in_worker(item: pytest.Item, case: Case, grader: Grader) -> None:
     """Have the suite's worker grade a case. The grader stores the verdict."""
     suite = item.getparent(pytest.Module) or item
     if _POOL_KEY not in suite.stash:
-        suite.stash[_POOL_KEY] = _FixedHashPool(1, CaseWorkerInitializer(grader))
+        suite.stash[_POOL_KEY] = FixedHashPool(
+            1, CaseWorkerInitializer(grader, is_only_worker=True)
+        )
         suite.addfinalizer(partial(_close_pool, suite.stash))
     for _ in ParallelGrader(grader, [case]).grade_in(suite.stash[_POOL_KEY]):
         pass

@@ -13,7 +13,7 @@ import pytest
 
 from emulators.grading.mutants import load_mutants
 from tests.exercises.pasted_solutions import pasted
-from tests.framework.command_line import ROOT, command, words_of
+from tests.framework.command_line import ROOT, command, process, words_of
 from tests.framework.handout.courses import append, hand_out, own_course
 
 slow = pytest.mark.slow
@@ -256,7 +256,7 @@ def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
 @slow
 @pytest.mark.parametrize(
     ("start", "has_random_hashes"),
-    [("pass", 0), ("sys.settrace(lambda *_: None)", 1), ("sys.modules['ipykernel'] = sys", 1)],
+    [("pass", 0), ("sys.settrace(lambda *_: None)", 1), ("sys.modules['ipykernel'] = sys", 0)],
     ids=["editor", "debugger", "notebook"],
 )
 def test_pytest_main_grades_with_fixed_hashes_unless_its_own_process_is_needed(
@@ -271,7 +271,7 @@ def test_pytest_main_grades_with_fixed_hashes_unless_its_own_process_is_needed(
 
 
 @slow
-def test_a_script_can_replay_what_its_own_grading_has_recorded(handout):
+def test_the_command_line_replays_what_the_grading_of_a_script_has_recorded(handout):
     (handout / "exercises" / "exercise1.py").write_text(
         "from emulators.Device import Device\n"
         "from emulators.MessageStub import MessageStub\n"
@@ -281,13 +281,12 @@ def test_a_script_can_replay_what_its_own_grading_has_recorded(handout):
         "    def __init__(self, *ends): super().__init__(*ends); self.text = ''.join(ALPHABET)\n"
         "ALPHABET = set('abcdefghijklm')\n"
     )
-    run_with_random_hashes(
-        handout,
-        "import glob; from emulators.api.scripts import grade, run\n"
-        "grade(1, algorithm='Gossip', seeds=1)\n"
-        "result = str(run(1, replay=glob.glob('grading/*.jsonl')[0]))\n"
-        "assert 'ValueError' in result and 'something else' not in result, result",
-    )
+    script = "from emulators.api.scripts import grade; grade(1, algorithm='Gossip', seeds=1)"
+    run_with_random_hashes(handout, script)
+    recording = next(handout.glob("grading/*.jsonl"))
+    replay = process(str(handout / "exercise_runner.py"), "--replay", str(recording))
+    assert "ValueError" in replay.stderr
+    assert "something else" not in replay.stderr
 
 
 def run_with_random_hashes(folder, script):
