@@ -99,7 +99,7 @@ def replay(commit: str, name: str) -> str:
 
 
 def test_all_releases_so_far_have_their_archives():
-    assert {"1392694", "791e26b", "c191c3ae", "7d95332b", "2bcd92ec"} <= set(COMMITS)
+    assert {"1392694", "791e26b", "c191c3ae", "7d95332b", "2bcd92ec", "6409a664"} <= set(COMMITS)
 
 
 @pytest.mark.parametrize("commit", COMMITS)
