@@ -104,10 +104,10 @@ def open_notebook(home):
 
     # To find its default kernel, Jupyter would import ipykernel, and make this process a notebook.
     command = [sys.executable, "-m", "ipykernel_launcher", "-f", "{connection_file}"]
-    (home / "python3").mkdir()
-    (home / "python3" / "kernel.json").write_text(json.dumps({"argv": command}), encoding="utf-8")
+    (home / "course").mkdir()
+    (home / "course" / "kernel.json").write_text(json.dumps({"argv": command}), encoding="utf-8")
     kernels = KernelSpecManager(kernel_dirs=[str(home)], ensure_native_kernel=False)
-    manager = KernelManager(kernel_name="python3", kernel_spec_manager=kernels)
+    manager = KernelManager(kernel_name="course", kernel_spec_manager=kernels)
     manager.start_kernel(cwd=str(ROOT), env=build_environment(home))
     client = manager.client()
     client.start_channels()
