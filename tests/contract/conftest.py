@@ -3,5 +3,5 @@
 from tests.required_tools import require_tools
 
 
-def pytest_configure():
-    require_tools()
+def pytest_configure(config):
+    require_tools(config)

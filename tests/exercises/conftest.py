@@ -6,5 +6,5 @@ from tests.untouched import skip_changed
 skip_changed()
 
 
-def pytest_configure():
-    require_tools()
+def pytest_configure(config):
+    require_tools(config)

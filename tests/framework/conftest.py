@@ -21,8 +21,8 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
-def pytest_configure():
-    require_tools()
+def pytest_configure(config):
+    require_tools(config)
     from hypothesis import settings
 
     settings.register_profile("suite", deadline=None, derandomize=True)

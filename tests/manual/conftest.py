@@ -19,8 +19,8 @@ _FOLDERS = ("emulators", "exercises", "lectures", "docs", "tests/lectures", "tes
 _FILES = ("exercise_runner.py", "exercise_runner_overlay.py", "conftest.py", "pyproject.toml")
 
 
-def pytest_configure():
-    require_tools()
+def pytest_configure(config):
+    require_tools(config)
 
 
 @pytest.fixture(scope="session")

@@ -377,6 +377,19 @@ def test_missing_tools_of_the_frameworks_tests_are_one_line(folder, bare_python)
 
 
 @slow
+@pytest.mark.parametrize(("code", "expected"), [("pass", (0, False)), ("import absent", (1, True))])
+def test_a_missing_tool_of_other_tests_is_named_only_after_a_failure(tmp_path, code, expected):
+    (tmp_path / "conftest.py").write_text(
+        "from tests import required_tools\n"
+        "required_tools.missing_for_tests = lambda: ['absent>=1']\n"
+        "pytest_configure = required_tools.require_tools\n"
+    )
+    (tmp_path / "test_one.py").write_text(f"def test_one():\n    {code}\n")
+    status, lines = typed(tmp_path, "--tb=no", PYTHONPATH=str(ROOT))
+    assert (status, "such as absent>=1: type `python3 tests`" in lines[-2]) == expected
+
+
+@slow
 def test_a_missing_package_is_one_line_with_the_command_that_installs_it(untouched, bare_python):
     editor = [bare_python, "-E", "-c", "import pytest; raise SystemExit(pytest.main([]))"]
     result = subprocess.run(editor, cwd=untouched, capture_output=True, text=True)
