@@ -56,6 +56,9 @@ class MessageStub(_Addressed):
         class Vote(MessageStub):
             candidate: str
 
+    The addresses are not fields of the dataclass, so `==` and positional patterns in `match` ignore
+    them, and `replace` needs them again, as in `replace(vote, source=self.index, destination=1)`.
+
     `@attrs.define` works like `@dataclass`. A pydantic model extends both classes, as in
     `class Vote(BaseModel, MessageStub)`, and takes keyword arguments:
     `Vote(source=self.index, destination=0, candidate="Ada")`. For an editor to accept that call,

@@ -154,6 +154,16 @@ def _unwrap_init(init: Any) -> Any:
     return getattr(init, "generated", init)
 
 
+def hint_for_missing_address(cls: type[object]) -> str:
+    """Return the advice for a message of this class that lacks its source or its destination."""
+    if _unwrap_init(cls.__init__) is cls.__init__:
+        return f"call super().__init__(sender, destination) in {cls.__name__}"
+    return (
+        f"give every {cls.__name__} both addresses; replace() drops them, so write "
+        "replace(message, source=self.index, destination=…)"
+    )
+
+
 def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> Callable[..., None]:
     """Return a wrapper for a class's generated ``__init__`` that also takes the two addresses.
 

@@ -19,6 +19,7 @@ from emulators.base.source_locations import (
 )
 from emulators.events.envelopes import Envelope
 from emulators.inspection.attributes import get_static_attribute
+from emulators.inspection.generated_messages import hint_for_missing_address
 from emulators.inspection.syntax_trees import called_name, definition_of
 from emulators.simulation.diagnostics import (
     Diagnostics,
@@ -134,21 +135,22 @@ class AddressChecker:
                 details=[f"sent at {sending_line}"] if has_source and sending_line else [],
                 last_message=describe_last_message(self._ports[envelope.sender]),
                 last_received=describe_last_received(self._ports[envelope.sender]),
-                hint=f"call super().__init__(sender, destination) in {class_name}",
+                hint=hint_for_missing_address(envelope.cls),
                 fatal=False,
                 tolerated=False,  # grading does not ignore it
             )
         )
 
     def check_sender(self, kind: type, fields: Mapping[str, object]) -> None:
-        """Warn if the sender of a message is not a device index, once per line that sends it.
+        """Warn if the sender of a message is missing or not an index, once per line that sends it.
 
         `kind` is the class of the message, and `fields` are its attributes.
         """
         sender = fields.get("_source")
         # True and 1.0 are equal to 1, so they would pass for a device.
         is_index = self._is_device(sender) and not isinstance(sender, (bool, float))
-        if is_index or "_source" not in fields:
+        # A message that lacks both addresses is reported as undeliverable.
+        if is_index or not ("_source" in fields or "_destination" in fields):
             return
 
         # The innermost frames of the stack identify the line that sends the message.
@@ -158,6 +160,9 @@ class AddressChecker:
             return
         self._reported.add(call_site)
 
+        if "_source" not in fields:
+            self._warn(f"{kind.__name__} is sent without a sender", hint_for_missing_address(kind))
+            return
         is_primitive = sender is None or type(sender) in (int, bool, float, str)
         description = repr(sender)[:_MAX_SHOWN_LENGTH] if is_primitive else describe_type(sender)
         problem = f"the sender of {kind.__name__} is {description}, which is not a device index"

@@ -15,7 +15,7 @@ from emulators.base.phrases import describe_type, listed
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.inspection.attributes import UNKNOWN, has_static_attribute
-from emulators.inspection.generated_messages import is_pydantic_model
+from emulators.inspection.generated_messages import hint_for_missing_address, is_pydantic_model
 from emulators.inspection.syntax_trees import (
     called_name,
     definition_of,
@@ -240,7 +240,7 @@ def _hint_for_message_attribute(line: FailingLine, message: MessageStub, name: s
     message_class = type(message)
     class_name = message_class.__name__
     if name.lstrip("_") in _ADDRESS_ATTRIBUTES:
-        return f"call super().__init__(sender, destination) in {class_name}"
+        return hint_for_missing_address(message_class)
     if name == "type":
         return f"isinstance(message, {class_name}) tests the class of a message"
     if hint := _hint_for_misplaced_definition(message, name):

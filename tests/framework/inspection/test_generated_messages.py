@@ -175,3 +175,35 @@ def test_a_forgotten_field_is_named_in_the_error(tmp_path, head):
     module = loaded(tmp_path, exercise1=source_with(decorated(head, "secrets: set")))
     with pytest.raises(TypeError, match="missing 1 required positional argument: 'secrets'"):
         module.Note(0, 1)
+
+
+# -- replace
+
+
+def send_replaced(folder, head, addresses):
+    replace = "attrs.evolve" if "attrs" in head else "getattr(copy, 'replace', dataclasses.replace)"
+    source = program(
+        f"self.medium.send({replace}(Note(0, 0, 1), value=2, {addresses}))",
+        above=f"import copy, dataclasses\n{HEAD}{decorated(head, 'value: int')}",
+    )
+    return run(AsyncEmulator, loaded(folder, exercise1=source).Kind)
+
+
+REPLACEABLE = ["@dataclass", "@dataclass(frozen=True, slots=True)", "@attrs.frozen"]
+
+
+@pytest.mark.parametrize("head", REPLACEABLE)
+@pytest.mark.parametrize("addresses", ["", "destination=1", "source=self.index"])
+def test_replace_without_an_address_is_reported_to_the_sender(tmp_path, head, addresses):
+    simulation = send_replaced(tmp_path, head, addresses).simulation
+    [report] = [*simulation.failures, *simulation.warnings]
+    assert "self.medium.send" in report.place.source
+    assert "replace(message, source=self.index, destination=…)" in report.hint
+
+
+@pytest.mark.parametrize("head", REPLACEABLE)
+def test_replace_with_both_addresses_works(tmp_path, head):
+    ran = send_replaced(tmp_path, head, "source=self.index, destination=1")
+    sent = [str(event.message) for event in ran.trace.of("send")]
+    assert sent == ["Note 0 -> 1: value=2", "Note 1 -> 1: value=2"]
+    assert ran.simulation.warnings == []
