@@ -20,6 +20,7 @@ The stand-ins themselves are in `clocks`, `randomness`, `threads`, `synchronizat
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from functools import cache, partial
 from importlib import import_module
@@ -30,6 +31,7 @@ from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.stand_ins import console_commands
 from emulators.stand_ins.clocks import datetime_replacements, time_replacements
 from emulators.stand_ins.randomness import (
+    numpy_random_replacements,
     random_replacements,
     secrets_replacements,
     uuid_replacements,
@@ -41,12 +43,13 @@ _REPLACEMENT_FACTORIES: dict[str, Callable[[], dict[str, Any]]] = {
     "time": time_replacements,
     "datetime": datetime_replacements,
     "random": random_replacements,
+    "numpy.random": numpy_random_replacements,
     "secrets": secrets_replacements,
     "uuid": uuid_replacements,
     "threading": threading_replacements,
 }
 """For each module, a function that returns the replacements for some of its names."""
-_MODULE_NAMES = {*_REPLACEMENT_FACTORIES, *REFUSED_BY_MODULE, *console_commands.MODULES}
+_MODULE_NAMES = {*_REPLACEMENT_FACTORIES, *REFUSED_BY_MODULE, *console_commands.MODULES, "numpy"}
 UNAVAILABLE_MODULES = ("_queue",)
 """C modules that block real threads. Without them, Python falls back on pure Python code."""
 
@@ -68,6 +71,8 @@ class StandInModules:
             namespace = {**_globals_without_dunders(real_module), "__virtual__": True}
             if name in _REPLACEMENT_FACTORIES:
                 namespace |= _REPLACEMENT_FACTORIES[name]()
+            if name == "numpy":
+                namespace["random"] = self["numpy.random"]
             if name in REFUSED_BY_MODULE:
                 namespace |= refusing_replacements(real_module)
             if name in console_commands.MODULES:
@@ -89,15 +94,21 @@ def overlay_module(real: ModuleType, names: dict[str, Any]) -> ModuleType:
     return module
 
 
-@cache
 def replaced_objects() -> dict[Any, tuple[str, str]]:
     """Return the real functions and classes that have stand-ins, and where to find them.
 
     The result maps each real object to (module name, attribute name). For example, the real
     ``time.sleep`` maps to ``("time", "sleep")``.
     """
+    return _find_replaced_objects(has_numpy="numpy.random" in sys.modules)
+
+
+@cache
+def _find_replaced_objects(has_numpy: bool) -> dict[Any, tuple[str, str]]:
     origins = {}
     for module_name, make_replacements in _REPLACEMENT_FACTORIES.items():
+        if module_name == "numpy.random" and not has_numpy:
+            continue  # It is slow to import, and may not be installed.
         real_module = import_module(module_name)
         for name, replacement in make_replacements().items():
             original = getattr(real_module, name, replacement)

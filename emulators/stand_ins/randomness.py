@@ -1,4 +1,4 @@
-"""Stand-ins for ``random``, ``secrets`` and ``uuid``.
+"""Stand-ins for ``random``, ``secrets``, ``uuid`` and ``numpy.random``.
 
 All random numbers follow from the seed of the run: they are decisions of the scheduler, so they are
 recorded and replayed. A program can still choose a seed. After ``random.seed(42)`` the module uses
@@ -8,6 +8,8 @@ a private generator with that seed, and ``random.Random(42)`` gives the same num
 from __future__ import annotations
 
 import random as real_random
+from functools import partial, update_wrapper
+from importlib import import_module
 from typing import Any
 
 from emulators.kernel.decisions import DecisionSource
@@ -120,6 +122,40 @@ def random_replacements() -> dict[str, Any]:
         name: getattr(generator, name) for name in real_random.__all__ if hasattr(generator, name)
     }
     return {**functions, "Random": Random, "SystemRandom": RunRandom, "_inst": generator}
+
+
+def numpy_random_replacements() -> dict[str, Any]:
+    """Return the functions that replace those of ``numpy.random``."""
+    real = import_module("numpy.random")
+    is_seeded = False
+
+    def seed(seed: Any = None) -> None:
+        nonlocal is_seeded
+        is_seeded = seed is not None
+        real.seed(seed)  # Libraries such as SciPy draw from this generator too.
+
+    def set_state(state: Any) -> None:
+        nonlocal is_seeded
+        is_seeded = True
+        real.set_state(state)
+
+    def draw(name: str, /, *arguments: Any, **keywords: Any) -> Any:
+        # Each call has a generator of its own, whose state a search need not save and restore.
+        is_ordinary = is_seeded or active_scheduler() is None
+        generator = real if is_ordinary else real.RandomState(real.PCG64(_draw_seed()))
+        return getattr(generator, name)(*arguments, **keywords)
+
+    def default_rng(seed: Any = None) -> Any:
+        return real.default_rng(_draw_seed() if seed is None else seed)
+
+    names = [name for name in real.__all__ if hasattr(real.RandomState, name)]
+    functions = {name: partial(draw, name) for name in names if name != "get_state"}
+    functions |= {name: partial(draw, "random_sample") for name in ("ranf", "sample")}
+    # Like NumPy's functions, a `partial` gets no `self` if it is an attribute of a class.
+    functions |= {
+        function.__name__: partial(function) for function in (seed, set_state, default_rng)
+    }
+    return {name: update_wrapper(own, getattr(real, name)) for name, own in functions.items()}
 
 
 def secrets_replacements() -> dict[str, Any]:
