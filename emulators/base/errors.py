@@ -39,6 +39,11 @@ say so. Students know only `Medium`."""
 
 DEADLOCK_PROBLEM = "all devices wait forever (deadlock)"
 """The `problem` of a deadlocked run. Recordings store this exact text."""
+UNSEEDED_INPUTS = (
+    "something that the seed does not control, such as os.urandom, id(), the order of a set of "
+    "objects, a real clock or file, or a library's own random generator, like numpy.random.PCG64()"
+)
+"""What can make two runs of one program with one seed differ. No report knows which it was."""
 
 
 class StudentError(RuntimeError):

@@ -10,6 +10,7 @@ from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
 
+from emulators.base.errors import UNSEEDED_INPUTS
 from emulators.base.files import temporary_folder
 from emulators.base.outcomes import BAD, GOOD
 from emulators.bootstrap.progress import Progress
@@ -41,9 +42,7 @@ def check_determinism(request: RunRequest, listener: RunListener) -> CommandResu
     if not difference:
         summary = "Deterministic: two runs with this seed are the same, event for event"
         return CommandResult(summary, GOOD)
-    hint = (
-        "look for a dependence on the order of a set of objects, id(), os.urandom or a real clock"
-    )
+    hint = f"look for {UNSEEDED_INPUTS}"
     return CommandResult("The program is not deterministic", BAD, hint=hint, report=[difference])
 
 

@@ -27,6 +27,7 @@ from emulators.events.text_output import ConsolePrinter
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.default_checks import with_default_checks
+from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.recording_header import with_recorded_violation
 from emulators.runs.recording_reader import (
@@ -160,8 +161,8 @@ def _run_in_simulator(
                 _trace_violation,
                 request,
                 repeat_config,
+                take_fingerprint(outcome.emulator),
                 program=program,
-                message_count=outcome.statistics.sent,
             )
             result.repeat_command = _format_repeat_command(request, outcome.seed)
         listener.on_end(result)
@@ -233,7 +234,8 @@ def _run_in_processes(
             outcome = real_run.go()
         result = _build_result(request, outcome, record_path)
         if result.failed and real_run.replay_config is not None:
-            result.explain = partial(_trace_violation, request, real_run.replay_config)
+            original = real_run.replay_fingerprint
+            result.explain = partial(_trace_violation, request, real_run.replay_config, original)
             result.repeat_command = _format_repeat_command(request, outcome.seed)
         listener.on_end(result)
     return result
@@ -289,20 +291,20 @@ def _build_result(request: RunRequest, outcome: Result, record_path: Path | None
 def _trace_violation(
     request: RunRequest,
     config: RunConfig,
+    original: RunFingerprint | None,
     violation: Violation,
     program: ProgramCode | None = None,
-    message_count: int = 0,
 ) -> Why:
     """Repeat a run in the simulator with tracing, and return the explanation of a violation.
 
-    `program` and `message_count` are the compiled code and the size of the original run, if known.
+    `program` is the compiled code of the `original` run, if known.
     """
     from emulators.explanation.queries import explain
 
     if config.type in REAL_PROCESS_TYPES:
         config = replace(config, type="async")
     with request.in_course(), Progress("Tracing the run"):
-        return explain(config, violation, program=program, messages=message_count)
+        return explain(config, violation, original=original, program=program)
 
 
 def _format_repeat_command(request: RunRequest, seed: int) -> str:

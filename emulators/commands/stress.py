@@ -32,6 +32,7 @@ from emulators.commands.result import (
 from emulators.commands.stress_request import StressRequest
 from emulators.events.header_schema import StoredViolation
 from emulators.explanation.answer import Why
+from emulators.explanation.replay import DIVERGENCE_REASON
 from emulators.processes.child_process import available_cores
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
@@ -52,7 +53,7 @@ from emulators.stress.counterexamples import (
     shrink_run,
 )
 from emulators.stress.model import models_of, resolve_check_names
-from emulators.stress.narrative import RunNarrative, narrate_run
+from emulators.stress.narrative import RunNarrative
 from emulators.stress.repetition import truncate_at_repetition
 from emulators.stress.search import StressOutcome
 from emulators.stress.series import StressTally
@@ -271,11 +272,15 @@ class _StressJob:
         result.hint = defect.violation.hint
         self._listener.on_counterexample(result)
         with Progress("Repeating the counterexample"), self._defer_first_interrupt():
-            result.narrative = narrate_run(config)
-            result.summary = with_names(result.summary, result.narrative.names)
+            narrative = example.narrate()
+            if narrative is None:
+                result.why = Why(problem=f"The run cannot be shown: {DIVERGENCE_REASON}.")
+                return
+            result.narrative = narrative
+            result.summary = with_names(result.summary, narrative.names)
             # The explanation of an endless loop ends after a few turns, so it costs little.
             if not defect.is_costly or defect.endless_line is not None:
-                result.why = example.explain_failure()
+                result.why = example.explain_failure(narrative.fingerprint)
             self._record_counterexample(result, example)
 
         if result.recording is None:

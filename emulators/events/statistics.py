@@ -26,6 +26,7 @@ _MAX_BACKLOG_BYTES = 250_000
 """The estimated total size of the messages that may be kept unmeasured."""
 _SAMPLE_INTERVAL = 31
 """One message in this many is measured at once, to estimate the size of the backlog."""
+_MAX_FIRST_SENDS = 500
 _MAX_DEVICES_LISTED = 10
 
 
@@ -73,6 +74,8 @@ class Statistics(Observer):
         self.received_by = [0] * number_of_devices
         """The number of messages that each device received, by index."""
         self.sent_by_class: defaultdict[type, int] = defaultdict(int)
+        self.first_sends: list[RawEvent] = []
+        """The events of the first messages, by which a repetition of the run is recognized."""
         self._waiting_for = [0] * number_of_devices  # messages in transit or in the inbox
         self._unsized: list[dict[str, Any]] = []  # the fields of messages yet to be measured
         self._sampled_bytes = 0  # the size of the sample taken from `_unsized`
@@ -86,6 +89,8 @@ class Statistics(Observer):
         self.sent += 1
         self.sent_by[envelope[SENDER]] += 1
         self.sent_by_class[envelope[CLASS]] += 1
+        if self.sent <= _MAX_FIRST_SENDS:
+            self.first_sends.append(event)
 
         # Measuring is slow, so messages are kept in a backlog and measured later. Only a sample is
         # measured now, to estimate when the backlog takes too much memory.

@@ -26,6 +26,7 @@ from emulators.explanation.replay import (
     CutShort,
     Repetition,
     answer_with_tracer,
+    check_same_run,
     make_repetition,
     trace,
 )
@@ -50,6 +51,7 @@ from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.fingerprint import RunFingerprint
 from emulators.stand_ins.loader import ProgramCode
 
 _MAX_MESSAGES_IN_SHORT_RUN = 5_000
@@ -64,27 +66,27 @@ def explain(
     config: RunConfig,
     violation: Violation,
     *,
+    original: RunFingerprint | None = None,
     recording: Path | None = None,
     program: ProgramCode | None = None,
     repeat: Repetition | None = None,
-    messages: int = 0,
     has_flooded: bool = False,
     endless_line: SourceLocation | None = None,
 ) -> Why:
     """Return why the run of a configuration, or of a recording, has a violation. Never raises.
 
-    `program` is the code of the original run. `repeat` repeats a run that takes more than its
-    configuration, such as a graded one. `endless_line` is where an endless loop was interrupted,
-    for a violation that lacks the event of that failure.
-
-    Two hints only save time: `messages` is the number of messages that the run has sent, and
-    `has_flooded` says that it has reached its limit of messages.
+    `original` is the fingerprint of the run that has failed, and `program` is its code. The answer
+    has no steps if the repetition differs in either. `repeat` repeats a run that takes more than
+    its configuration, such as a graded one. `endless_line` is where an endless loop was
+    interrupted, for a violation that lacks the event of that failure. `has_flooded` only saves
+    time: it says that the run has reached its limit of messages.
     """
     about = list_subjects(violation)
     if repeat is None:
         repeat = make_repetition(config, recording, about)
     # If the violation is that the run goes on and on, then its beginning shows that as well.
-    shows_at_start = is_flood(violation, has_flooded)
+    ends_at_limit = original is not None and original.ends_at_limit
+    shows_at_start = is_flood(violation, has_flooded, ends_at_limit)
 
     def replay(tracer: Tracer) -> None:
         tracer.is_at_goal = ViolationDetector(violation, tracer).is_reached
@@ -92,6 +94,8 @@ def explain(
         if isinstance(tracer, Survey):
             _limit_survey(tracer, violation, shows_at_start, endless_line)
         trace(tracer, repeat, program, config)
+        if original is not None:
+            check_same_run(tracer, original, violation)
 
     def answer(tracer: Tracer) -> Why:
         if shows_at_start and tracer.is_cut:
@@ -106,7 +110,7 @@ def explain(
     is_long_run = (
         floods
         or is_endless_loop(violation)
-        or messages > _MAX_MESSAGES_IN_SHORT_RUN
+        or (original is not None and original.sent > _MAX_MESSAGES_IN_SHORT_RUN)
         or any(_is_late_message(subject) for subject in about)
     )
     named_events = NamedEvents(about, violation.events)

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
-from emulators.base.errors import Unresponsive, describe
+from emulators.base.errors import UNSEEDED_INPUTS, Unresponsive, describe
 from emulators.base.source_locations import is_library_file
 from emulators.events.event_text import EventDescriber
 from emulators.explanation.answer import Why
@@ -20,8 +20,10 @@ from emulators.explanation.report_helpers import attach_device_names
 from emulators.explanation.tracing.tracer import Tracer
 from emulators.kernel.coroutines import Killed
 from emulators.properties.subjects import Subject
+from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
+from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
 from emulators.runs.prepared_run import prepared
 from emulators.runs.program import substitute_syntax_tree
 from emulators.runs.recording_reader import read_recording
@@ -33,7 +35,9 @@ Repetition = Callable[[Tracer], object]
 """A function that repeats a run with a tracer. It must load the tracer's `program`, add the tracer
 as an observer, and call its `watch`."""
 
-DIVERGENCE_REASON = "the program does something else when the run is repeated"
+DIVERGENCE_REASON = (
+    f"the program does something else when the run is repeated. Look for {UNSEEDED_INPUTS}"
+)
 _ALLOCATIONS_BETWEEN_COLLECTIONS = 5_000_000
 """The whole history stays in use, so collecting garbage more often would only cost time."""
 
@@ -136,6 +140,20 @@ def trace(
         with suppress_output(), tracer.paused():
             names = read_device_names(tracer.run, picture=picture)
         tracer.describer = EventDescriber(names, picture.sentences)
+
+
+def check_same_run(tracer: Tracer, original: RunFingerprint, violation: Violation) -> None:
+    """Raise `Untraceable` unless the tracer has followed the `original` run, or a part of it."""
+    if tracer.run is None:
+        return
+    with tracer.paused():
+        repetition = take_fingerprint(tracer.run)
+    # A run in steps may stand just before its failure, and a replay may be cut off before it.
+    have_both_failed = original.first_failure is not None and not tracer.is_cut
+    must_fail_alike = have_both_failed and violation.property == "no_failure"
+    fails_differently = must_fail_alike and repetition.first_failure != original.first_failure
+    if fails_differently or not repetition.matches(original):
+        raise Untraceable(DIVERGENCE_REASON)
 
 
 def _check_not_edited(program: ProgramCode, config: RunConfig | None) -> None:

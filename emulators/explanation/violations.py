@@ -20,8 +20,8 @@ from emulators.explanation.tracing.tracer import MESSAGE_STEP_KINDS, Tracer
 from emulators.properties import subjects
 from emulators.properties.property_interface import PropertyInterface
 from emulators.properties.subjects import Subject
-from emulators.properties.textbook.deadlock_and_termination import NEVER_ENDS_HINT
 from emulators.properties.violation import Violation
+from emulators.runs.fingerprint import strip_incidentals
 from emulators.runs.recorded_violation import RecordedViolation, event_key
 
 _WAITING_PROPERTIES = ("deadlock", "termination")
@@ -38,17 +38,18 @@ _LONG_RUN_STATEMENTS = 30_000
 # Kinds of violations
 
 
-def is_flood(violation: Violation, has_flooded: bool) -> bool:
+def is_flood(violation: Violation, has_flooded: bool, ends_at_limit: bool) -> bool:
     """Return whether a violation comes from a run that sends messages without end.
 
     The beginning of such a run is enough to explain it. `has_flooded` means that the run reached
     its limit of messages. Then every violation at the end counts, unless it is about a value, which
-    may have been written late.
+    may have been written late. At any other limit, only devices that have not ended count.
     """
-    is_about_value = bool(violation.about) and violation.about[0].kind == subjects.VALUE
-    if has_flooded and violation.at_end and not is_about_value:
+    subject_kind = violation.about[0].kind if violation.about else None
+    if has_flooded and violation.at_end and subject_kind != subjects.VALUE:
         return True
-    never_ends = violation.property == "termination" and NEVER_ENDS_HINT in violation.hint
+    has_not_ended = violation.property == "termination" and subject_kind == subjects.DEVICE
+    never_ends = has_not_ended and ends_at_limit
     return never_ends or violation.property in ("effort", "no_flood")
 
 
@@ -190,12 +191,16 @@ def _has_violation(tracer: Tracer, violation: Violation) -> bool:
     if not checkers or tracer.run is None:
         return True
     # A shortened recording ends before the checker finds the violation, and stores it instead.
-    checkers += [
+    stored = [
         guard.checker
         for guard in tracer.run.properties
         if isinstance(guard.checker, RecordedViolation)
     ]
-    return any(checker.violation for checker in checkers)
+    violations = [checker.violation for checker in (*checkers, *stored) if checker.violation]
+    if stored:  # The release that has stored the reason may have worded it differently.
+        return bool(violations)
+    reason = strip_incidentals(violation.reason)  # A report may have added to it.
+    return any(strip_incidentals(replayed.reason) in reason for replayed in violations)
 
 
 def _complete_subjects(

@@ -21,6 +21,7 @@ from emulators.kernel.decisions import Decision
 from emulators.properties.property_verdict import PropertyVerdict, all_applicable_hold
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
+from emulators.runs.fingerprint import RunFingerprint
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
@@ -84,12 +85,13 @@ class Counterexample:
     """Whether the run stops with its schedule, and not because all devices have ended or block."""
     is_seen_by_run: bool = True
     """Whether the run's own checks have found the violation, and not only the search."""
+    fingerprint: RunFingerprint | None = None
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""
         from emulators.explanation.queries import explain
 
-        return explain(self.replay_config or self.config, self.violation)
+        return explain(self.replay_config or self.config, self.violation, original=self.fingerprint)
 
     @property
     def is_goal(self) -> bool:

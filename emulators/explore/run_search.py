@@ -36,6 +36,7 @@ from emulators.explore.search_options import SearchOptions
 from emulators.explore.transition import Nondeterministic
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import RunConfig
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, prepared
 from emulators.runs.validation import validate_config
 from emulators.runs.verdict import unfinished_parts, verdict_of
@@ -214,7 +215,10 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     if not violations:
         return answer
 
-    example = Counterexample(violations[0], StepSchedule(()), config, is_ordinary_run=True)
+    fingerprint = take_fingerprint(result.emulator)
+    example = Counterexample(
+        violations[0], StepSchedule(()), config, is_ordinary_run=True, fingerprint=fingerprint
+    )
     return replace(
         answer,
         verdict=VIOLATED,

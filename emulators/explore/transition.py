@@ -17,6 +17,7 @@ from collections.abc import Callable, Hashable
 from copy import deepcopy
 from typing import Any, NamedTuple, TypeVar
 
+from emulators.base.errors import UNSEEDED_INPUTS
 from emulators.scenarios.fault_kinds import FAULT_MOVES
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND
 from emulators.stand_ins.loader import LateImport
@@ -223,8 +224,8 @@ class Nondeterministic(SearchInconclusive):
 
     def __str__(self) -> str:
         return (
-            f"{self.args[0]}; the run depends on something other than the schedule: look for a "
-            "dependence on the order of a set of objects, id(), a real clock or a real file"
+            f"{self.args[0]}; the run depends on something other than the schedule: "
+            f"look for {UNSEEDED_INPUTS}"
         )
 
 

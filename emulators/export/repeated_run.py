@@ -12,6 +12,7 @@ from emulators.events.recording_reader import Recorded
 from emulators.export.run_data import MAX_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
@@ -86,7 +87,8 @@ def _explain_failure(
         return {}
     from emulators.explanation.queries import explain
 
-    why = explain(config, recorder.violation, recording=recording)
+    original = take_fingerprint(result.emulator)
+    why = explain(config, recorder.violation, original=original, recording=recording)
     if not with_code:
         why = why.without_code()
     return {"why": why.as_dict()}

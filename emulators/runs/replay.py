@@ -16,6 +16,7 @@ from typing import Any, NoReturn
 
 import msgspec
 
+from emulators.base.errors import UNSEEDED_INPUTS
 from emulators.base.time_units import seconds
 from emulators.events.canonical_json import NON_FINITE_NAMES
 from emulators.events.model import Observer, RawEvent
@@ -47,10 +48,11 @@ def describe_possible_cause(config: RunConfig, recorded: Recorded) -> str | None
     if later_release := recorded.header.describe_later_release():
         return later_release
     if config.real_run is not None and not sys.flags.hash_randomization:
-        return None  # real processes have fixed hashes too
+        return UNSEEDED_INPUTS  # real processes have fixed hashes too
+    # A recording does not say whether the process that made it had fixed hashes.
     return (
-        "sets of strings have another order in a process without PYTHONHASHSEED=0, such as a "
-        "notebook: loop over sorted(…) of such a set, or call fix_hashes() at the top of a script"
+        f"{UNSEEDED_INPUTS}; or, if one of the runs was in a notebook or in a script without "
+        "fix_hashes(), the order of sets of strings"
     )
 
 

@@ -50,6 +50,7 @@ from emulators.processes.supervisor import Supervisor, check_scenario_for_proces
 from emulators.properties.guard import PropertyGuard
 from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.default_checks import uncheckable_property
+from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import Result, open_recording_for_writing
 
@@ -181,6 +182,7 @@ class RealRun:
         """`here` is this machine's device in a run on several machines, and otherwise None."""
         self.config = config
         self.replay_config: RunConfig | None = None
+        self.replay_fingerprint: RunFingerprint | None = None
         self._stopped: StopReason = "interrupted"
         self._replay: Result | None = None
         self._simulation: Simulation | _NotReplayed = _NotReplayed()
@@ -469,6 +471,7 @@ class RealRun:
             failed_devices = {failure.device for failure in self.failures}
             if failed_devices == set(devices_in_replay) and (replay.violations or self.failures):
                 self.replay_config = with_recorded_decisions(replay.config, recorded)
+                self.replay_fingerprint = take_fingerprint(replay.emulator)
                 # The reports of the processes have arrived in an arbitrary order.
                 self.failures.sort(key=lambda failure: devices_in_replay.index(failure.device))
         return replay

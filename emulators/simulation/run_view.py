@@ -76,6 +76,10 @@ class RunView(Protocol):
         """Whether the `standstill` is a deadlock. The replay of an old recording may go on."""
 
     @property
+    def is_still_sending(self) -> bool:
+        """Whether the run was cut off, as by a limit, while the devices kept sending messages."""
+
+    @property
     def is_altered(self) -> bool:
         """Whether the user has intervened in the run."""
 

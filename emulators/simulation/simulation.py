@@ -15,7 +15,7 @@ from emulators.base.time_units import Limits, ticks
 from emulators.bootstrap.host import is_notebook
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
+from emulators.events.envelopes import SENT, Envelope, RawEnvelope, as_envelope
 from emulators.events.log_files import make_log_line, make_value_line
 from emulators.events.model import CALL
 from emulators.events.statistics import Statistics
@@ -792,6 +792,21 @@ class Simulation(EmulatorStub):
     def is_stuck(self) -> bool:
         """Whether the `standstill` is a deadlock. The replay of an old recording may go on."""
         return self.deadlock_detector.is_stuck
+
+    @property
+    def is_still_sending(self) -> bool:
+        """Whether the run was cut off, as by a limit, while the devices kept sending messages."""
+        if self.standstill or self.sent == 0:
+            return False
+        if self.stopped_by == "moves":
+            # An attack sets an end where the messages of a long run begin to repeat themselves.
+            return self.attack_injector is not None and self.attack_injector.attack.end is not None
+        if self.stopped_by not in ("rounds", "time"):
+            return self.stopped_by == "messages"
+        received = [port.last_received for port in self.ports.values() if port.last_received]
+        envelopes = [*received, *self.transport.in_transit()]
+        last_quarter = self.scheduler.now * 3 // 4
+        return any(envelope[SENT] >= last_quarter for envelope in envelopes)
 
     @property
     def is_settled(self) -> bool:

@@ -26,6 +26,7 @@ from emulators.kernel.scheduler import Resumable
 from emulators.runs.config import RunConfig
 from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
+from emulators.runs.fingerprint import RunFingerprint, strip_incidentals
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.verdict import is_deadlock, unfinished_parts, verdict_of
 from emulators.scenarios.corners import NO_MIX
@@ -34,6 +35,7 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 from emulators.stress.model import models_of, resolve_check_names
 from emulators.stress.moves import cue_calls_of
+from emulators.stress.narrative import RunNarrative, narrate_run
 from emulators.stress.series import FoundFailure, Series, StressTally
 from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.shrink import (
@@ -45,7 +47,7 @@ from emulators.stress.shrink import (
     trial_cost,
 )
 from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
-from emulators.stress.trial import MAX_CPU_SECONDS, Defect
+from emulators.stress.trial import MAX_CPU_SECONDS, NO_FAILURE_PROPERTY, Defect
 
 _SHORT_ENOUGH = 25
 """A run with at most this many messages and faults is not worth much further searching."""
@@ -91,7 +93,24 @@ class StressCounterexample(NamedTuple):
         """The configuration that its recording has, and a replay follows."""
         return replace(self.run.config, checks=self.checks, records_checks=True)
 
-    def explain_failure(self) -> Why:
+    def narrate(self) -> RunNarrative | None:
+        """Repeat the run and describe it, or return None if the program does something else."""
+        config = replace(self.run.config, checks=self.checks)
+        narrative = narrate_run(config)
+        defect = self.run.defect
+        if defect.is_costly:  # Where such a run is stopped depends on the real clock.
+            return narrative
+        # For speed, a search takes no fingerprints, so one repetition is compared with another.
+        if narrate_run(config).fingerprint != narrative.fingerprint:
+            return None
+        if defect.violation.property == NO_FAILURE_PROPERTY:
+            assert narrative.fingerprint is not None
+            has_defect = narrative.fingerprint.first_failure is not None
+        else:
+            has_defect = strip_incidentals(defect.violation.reason) in narrative.reasons
+        return narrative if has_defect else None
+
+    def explain_failure(self, original: RunFingerprint | None = None) -> Why:
         """Repeat the run, and return the chain of causes from its defect back to the program."""
         from emulators.explanation.queries import explain
 
@@ -100,7 +119,7 @@ class StressCounterexample(NamedTuple):
         if defect.is_deadlock:
             violation = replace(violation, property="deadlock")
         config = replace(self.run.config, checks=self.checks)
-        return explain(config, violation, endless_line=defect.endless_line)
+        return explain(config, violation, original=original, endless_line=defect.endless_line)
 
 
 def shrink_failure(

@@ -10,7 +10,6 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 
 from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.device_names import Names, with_names
@@ -25,8 +24,10 @@ from emulators.events.model import Trace, is_step_event
 from emulators.explanation.answer import Why
 from emulators.explanation.queries import explain
 from emulators.export.run_data import RunRecorder, describe_run_setup
+from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import exercise_file
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.untolerated_faults import describe_untolerated_action
@@ -192,11 +193,15 @@ class RunWithActions:
         result = self._final_result
         if result is None:
             violation = self._recorder.violation
-            return None if violation is None else explain(self._config, violation)
-        result.explain = partial(explain, self._config)
+            return None if violation is None else self._explain(violation)
+        result.explain = self._explain
         print_report(result)
         print_verdict(result.summary, result.tone)
         return result.why
+
+    def _explain(self, violation: Violation) -> Why:
+        original = take_fingerprint(self._emulator, self.is_over)
+        return explain(self._config, violation, original=original)
 
 
 def _count_events_before(trace: Trace, step: int) -> int:

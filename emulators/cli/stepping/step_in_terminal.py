@@ -27,6 +27,7 @@ from emulators.events.recording_reader import Recorded
 from emulators.explanation.queries import explain
 from emulators.export.saved_run import save_run
 from emulators.properties.guard import raise_first_mistake
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import check_recording_file, report_recording_error
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording
 from emulators.runs.run_in_steps import config_of_branch
@@ -62,7 +63,8 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             run_result = RunResult(result, is_replay=bool(options.replay))
             run_result.explain = None
             if config_to_explain is not None:
-                run_result.explain = partial(explain, config_to_explain)
+                original = take_fingerprint(result.emulator)
+                run_result.explain = partial(explain, config_to_explain, original=original)
             if not options.json:
                 shows_code = terminal.printer.shows_code
                 run_summary.print_report(run_result, options.show_all, with_code=shows_code)

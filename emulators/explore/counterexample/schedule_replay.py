@@ -36,6 +36,7 @@ from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.counted_rounds import describe_excessive_delay, find_longest_count
 from emulators.runs.device_names import read_device_names
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.recording_header import recordable_checks
 from emulators.runs.verdict import is_deadlock
@@ -292,6 +293,7 @@ class ScheduledRun(Observer):
             is_cut_off=not self.reached_end,
             is_seen_by_run=self.violation_of(violation.property) is not None,
             replay_config=replace(self.replay_config(), checks=self.checks.checks),
+            fingerprint=take_fingerprint(emulator, is_over=False),
         )
 
     def _with_events_of_this_run(self, violation: Violation) -> Violation:

@@ -122,6 +122,8 @@ class GradedRun:
     """The flood in which the run has ended. It may explain a violation, but is not one itself."""
     has_failed_device: bool = False
     """Whether an error has ended a device, even if the case excuses that."""
+    standstill: bool = False
+    """Whether all devices were found to be waiting forever."""
 
     # -- for checks: looking at the run
 

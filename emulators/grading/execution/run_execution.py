@@ -218,6 +218,7 @@ def _build_graded_run(prepared_run: Run, result: Result, output: BoundedText) ->
         stopped_by=result.emulator.stopped_by,
         clocks=result.emulator.clocks,
         has_failed_device=has_failed_device,
+        standstill=result.emulator.standstill,
     )
 
 

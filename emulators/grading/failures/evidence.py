@@ -23,6 +23,7 @@ from emulators.grading.failures.replay_commands import (
 )
 from emulators.grading.outcome import Evidence
 from emulators.runs.config import RunConfig, exercise_file, program_digest
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.recorded_violation import serialize_violation
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import describe_mix
@@ -101,17 +102,26 @@ def _is_determined_by_seed(config: RunConfig) -> bool:
 
 
 def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifacts:
-    """Repeat a failed run, to record it to `file` if there is one, and for the data of its page."""
+    """Repeat a failed run, to record it to `file` if there is one, and for the data of its page.
+
+    There is neither if the program does something else this time.
+    """
     recorder = _create_page_recorder(run) if with_page else None
     recording = None
     if file is None:
-        graded_run(run.config, recorder=recorder)
+        repetition = graded_run(run.config, recorder=recorder)
     else:
         try:
-            recording = _record_run(run, file, recorder)
+            repetition = _record_run(run, file, recorder)
+            with contextlib.closing(Recorded(file)) as recorded:
+                recording = None if recorded.is_truncated else file
         except (OSError, UsageError):  # The disk is full, or the folder is read-only.
             # Do without the file. The recorder may have seen a part of the run, so start afresh.
             return _repeat_run(run, file=None, with_page=with_page)
+    if not take_fingerprint(repetition).matches(take_fingerprint(run, is_over=not run.story)):
+        if file is not None:
+            file.unlink(missing_ok=True)
+        return _Artifacts()
     if recorder is None:
         return _Artifacts(recording)
     violation = run.violations[0] if run.violations else None
@@ -130,14 +140,12 @@ def _create_page_recorder(run: GradedRun) -> RunRecorder:
     return recorder
 
 
-def _record_run(run: GradedRun, file: Path, recorder: RunRecorder | None) -> Path | None:
-    """Repeat a run and write it to a file. Return that file, or None if it is incomplete."""
+def _record_run(run: GradedRun, file: Path, recorder: RunRecorder | None) -> GradedRun:
+    """Repeat a run and write it to a file. Return the repetition."""
     file.parent.mkdir(parents=True, exist_ok=True)
     config = replace(run.config, records_checks=True)
     if run.violations and run.violations[0].property != NO_FAILURE_CHECK:
         # A replay does not have the suite's checks, so the recording stores what they have found.
         finding = serialize_violation(run.violations[0], program_digest(run.config))
         config = replace(config, finding=finding)
-    graded_run(config, record=file, recorder=recorder)
-    with contextlib.closing(Recorded(file)) as recording:
-        return None if recording.is_truncated else file
+    return graded_run(config, record=file, recorder=recorder)

@@ -18,6 +18,7 @@ from emulators.properties import subjects
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
+from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
 
 _MAX_STORY_STEPS = 3
 """How many of a story's last steps an explanation repeats."""
@@ -31,7 +32,7 @@ def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[]
         judgements=run.judgements,
         repair=repair,
         story=run.story,
-        message_count=run.statistics.sent,
+        fingerprint=take_fingerprint(run, is_over=not run.story),
         has_flooded=run.stopped_by == "messages",
     )
     return failed_run.explain
@@ -49,7 +50,7 @@ class _UntracedRun:
     judgements: Sequence[Judgement]
     repair: Repair | None
     story: Sequence[str]
-    message_count: int
+    fingerprint: RunFingerprint
     has_flooded: bool
 
     def explain(self) -> Why:
@@ -63,7 +64,7 @@ class _UntracedRun:
             repeat=lambda tracer: graded_run(
                 self.config, checks, repair=self.repair, tracer=tracer
             ),
-            messages=self.message_count,
+            original=self.fingerprint,
             has_flooded=self.has_flooded,
         )
         return add_story_note(why, self.story)

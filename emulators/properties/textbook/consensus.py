@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from types import MethodType
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.time_units import Limits
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import CALL, AnyEvent, RawEvent
 from emulators.events.value_text import format_value
@@ -16,6 +15,7 @@ from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices, listed
 from emulators.properties.property import Property, frozen
 from emulators.properties.subjects import Subject, Subjects
+from emulators.properties.textbook.deadlock_and_termination import hint_for_running_device
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -573,14 +573,10 @@ class Decision(Consensus):
         if not undecided:
             return
         device = min(undecided)
-        location = run.standing.get(device)  # the line at which it waits, if it is still running
-        if not location:
-            hint = f"device {device} returned without a decision"
-        elif run.stopped_by in Limits._fields and not run.standstill:
-            # A limit has stopped the run while devices could still make progress.
-            hint = f"device {device} was at {location}. Does it need longer?"
+        if run.standing.get(device):
+            hint = hint_for_running_device(run, device)
         else:
-            hint = f"device {device} was at {location}. Which message was it waiting for?"
+            hint = f"device {device} returned without a decision"
         self.violated(
             f"{devices(undecided)} had not decided when the run ended",
             hint=hint,

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from emulators.base.deadlock_rules import QUIET_ROUNDS, are_requests_stuck
-from emulators.base.time_units import ROUND
+from emulators.base.time_units import ROUND, Limits
 from emulators.Device import serves
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.properties import subjects as about
@@ -17,9 +17,6 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
 QUIET = QUIET_ROUNDS
-_LIMIT_NAMES = ("rounds", "time", "messages")
-"""The values of `run.stopped_by` which mean that a limit has stopped the run."""
-NEVER_ENDS_HINT = "Does it need more time, or does it never end?"
 
 
 class Deadlock(Property):
@@ -164,6 +161,20 @@ def _may_have_sent(run: RunView) -> bool:
     return bool(getattr(run, "sent", True))
 
 
+def hint_for_running_device(run: RunView, device: int) -> str:
+    """Say where a device was at the end of a run, and ask the question that fits this end."""
+    if run.stopped_by and run.is_still_sending:  # A search sets no `stopped_by`, and cannot tell.
+        question = (
+            "The run reached its limit while messages were still being sent. "
+            "Do the devices need more time, or do they never stop sending?"
+        )
+    elif run.stopped_by in Limits._fields and not run.standstill:
+        question = "Does it need more time, or does it never end?"
+    else:
+        question = "Which message was it waiting for?"
+    return f"device {device} was at {run.standing[device]}. {question}"
+
+
 class Termination(Property):
     """Checks that the `run` method of every device returns.
 
@@ -213,15 +224,9 @@ class Termination(Property):
         running = [device for device in run.standing if device not in self.crashed]
         if not running:
             return
-        location = run.standing[running[0]]
-        # In a standstill, all devices wait forever, so more time would not help.
-        if run.stopped_by in _LIMIT_NAMES and not run.standstill:
-            question = NEVER_ENDS_HINT
-        else:
-            question = "Which message was it waiting for?"
         self.violated(
             f"{devices(running)} had not ended when the run was over",
-            hint=f"device {running[0]} was at {location}. {question}",
+            hint=hint_for_running_device(run, running[0]),
             about=map(about.device, running),
         )
 

@@ -20,6 +20,7 @@ from emulators.kernel.scheduler import active_scheduler
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.read_only import beside_run, only_reading
@@ -99,7 +100,9 @@ class Inquiry:
         violation = self._lookahead.findings.violation if step.failure else None
         if violation is None:
             return Why(problem="The run has not failed up to this step.")
-        return queries.explain(config, violation, program=program)
+        emulator = self._stepper.emulator
+        original = take_fingerprint(emulator, is_over=emulator.closed)
+        return queries.explain(config, violation, original=original, program=program)
 
     def retell(self, subject: Subject | None, why: Why) -> Why:
         """Return the result of `answer` for a reader who does not see the code."""

@@ -165,7 +165,7 @@ def test_json_has_the_steps_of_a_find():
 def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
     monkeypatch.setattr(
         "emulators.stress.counterexamples.StressCounterexample.explain_failure",
-        lambda find: Why(steps=(WhyStep("x"),)),
+        lambda find, original: Why(steps=(WhyStep("x"),)),
     )
     told = stress("Ballot --faults delay,restart --runs 500").out
     assert re.findall(r"\n +\d+  device \d (\w+)", told) == ["crashes", "restarts"]
@@ -175,7 +175,7 @@ def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
 def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
     monkeypatch.setattr(
         "emulators.stress.counterexamples.StressCounterexample.explain_failure",
-        lambda find: Why(problem="no"),
+        lambda find, original: Why(problem="no"),
     )
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
     assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)

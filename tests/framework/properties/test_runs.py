@@ -2,11 +2,16 @@
 
 import pytest
 
-from emulators.base.time_units import Limits
+from emulators.base.time_units import Limits, ticks
 from emulators.Device import Device, WorkerDevice
 from emulators.MessageStub import MessageStub
+from emulators.properties.textbook.consensus import Decision
+from emulators.properties.textbook.deadlock_and_termination import Termination
+from emulators.runs.prepared_run import prepared
+from emulators.stress.repetition import truncate_config
 from tests.exercise_runs import run as run_lecture
 from tests.framework.device_runs import both, run
+from tests.framework.explanation.programs import config_of
 from tests.framework.properties.histories import asked
 
 
@@ -87,6 +92,53 @@ def test_a_run_is_judged_by_its_events_and_its_end(emulator, name, kind, told, e
         if kind is Talking:
             place = "device 0 was at tests/framework/properties/test_runs.py, line"
             assert place in violation.hint
+
+
+class Echoing(Device):
+    def run(self):
+        while True:
+            self.medium.send(MessageStub(self.index, 1 - self.index))
+            self.medium.wait_for_message()
+
+
+class Counting(Device):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        while True:
+            self.medium.wait_for_next_round()
+            self.count = getattr(self, "count", 0) + 1
+
+
+@both
+@pytest.mark.parametrize("kind_of_property", [Termination, Decision])
+@pytest.mark.parametrize(
+    ("kind", "question"),
+    [
+        (Echoing, "do they never stop sending?"),
+        (Counting, "does it never end?"),
+        (Listening, "Which message was it waiting for?"),
+    ],
+)
+def test_the_hint_for_a_running_device_fits_how_the_run_ended(
+    emulator, kind_of_property, kind, question
+):
+    checker = kind_of_property()
+    ran = run(emulator, kind, 2, properties=[checker], limits=Limits(rounds=30, time=3.0))
+    ran.simulation.run_final_checks()
+    assert checker.violation.hint.endswith(question)
+
+
+def test_the_beginning_of_an_endless_run_is_still_sending(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            while True:
+                self.medium.send(Note(self.index, 1 - self.index))
+                self.medium.wait_for_message()
+    """
+    config = config_of(tmp_path, text, type="async")
+    with prepared(truncate_config(config, ticks(0.5)), quiet=True) as prepared_run:
+        assert prepared_run.go().emulator.is_still_sending
 
 
 # -- lectures
