@@ -7,6 +7,7 @@ upload, the ids of the user and of the file, and the original name.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -23,6 +24,7 @@ _IMPLAUSIBLE_STUDENT_NAME = re.compile(r"[\s.]|^20\d\d(_|$)")
 """Canvas removes spaces and dots from names, and no student is named after a year."""
 _EXERCISE_OR_YEAR = re.compile(r"\d\d?|20\d\d")
 _MAX_FILES_OF_ONLY_STUDENT = 8
+_MAX_SHARE_OF_NAMESAKES = 0.7
 _PLAUSIBLE_ID_DIGITS = 3
 
 
@@ -43,8 +45,8 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
 
     If a student has uploaded a file several times, all but the newest are marked as old.
     """
-    readings = [_parse_name(item) for item in items if isinstance(item, DownloadFile)]
-    files = [file for file in readings if file is not None]
+    all_readings = [_list_readings(item) for item in items if isinstance(item, DownloadFile)]
+    files = _choose_readings([readings for readings in all_readings if readings])
     if _is_false_match(files):
         return
 
@@ -60,27 +62,40 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
         yield Upload(file.item.name, student, [renamed_item])
 
 
-def _parse_name(item: DownloadFile) -> _CanvasFile | None:
-    """Split a file's name into its parts, or return None if Canvas has not written it."""
+def _list_readings(item: DownloadFile) -> list[_CanvasFile]:
+    """Return each way in which Canvas may have put a file's name together, from left to right."""
     name = item.name
     if match := _ANONYMOUS_NAME.fullmatch(name):
-        return _build_file(item, match["student"], match)
+        return [_build_file(item, match["student"], match)]
 
-    # The names of the student and of the file may contain numbers too, so we try every split.
     readings = []
     for position in range(len(name)):
         match = _AFTER_STUDENT_NAME.fullmatch(name, position)
         if match and not _IMPLAUSIBLE_STUDENT_NAME.search(name[:position]):
             readings.append(_build_file(item, name[:position], match))
-    # Canvas puts the ids first, so a later number, such as a student number, is the file's. Only a
-    # short number can precede them, as in ``team_12``. Of equally good readings, the first wins.
-    return max(readings, key=_count_id_digits, default=None)
+    return readings
 
 
-def _count_id_digits(file: _CanvasFile) -> int:
-    """Return the length of the shorter id, but no more than it takes to be plausible."""
-    lengths = [len(number) for number in (file.user_id, file.file_id) if number]
-    return min(*lengths, _PLAUSIBLE_ID_DIGITS)
+def _choose_readings(all_readings: list[list[_CanvasFile]]) -> list[_CanvasFile]:
+    """Choose one reading for each file, by what the rest of the download shows.
+
+    A group's name may end in a number, and a file's name may begin with one. So the ids in
+    ``team_101_4021_99310_a.py`` and ``ida_4021_99310_20260001_a.py`` cannot be found in isolation.
+    """
+    certain_files = [readings[0] for readings in all_readings if len(readings) == 1]
+    id_lengths = {len(file.file_id) for file in certain_files if file.file_id}
+    users = {(readings[0].student, readings[0].user_id) for readings in all_readings}
+    name_counts = Counter(name for name, _ in users)
+
+    def rate(file: _CanvasFile) -> tuple[bool, bool, int]:
+        # Canvas numbers all files in sequence, so the ids of one assignment are equally long.
+        fits_other_ids = not (id_lengths and file.file_id) or len(file.file_id) in id_lengths
+        # A name that most of the class shares, such as ``team``, has lost its number.
+        is_whole_name = name_counts[file.student] <= max(1, _MAX_SHARE_OF_NAMESAKES * len(users))
+        digits = [len(number) for number in (file.user_id, file.file_id) if number]
+        return fits_other_ids, is_whole_name, min([*digits, _PLAUSIBLE_ID_DIGITS])
+
+    return [max(readings, key=rate) for readings in all_readings]  # The first of equals wins.
 
 
 def _build_file(item: DownloadFile, student: str, match: re.Match[str]) -> _CanvasFile:

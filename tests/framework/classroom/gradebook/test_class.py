@@ -162,6 +162,22 @@ def test_canvas_ids_are_the_first_long_numbers(file, submission):
     assert upload.student.submission == submission
 
 
+@pytest.mark.parametrize(
+    ("files", "user_ids"),
+    [
+        ("team_101_4021_99310_a.py team_102_4022_99311_a.py", "4021 4022"),
+        ("team_101_4021_99310_a.py team_101_4021_99312_b.py red_4022_99311_a.py", "4021 4022"),
+        ("team_101_4021_text.html red_4022_99311_a.py", "4021 4022"),
+        ("ida_42_9310_20260001_a.py jo_43_9311_a.py", "42 43"),
+        ("li_401_9310_2601_a.py li_402_9311_2602_a.py al_403_9312_a.py", "401 402 403"),
+        ("anon_x1_text.html anon_x2_9310_a.py", ""),
+    ],
+)
+def test_canvas_ids_agree_with_the_other_files(files, user_ids):
+    uploads = canvas.find_uploads([DownloadFile.from_bytes(name, b"") for name in files.split()])
+    assert " ".join(sorted({upload.student.number for upload in uploads})) == user_ids
+
+
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("folder", "total"), [("Abgaben/Team 12", "13"), ("Exercise 1", "0")])
 def test_only_a_team_shares_its_files(folder, total):
