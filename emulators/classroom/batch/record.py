@@ -93,6 +93,8 @@ class GradingRecord:
             return True
         if not self.offences and not self.missing_modules:
             return False
+        if self.missing_modules and not any(verdict["points"] for verdict in self.verdicts):
+            return True  # The classes that seem unwritten may be in that module.
         # A program may catch the error and fail much later, so any loss may be due to it.
         losses = (str(Outcome.FAILED), str(Outcome.COULD_NOT_RUN))
         outcomes = [verdict["outcome"] for verdict in self.verdicts if verdict["most"]]

@@ -35,6 +35,7 @@ def grade(**lines):
         ({"in_run": LIBRARY_CALL}, "nonesuch"),
         ({"in_run": "if self.index == 20: import nonesuch"}, "nonesuch"),
         ({"at_load": OPTIONAL_IMPORT, "in_run": "nonesuch.log()"}, "nonesuch"),
+        ({"at_load": "__import__('a ' * 9999)"}, "_".join("a" * 50)),
     ],
 )
 def test_missing_module_needs_a_look(lines, module):
@@ -42,6 +43,13 @@ def test_missing_module_needs_a_look(lines, module):
     assert compose_note(record).startswith("needs a look: ")
     assert compose_note(record).endswith(f"nor handed in: {module!r}")
     assert "pip install" not in json.dumps(record.verdicts)
+
+
+@pytest.mark.slow
+def test_missing_module_that_has_the_class_needs_a_look():
+    source = b"try: from nonesuch import Gossip\nexcept ImportError: pass"
+    submission = replace(entry(), files=(("exercise1.py", source),))
+    assert grade_in_isolation(GradingJob(1, submission, seeds=1)).needs_a_look
 
 
 @pytest.mark.slow
