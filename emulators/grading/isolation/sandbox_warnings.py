@@ -109,6 +109,8 @@ class _ProgramWatch:
         caller = self._find_responsible_frame(event, frame)
         if caller is None:
             return
+        if event == "sys.settrace" and frame is caller and "settrace" not in frame.f_code.co_names:
+            return  # Python itself stops the tracing when a `LoopProof` ends an endless loop.
 
         paths: tuple[str, ...] = ()
         if not access_rules.is_forbidden(event):

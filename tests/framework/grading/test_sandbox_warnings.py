@@ -14,7 +14,7 @@ from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from tests.framework.classroom.batch.cheating_submissions import RIGHT, entry
-from tests.framework.command_line import command
+from tests.framework.command_line import command, process
 from tests.framework.grading.small_submissions import CASES, handed_in, verdicts
 
 IMPORTS = "import codecs, logging, os, subprocess, sys, tempfile; from pathlib import Path"
@@ -67,6 +67,7 @@ def test_what_works_in_the_sandbox_gets_no_warning(line, hand_in):
         ("import socket; socket.socket().close()", "it calls socket."),
         ("import sqlite3; sqlite3.connect(':memory:').close()", "it calls sqlite3."),
         ("import _thread; _thread.start_new_thread(int, ())", "it calls _thread."),
+        ("sys.settrace(sys.gettrace())", "it calls sys.settrace"),
         ("open('../log', 'w').close()", "it opens"),
         ("logging.FileHandler('../log').close()", "it opens"),
         ("os.listdir(Path(__file__).parent.parent)", "it lists"),
@@ -86,6 +87,17 @@ def test_a_folder_that_is_spelled_out_is_named(folder, hand_in, tmp_path):
 def test_a_replaced_function_is_named(hand_in, monkeypatch):
     monkeypatch.setattr(sys, "excepthook", sys.excepthook)
     assert notes_of(hand_in("sys.excepthook = print")) == (f"{WARNING}it replaces sys.excepthook",)
+
+
+@pytest.mark.slow
+def test_an_endless_loop_gets_no_warning(tmp_path):
+    source = "from emulators.Device import Device\nclass Gossip(Device):\n"
+    source += "    def run(self):\n        while True: pass\n    def print_result(self): pass\n"
+    (tmp_path / "exercise1.py").write_text(source, "utf-8")
+    options = ("--exercises", str(tmp_path), "--record", str(tmp_path), "--seeds", "1")
+    done = process("exercise_runner.py", "grade", "--lecture", "1", *options)
+    assert "endless loop" in done.stdout
+    assert "will be blocked" not in done.stdout + done.stderr
 
 
 def test_a_checklist_shows_the_warning(hand_in):
