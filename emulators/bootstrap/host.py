@@ -67,6 +67,12 @@ def is_traced() -> bool:
     """Return whether a debugger, a profiler or a coverage tool watches this process."""
     if sys.gettrace() is not None or sys.getprofile() is not None:
         return True
+    # Without breakpoints, pdb stops tracing at `continue`. It still waits below for an exception.
+    frame = sys._getframe().f_back
+    while frame is not None:
+        if frame.f_globals.get("__name__") == "bdb":
+            return True
+        frame = frame.f_back
     if sys.version_info >= (3, 12):
         monitoring = sys.monitoring
         tools = (monitoring.DEBUGGER_ID, monitoring.COVERAGE_ID, monitoring.PROFILER_ID)

@@ -17,6 +17,7 @@ from tests.framework.command_line import ROOT, process
 EDITORS = [run_in_idle, run_in_thonny]
 DEMO = ROOT / "exercises" / "demo.py"
 START = f"import sys; sys.path.insert(0, {str(ROOT)!r})\n"
+FIX_HASHES = "from emulators.api.scripts import fix_hashes\nfix_hashes()\n"
 NEEDS_FIXED_HASHES = "\nimport sys\nassert not sys.flags.hash_randomization\n"
 
 
@@ -43,7 +44,7 @@ def test_run_button_shows_the_run_without_color_codes(host, tmp_path):
 @pytest.mark.slow
 @pytest.mark.parametrize("host", EDITORS)
 def test_fix_hashes_restarts_the_script_and_not_the_editor(host, tmp_path):
-    code = "from emulators.api.scripts import fix_hashes\nfix_hashes()\nprint('hash', hash('a'))"
+    code = f"{FIX_HASHES}print('hash', hash('a'))"
     script = write_script(tmp_path, code)
     assert run_in_terminal(script, tmp_path) in host(script, tmp_path)
 
@@ -96,7 +97,7 @@ def test_notebook_plays_results_and_emulators_built_by_hand(tmp_path):
 
 @pytest.mark.slow
 def test_notebook_keeps_the_variables_of_a_script_that_fixes_hashes(tmp_path):
-    code = "from emulators.api.scripts import fix_hashes\nfix_hashes()\nanswer = 42"
+    code = f"{FIX_HASHES}answer = 42"
     script = write_script(tmp_path, code)
     with open_notebook(tmp_path) as run_cell:
         assert run_cell(f'%run "{script}"\nprint(answer)') == "42\n"
@@ -117,3 +118,10 @@ def test_host_gets_the_exit_status_and_the_error_of_a_command():
     done = process("-c", host, "--lecture", "x", environment={"PYTHONHASHSEED": "1"})
     assert (done.returncode, done.stdout) == (2, "host\n")
     assert done.stderr.startswith("exercise_runner.py: ")
+
+
+@pytest.mark.slow
+def test_pdb_keeps_a_script_that_fixes_hashes(tmp_path):
+    script = write_script(tmp_path, f"{FIX_HASHES}answer = 42\nraise ValueError")
+    session = {"input": "continue\np answer + 1\n", "environment": {"PYTHONHASHSEED": "1"}}
+    assert "(Pdb) 43" in process("-m", "pdb", str(script), **session).stdout
