@@ -13,6 +13,7 @@ import io
 import os
 import subprocess
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NoReturn
 
@@ -58,20 +59,22 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
 
 def _run_for_host(command: list[str], environment: dict[str, str]) -> int:
     """Run a command, print its output where the host shows it, and return its exit status."""
+    shares_stderr = sys.stderr is sys.__stderr__
     process = _start(
         command,
         env={**os.environ, **environment, "PYTHONUNBUFFERED": "1", "PYTHONIOENCODING": "utf-8"},
         # If the host has replaced a stream, the real one may carry the host's own messages.
         stdin=None if sys.stdin is sys.__stdin__ else subprocess.DEVNULL,
         stdout=subprocess.PIPE,
-        stderr=None if sys.stderr is sys.__stderr__ else subprocess.STDOUT,
-        creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
+        stderr=None if shares_stderr else subprocess.STDOUT,
+        # On Windows, this flag also cuts the command off from the host's console.
+        creationflags=0 if shares_stderr else getattr(subprocess, "CREATE_NO_WINDOW", 0),
     )
     output = process.stdout
     assert output is not None
     decoder = codecs.getincrementaldecoder("utf-8")("replace")
     text_decoder = io.IncrementalNewlineDecoder(decoder, translate=True)
-    with process:
+    with _ending_with_host(process), process:
         try:
             # Not line by line: an editor is slow with each piece, and a prompt ends no line.
             while data := os.read(output.fileno(), io.DEFAULT_BUFFER_SIZE):
@@ -80,6 +83,21 @@ def _run_for_host(command: list[str], environment: dict[str, str]) -> int:
             process.terminate()
             raise
     return process.returncode
+
+
+@contextlib.contextmanager
+def _ending_with_host(process: subprocess.Popen[bytes]) -> Iterator[None]:
+    """End a process if this one is killed, which is what the Stop button of an editor does."""
+    if os.name == "nt":  # `_start` has seen to it
+        yield
+        return
+    # The guard's input ends when this process is gone. Its own session keeps Ctrl-C from it.
+    command = ["/bin/sh", "-c", f"read line; kill {process.pid}"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, start_new_session=True) as guard:
+        try:
+            yield
+        finally:
+            guard.kill()
 
 
 def is_pytest_command(arguments: tuple[str, ...]) -> bool:

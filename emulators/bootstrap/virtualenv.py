@@ -93,7 +93,7 @@ def install_packages(requirements: list[str], purpose: str = "", restarted: bool
     else:
         if not _is_venv_usable():
             _create_venv(requirements, purpose)
-        if host.is_traced():
+        if host.is_hosted() and host.is_traced():
             python = relative_to_cwd(VENV_PYTHON)
             print_to_stderr(f"This runs without your debugger or profiler: start it with {python}")
         restart_script(str(VENV_PYTHON), {RESTARTED_VARIABLE: "restarted"})

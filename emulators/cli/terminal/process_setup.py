@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 
+from emulators.bootstrap.host import is_hosted
 from emulators.cli.terminal.closed_pipe import end_with_reader
 
 # These values come from the Windows console API.
@@ -21,7 +22,8 @@ def prepare_streams() -> None:
         if getattr(sys, name) is None:
             null_stream = open(os.devnull, "w", encoding="utf-8")  # noqa: SIM115 - open until exit
             setattr(sys, name, null_stream)
-    end_with_reader()
+    if not is_hosted():  # an editor or a notebook must outlive the closed pipes of later code
+        end_with_reader()
 
     # Characters that the terminal cannot show are printed as escape codes, instead of failing.
     reconfigure = getattr(sys.stdout, "reconfigure", None)

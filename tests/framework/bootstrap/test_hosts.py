@@ -1,11 +1,14 @@
 """A notebook and the Run button of an editor give the results of a terminal."""
 
+import os
+import subprocess
 import sys
 
 import pytest
 
 from emulators.api.scripts import run, stress
 from tests.framework.bootstrap.hosts import (
+    build_environment,
     open_notebook,
     run_in_idle,
     run_in_notebook,
@@ -13,6 +16,7 @@ from tests.framework.bootstrap.hosts import (
     run_in_thonny,
 )
 from tests.framework.command_line import ROOT, process
+from tests.framework.test_other_systems import has_ended
 
 EDITORS = [run_in_idle, run_in_thonny]
 DEMO = ROOT / "exercises" / "demo.py"
@@ -125,3 +129,27 @@ def test_pdb_keeps_a_script_that_fixes_hashes(tmp_path):
     script = write_script(tmp_path, f"{FIX_HASHES}answer = 42\nraise ValueError")
     session = {"input": "continue\np answer + 1\n", "environment": {"PYTHONHASHSEED": "1"}}
     assert "(Pdb) 43" in process("-m", "pdb", str(script), **session).stdout
+
+
+@pytest.mark.slow
+def test_a_script_ends_when_its_host_is_killed(tmp_path):
+    code = f"{FIX_HASHES}import os, time\nprint(os.getpid())\ntime.sleep(60)"
+    run_file = "import runpy, sys; runpy.run_path(sys.argv[1], run_name='__main__')"
+    command = [sys.executable, "-c", run_file, write_script(tmp_path, code)]
+    options = {"env": build_environment(tmp_path), "stdout": subprocess.PIPE}
+    with subprocess.Popen(command, **options) as host:
+        script_pid = int(host.stdout.readline())
+        host.kill()
+    assert has_ended(script_pid)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.name == "nt", reason="Windows has no SIGPIPE")
+def test_a_host_survives_a_closed_pipe_after_a_command():
+    host = (
+        "import contextlib, runpy, signal\n"
+        "with contextlib.suppress(SystemExit):\n"
+        "    runpy.run_path('exercise_runner.py', run_name='__main__')\n"
+        "signal.raise_signal(signal.SIGPIPE)"
+    )
+    assert process("-c", host, "--list").returncode == 0
