@@ -54,7 +54,8 @@ def run_in_terminal(file, home, python=sys.executable):
 
 def run_in_idle(file, home, python=sys.executable):
     if not (find_spec("_tkinter") and find_spec("idlelib") and shutil.which("xvfb-run")):
-        give_up = pytest.fail if os.environ.get("CI") else pytest.skip
+        is_required = os.environ.get("CI") and sys.platform == "linux"
+        give_up = pytest.fail if is_required else pytest.skip
         give_up("needs IDLE and Xvfb (Debian: apt-get install idle xvfb)")
     return capture(["xvfb-run", "--auto-servernum", python, "-c", PRESS_RUN_IN_IDLE, file], home)
 
@@ -83,11 +84,11 @@ def run_in_thonny(file, home, python=sys.executable):
                 continue
             message = parse_message(line)
             if message.event_type == "ToplevelResponse":
-                assert not message.get("user_exception")
                 break
             if message.event_type == "ProgramOutput":
                 shown += message.data
-        back_end.kill()
+        back_end.kill()  # before any assertion: it does not end when its input does
+    assert not message.get("user_exception")
     return shown
 
 
