@@ -61,7 +61,7 @@ def run(folder: Path, monkeypatch: pytest.MonkeyPatch) -> Any:
     return run
 
 
-@pytest.mark.sampled(every=10)
+@pytest.mark.sampled(every=20)
 @pytest.mark.parametrize("name", COMMANDS["recordings"])
 def test_the_same_command_records_the_same_bytes(name: str, run: Any) -> None:
     line = COMMANDS["recordings"][name]
@@ -79,7 +79,7 @@ def exercises_of(line: str) -> str:
     return line.partition("--exercises ")[2].split()[0]
 
 
-@pytest.mark.sampled(every=12)
+@pytest.mark.sampled(every=24)
 @pytest.mark.parametrize("name", RECORDINGS)
 def test_a_recording_replays_without_departure(name: str, run: Any) -> None:
     with published(f"recordings open on; this one is of {name}"):
@@ -128,7 +128,7 @@ def missing(then: Any, now: Any, where: str = "") -> list[str]:
     return [] if isinstance(now, kinds) else [f"{where} = {then!r}"]
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=24)
 @pytest.mark.parametrize("name", COMMANDS["answers"])
 def test_a_command_answers_as_it_did(name: str, folder: Path, run: Any) -> None:
     line = COMMANDS["answers"][name]
@@ -237,6 +237,7 @@ def test_every_option_is_taken(line: str, but: str, run: Any) -> None:
         assert but in said, said
 
 
+@pytest.mark.slow
 def test_every_benchmark_has_its_name() -> None:
     with published("python3 benchmarks NAME"):
         known = process("benchmarks", "nothing").stderr

@@ -62,6 +62,7 @@ def test_a_name_that_never_existed_is_still_an_error():
         scheduler.Alarm  # noqa: B018
 
 
+@pytest.mark.slow
 def test_every_former_module_can_be_imported():
     pytest.importorskip("PyQt6.QtWidgets")
     for name in read_successors():
@@ -109,6 +110,7 @@ atexit.register(lambda: print(*map(os.path.basename, filter(is_table, files))))
 """
 
 
+@pytest.mark.slow
 def test_an_ordinary_run_reads_no_table_of_modules_or_names():
     command = "'--lecture 0 --algorithm PingPong --type async --devices 3'.split()"
     code = f"sys.argv[1:] = {command}; from emulators.__main__ import main; main()"
@@ -120,6 +122,7 @@ def test_a_former_name_reads_the_table_of_names():
     assert "names.txt" in run_python(LIST_TABLES + code).split()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "leftovers",
     [["trace/__pycache__/statistics.pyc"], ["trace/__init__.py", "trace/statistics.py"]],

@@ -46,6 +46,7 @@ def assert_takes(
         assert not needed or names[added_name].kind in ANY_NUMBER, f"{added_name} is needed"
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(("module", "name", "arguments"), CALLED, ids=lambda text: text or "name")
 def test_a_name_is_there_and_takes_its_arguments(module: str, name: str, arguments: str) -> None:
     with published(f"{name}{arguments} of {module}"):

@@ -98,6 +98,7 @@ def test_the_next_command_knows_nothing_of_the_course():
     assert refusal(*LARGEST).startswith("there is no lecture 42; choose from 0, 1, 2")
 
 
+@pytest.mark.slow
 def test_the_current_folder_is_the_course():
     script = f"import os, runpy, sys; os.chdir({str(COURSE)!r}); sys.path[0] = {str(ROOT)!r}; "
     done = process("-c", f"{script}runpy.run_module('emulators', run_name='__main__')", "--list")
@@ -206,11 +207,13 @@ def test_a_recording_names_its_course_and_loads_nothing_by_itself(tmp_path):
 # -- grading
 
 
+@pytest.mark.slow
 def test_its_solution_gets_all_points_and_its_template_none():
     assert "3 of 3 points" in in_course("grade", "--lecture", 42, *SOLVED, "--seeds", 2).out
     assert "0 of 3 points" in in_course("grade", "--lecture", 42, "--seeds", 2).out
 
 
+@pytest.mark.slow
 def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "mine.py").write_text(WRONG)
@@ -220,6 +223,7 @@ def test_the_command_below_a_failed_case_plays_the_run(tmp_path, monkeypatch):
     assert "largest_known is violated" in replayed.out
 
 
+@pytest.mark.slow
 def test_the_mistakes_of_a_new_lecture_fail_with_a_recording(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert in_course("new", "--lecture", 45, "Largest", course=tmp_path).status == 0

@@ -105,6 +105,7 @@ def is_withdrawn(module, name):
     return not {name, name.partition(".")[0], WHOLE_MODULE}.isdisjoint(WITHDRAWN.get(module, ()))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("commit", RECORDS)
 def test_every_name_that_a_release_offers_is_there_and_takes_its_arguments(commit):
     pytest.importorskip("PyQt6.QtWidgets")
@@ -124,6 +125,7 @@ def test_every_module_of_a_release_is_in_its_place_or_has_a_former_name(commit):
                 import_module(module)
 
 
+@pytest.mark.slow
 def test_every_name_of_the_complete_record_is_there_unless_it_is_withdrawn():
     pytest.importorskip("PyQt6.QtWidgets")
     assert_unchanged(

@@ -44,6 +44,7 @@ def has_part(module, part):
     return not member or is_private or member in dir(getattr(module, owner))
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", EDITIONS)
 def test_every_name_of_a_released_template_can_be_imported(name):
     module = Loader().load(name.removesuffix(".py"))
@@ -52,6 +53,7 @@ def test_every_name_of_a_released_template_can_be_imported(name):
         assert sorted(part for part in offered if not has_part(module, part)) == []
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("lecture", LECTURES, ids=lambda lecture: lecture.file)
 def test_a_clean_merge_keeps_the_imports_that_appended_work_may_use(lecture):
     """The first update is run by the student's own, earlier release, which does not check names."""

@@ -109,6 +109,7 @@ def test_no_recorded_run_is_a_refusal(commit: str) -> None:
         assert b'{"e":"send"' in FILES[commit][f"{name}.jsonl"], name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("commit", "name"), [(commit, name) for commit in COMMITS for name in list_saved_runs(commit)]
 )

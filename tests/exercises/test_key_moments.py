@@ -44,6 +44,7 @@ def edited(config, folder, old, new):
     return RunConfig(config.lecture, config.algorithm, config.type, config.devices, 1, folder)
 
 
+@pytest.mark.slow
 def test_the_token_says_why_it_overtakes_an_earlier_request():
     requests = ("request 3 enter", 1, "request 2 enter", "request 1 enter", 20)
     assert key_moments(solved(4, "SuzukiKasami", "sync", 4), *requests) == [
@@ -88,6 +89,7 @@ def test_an_acceptor_that_breaks_its_promise_is_not_said_to_reject(tmp_path):
     assert not any("rejects Accept" in sentence for sentence in key_moments(config, *DUEL))
 
 
+@pytest.mark.slow
 def test_bully_names_each_leader_and_the_one_that_gives_way():
     actions = ("request 0 elect", 40, "crash 3", "request 1 elect", 40, "restart 3", 40)
     assert key_moments(solved(7, "Bully", "sync", 4), *actions) == [
@@ -101,6 +103,7 @@ def test_bully_names_each_leader_and_the_one_that_gives_way():
 CHORD = solved(11, "ChordNetwork", "sync", 8)
 
 
+@pytest.mark.slow
 def test_a_lookup_says_why_it_takes_each_hop():
     assert key_moments(CHORD, "request 0 get 42", 10) == [
         "Node 8 passes key 42 to node 28, its last finger before 42",
@@ -186,6 +189,7 @@ SET = solved(20, "SharedSet", "async", 3)
 CONFLICT = ("request 0 add tea", 12, "isolate 0", "request 0 remove tea", "request 1 add tea", 4)
 
 
+@pytest.mark.slow
 def test_an_add_wins_over_a_concurrent_remove():
     assert key_moments(SET, *CONFLICT, "heal", 12)[1:] == [
         "Device 0 removes tea, which no other replica knows yet",
@@ -196,6 +200,7 @@ def test_an_add_wins_over_a_concurrent_remove():
     ]
 
 
+@pytest.mark.slow
 def test_a_set_in_which_the_remove_wins_is_not_said_to_keep_the_add(tmp_path):
     config = edited(SET, tmp_path, "(element, (self.index, self.adds))", "(element, (0, 0))")
     moments = key_moments(config, *CONFLICT, "heal", 12)
@@ -211,6 +216,7 @@ def test_paxos_suggests_the_value_that_a_device_prefers():
     assert roles == [f"prefers {request.values[0]}" for request in step.requests]
 
 
+@pytest.mark.slow
 def test_a_message_whose_label_is_only_a_value_is_named_by_its_class(tmp_path):
     source = (PROJECT_ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
     numbered = source.replace("self._type = message_type", "self._type = 0")
@@ -222,6 +228,7 @@ def test_a_message_whose_label_is_only_a_value_is_named_by_its_class(tmp_path):
         assert next(row.text for row in lookahead.rows if row.kind == "send") == "Mutex 0"
 
 
+@pytest.mark.slow
 def test_the_step_of_a_violation_shows_no_key_moment(tmp_path):
     source = (PROJECT_ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
     careless = source.replace("if self._state == State.HELD or (", "if (")

@@ -39,6 +39,7 @@ def test_a_multicast_is_named_by_its_content(algorithm, pattern):
     assert re.fullmatch(pattern, labels[0])
 
 
+@pytest.mark.slow
 def test_a_chain_is_named_by_the_hash_of_its_last_block():
     step, labels = watch(10, "BlockchainNetwork", 4, 60)
     names = {label.split()[-1] for label in labels if "ending in" in label}

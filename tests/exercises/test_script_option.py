@@ -61,6 +61,7 @@ def test_a_script_that_cannot_be_run_is_refused(script, tmp_path):
     assert "line 1 is not UTF-8: save the file" in no_text
 
 
+@pytest.mark.slow
 def test_the_command_bank_runs_a_script_with_finished_nodes(script):
     answer = command("bank", script(f"{SCRIPT}BeginSnapshot 1\nReceiveAll\n"), "--check", "all")
     assert (answer.status, answer.err) == (0, "")
@@ -68,6 +69,7 @@ def test_the_command_bank_runs_a_script_with_finished_nodes(script):
     assert "Snapshot 1, begun by node 1: complete, but not collected" in answer.out
 
 
+@pytest.mark.slow
 def test_without_a_script_the_finished_nodes_send_money_as_they_like():
     answer = command("bank", "--type", "async", "--devices", 6, "--seed", 1, "--set", "FIFO=False")
     assert answer.status == 0

@@ -64,6 +64,7 @@ def test_ruff_finds_nothing():
     run_tool("ruff", "check", "--quiet", *SOLVED)
 
 
+@pytest.mark.slow
 def test_every_file_is_formatted():
     need_rust("ruff")
     run_tool("ruff", "format", "--check", "--quiet", "--diff", *SOLVED)
@@ -129,6 +130,7 @@ def test_an_import_by_a_string_is_found(source):
     assert hidden_imports(source, layer_of("simulation")) == [1]
 
 
+@pytest.mark.slow
 def test_the_engine_names_no_lecture():
     """Neither a number, nor a file, nor a class that a lecture declares stands in its code."""
     names = {name for lecture in BUILTIN_COURSE.values() for name in lecture.algorithms}
@@ -148,6 +150,7 @@ def test_the_engine_names_no_lecture():
     assert not found, "\n".join(found)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "reading",
     [
@@ -163,6 +166,7 @@ def test_only_inspection_reads_a_programs(reading):
     assert found == [], "use emulators/inspection/"
 
 
+@pytest.mark.slow
 def test_no_modules_import_each_other_in_a_circle():
     import grimp
 
@@ -171,6 +175,7 @@ def test_no_modules_import_each_other_in_a_circle():
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
+@pytest.mark.slow
 def test_no_two_paths_differ_in_case_only():
     paths = {Path(name) for name in project_files()}
     paths |= {parent for path in paths for parent in path.parents}
@@ -178,6 +183,7 @@ def test_no_two_paths_differ_in_case_only():
     assert [path for path, count in folded.items() if count > 1] == []
 
 
+@pytest.mark.slow
 def test_no_text_names_a_path_of_one_machine():
     found = []
     for name in project_files():

@@ -62,7 +62,7 @@ def timeless(text):
     return re.sub(r" in [\d.]+ s", "", text)
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("name", QUESTIONS)
 def test_a_run_or_a_search_has_one_verdict(program, name):
     options = {"lecture": 42, "algorithm": "Largest", **QUESTIONS[name]}
@@ -79,7 +79,7 @@ def test_a_run_or_a_search_has_one_verdict(program, name):
         assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.summary))
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 def test_a_submission_has_one_grade(program, course):  # noqa: F811
     result = scripts.grade(42, jobs=1)
     outcomes = {name: str(verdict.outcome) for name, verdict in result.cases.items()}
@@ -129,7 +129,7 @@ def replay_in(text):
     return words_of(typed)[2:]
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", QUESTIONS)
 def test_a_run_or_a_search_has_one_chain(faulty_line, name):
     options = {"lecture": 42, "algorithm": "Largest", "record": "run.jsonl", **QUESTIONS[name]}

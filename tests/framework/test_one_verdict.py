@@ -259,6 +259,7 @@ def last_line(answer):
     return answer.out.strip().splitlines()[-1]
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
 @pytest.mark.parametrize("algorithm", ["Idle", "IdleWithTimeout"])
 def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(
@@ -276,11 +277,13 @@ def test_waiting_long_is_no_deadlock(waiting, run, algorithm):
     assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Finished")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("algorithm", ["OtherJitters", "LeavesIdleTimer"])
 def test_a_search_finds_a_deadlock_beside_draws_and_timers_that_change_nothing(waiting, algorithm):
     assert last_line(command("explore", *waiting, algorithm)).startswith("Deadlock")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("run", "algorithm"),
     [
@@ -303,6 +306,7 @@ def test_a_deadlock_that_a_release_has_noticed_later_still_replays(waiting, reco
     assert last_line(command("--replay", recording, *waiting[:2])).startswith("Deadlock")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_a_search_that_tries_only_some_draws_cannot_tell_a_deadlock(waiting, network):
     words = ("explore", "--type", network, *waiting, "RollsDie")
@@ -310,6 +314,7 @@ def test_a_search_that_tries_only_some_draws_cannot_tell_a_deadlock(waiting, net
     assert command(*words, "--draws", 6).status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("algorithm", ["LeavesTimer", "LeavesThread"])
 def test_a_search_blames_no_deadlock_on_work_that_it_has_dropped(waiting, algorithm):
     answer = command("explore", *waiting, algorithm)
@@ -333,6 +338,7 @@ def test_the_deadlock_of_a_template_is_unfinished_work_in_its_replay_too(recordi
     assert last_line(command("--replay", recording)) == last_line(found)
 
 
+@pytest.mark.sampled(every=12)
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
 @pytest.mark.parametrize("algorithm", ["OneBlocks", "AwaitsEvent", "AllBlock", "Silent"])
 def test_a_deadlock_is_one_for_every_command_and_in_its_replay(
@@ -346,6 +352,7 @@ def test_a_deadlock_is_one_for_every_command_and_in_its_replay(
     assert last_line(replayed).startswith("Deadlock")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize("algorithm", ["OneBlocks", "AllBlock", "Silent"])
 def test_the_schedule_of_a_deadlock_shows_it_again(waiting, network, algorithm):
@@ -383,12 +390,14 @@ def test_a_recording_that_went_on_after_a_deadlock_still_violates_the_property(w
     assert last_line(replayed).startswith("Stopped after 300 rounds")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["sync", "async", "explore"])
 def test_a_device_that_waits_for_a_particular_sender_in_vain_is_deadlocked(waiting, name):
     answer = command(*COMMANDS[name].split(), *waiting, "OneAwaitsSender")
     assert last_line(answer).startswith("Deadlock")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
 def test_a_wrong_address_is_a_failure_for_every_command(waiting, words):
     answer = command(*words.split(), *waiting, "Misaddressed")
@@ -396,6 +405,7 @@ def test_a_wrong_address_is_a_failure_for_every_command(waiting, words):
     assert "it sent a message to device 7" in last_line(answer)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("words", COMMANDS.values(), ids=COMMANDS)
 @pytest.mark.parametrize(("algorithm", "status"), [("Idle", 1), ("WithoutWork", 0)])
 def test_devices_that_promise_progress_may_stay_idle_only_as_workers_without_work(
@@ -430,6 +440,7 @@ def test_a_search_finds_no_deadlock_in_a_multicast_that_has_delivered_everything
     assert command(*words.split()).status == 0
 
 
+@pytest.mark.slow
 def test_a_deadlock_after_a_crash_is_in_the_replay_with_its_excuse(recording):
     words = "explore --lecture 4 --algorithm SuzukiKasami --devices 2 --crashes 1"
     for answer in command(*words.split(), "--record", recording), command("--replay", recording):

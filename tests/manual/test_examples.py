@@ -30,6 +30,7 @@ SOLUTION = ROOT / "tests/solutions/exercise1.py"
 slow = pytest.mark.slow
 
 
+@slow
 def test_the_readme_shows_the_real_report(instructor):
     instructor.follow("README.md")
 
@@ -46,6 +47,7 @@ def test_a_page_for_instructors_works_in_the_project(page, instructor):
     instructor.follow(page)
 
 
+@slow
 @pytest.mark.parametrize(
     "block",
     [block for page in PAGES if "/api/" in page for block in blocks_of(page, "py")],
@@ -77,6 +79,7 @@ def test_an_example_in_a_docstring_runs(block):
     assert emulator.all_terminated, emulator.failures
 
 
+@slow
 def test_a_page_that_shows_other_output_fails(instructor, monkeypatch):
     text = "```python\nprint(1)\n```\n\n```text\n2\n```\n"
     monkeypatch.setattr("tests.manual.pages.text_of", lambda page: text)

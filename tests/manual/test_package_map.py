@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from docs.tools import package_map
 from tests.framework.command_line import ROOT
 from tests.windows_lacks import need_rust
@@ -25,6 +27,7 @@ def test_every_package_is_on_the_map():
     assert {file.parent.name for file in ROOT.glob("emulators/*/__init__.py")} == set(ROW_OF)
 
 
+@pytest.mark.slow
 def test_no_package_imports_from_a_group_above_it():
     need_rust("grimp")
     import grimp

@@ -116,6 +116,7 @@ def test_the_commands_in_the_texts_can_be_pasted():
     assert hazards_by_command([command.replace("$number", "42") for command in commands]) == {}
 
 
+@pytest.mark.slow
 def test_the_commands_in_docstrings_can_be_pasted():
     files = [file for pattern in SOURCES for file in ROOT.glob(pattern)]
     source = "\n".join(file.read_text("utf-8") for file in files)

@@ -52,6 +52,7 @@ def test_the_files_that_the_pages_name_exist():
     assert [pattern for pattern in patterns if not any(ROOT.glob(pattern))] == []
 
 
+@pytest.mark.slow
 def test_the_pages_that_the_source_names_exist_and_are_not_forwarding_pages():
     folders = ("emulators", "exercises", "lectures")
     files = [

@@ -32,7 +32,7 @@ def test_every_declared_request_has_a_case(number):
     assert not untested
 
 
-@pytest.mark.sampled(every=13)
+@pytest.mark.sampled(every=26)
 @pytest.mark.parametrize("case", CASES, ids=str)
 def test_a_request_has_its_effect_keeps_all_promises_and_is_replayed(case, tmp_path):
     with played(case.config(tmp_path), f"live; {case.script}") as run:

@@ -21,7 +21,7 @@ def full_disk():
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no limit on the size of files")
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
@@ -91,7 +91,7 @@ def test_a_folder_for_recordings_that_cannot_be_made_changes_no_verdict(tmp_path
     assert command("grade", "--lecture", 4, *options).status == 0
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("ending", [subprocess.Popen.terminate, subprocess.Popen.kill])
 def test_a_killed_run_leaves_no_temporary_folder(tmp_path, ending):
     (temporary := tmp_path / "temporary").mkdir()

@@ -41,6 +41,7 @@ def installed(tmp_path):
     return home, typed
 
 
+@pytest.mark.slow
 def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installed):
     home, typed = installed
     (home / "exercises" / "drafts").mkdir(parents=True)
@@ -75,6 +76,7 @@ def test_a_text_links_to_a_copy_of_provided_code_but_in_a_handout_to_the_module(
     assert f"](../../lectures/{module})" in text
 
 
+@pytest.mark.slow
 def test_new_copies_every_module_that_a_template_names_and_says_where(installed):
     home, typed = installed
     assert "docs/lectures/provided" in typed("new")
@@ -85,6 +87,7 @@ def test_new_copies_every_module_that_a_template_names_and_says_where(installed)
             assert (home / "docs/lectures/provided" / path).exists(), template.name
 
 
+@pytest.mark.slow
 def test_new_adds_settings_for_ruff_unless_the_student_has_some(installed):
     home, typed = installed
     typed("new", "plain")

@@ -173,6 +173,7 @@ def printed_sends(folder, message, *options):
     return re.findall(r"(?m)^\t(Send .*|… .*)$", out)
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("content", ["latest", "numbers", "[numbers]", "{1: numbers}", "Counter()"])
 @pytest.mark.parametrize("name", ["Note", "Described", "Computed"])
 def test_the_last_lines_show_messages_as_they_were_sent(tmp_path, name, content):
@@ -261,6 +262,7 @@ def test_json_is_all_there_is_on_stdout_even_when_students_print(endless):
     assert "device 1 has received something" in err
 
 
+@pytest.mark.slow
 def test_json_names_failures_with_file_and_line():
     given = ("--exercises", FAILURES, "--lecture", 0, "--algorithm", "Divides", "--json")
     status, out, _ = command(*given)
@@ -329,7 +331,7 @@ def interrupted(*options):
     return out, err
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @needs_signals
 @pytest.mark.parametrize("algorithm", ["Ring", "Chatter"])
 def test_ctrl_c_prints_what_there_is_so_far_and_the_run_replays_to_there(

@@ -72,6 +72,7 @@ def test_a_counterexample_replays_and_says_where_the_search_took_over(walk):
     assert (before.count("\tSend"), after.count("\tReceive")) == (2, 2)
 
 
+@pytest.mark.slow
 def test_the_printed_command_repeats_the_order(walk):
     walk(FAILS, "goto 2", "save run.jsonl")
     lines = command("explore", *REPLAY).out.splitlines()
@@ -162,6 +163,7 @@ def test_a_violation_before_the_step_is_still_reported(walk):
     assert "device 1 has heard 'b'" in out.splitlines()[-1]
 
 
+@pytest.mark.slow
 def test_stress_keeps_the_schedule_of_a_counterexample(walk):
     walk(FAILS, "goto 2", "explore", "goto 99", "save run.jsonl")
     status, out, _ = command("stress", *REPLAY, "--record", "short.jsonl")
@@ -175,6 +177,7 @@ def test_stress_does_not_deny_a_failure_that_only_the_search_can_check(walk):
     assert (status, "That run fails, but cannot be shrunk" in out) == (3, True)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("intact", "damaged"),
     [

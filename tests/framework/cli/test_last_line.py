@@ -74,6 +74,7 @@ def test_a_run_with_nothing_to_check_ends_green_but_has_not_passed():
     assert (result.passed, result.failed, result.status) == (False, False, 0)
 
 
+@pytest.mark.slow
 def test_a_correct_run_counts_its_properties_and_lists_them_on_request():
     bank = (*SOLVED, "--lecture", 13, "--algorithm", "Bank", "--seed", 1, "--quiet")
     assert last(*bank) == last(*bank, "--show-all") == (0, "Finished: all 8 properties hold.")

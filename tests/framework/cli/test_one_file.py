@@ -77,7 +77,7 @@ def test_a_mistake_is_one_line(arguments, words):
     assert words in refusal(*arguments)
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(("source", "algorithm"), [("demo", "PingPong"), ("exercise18", "Naive")])
 def test_it_may_lie_beside_the_framework_and_the_lectures(source, algorithm, tmp_path):
     for folder in ("emulators", "lectures"):

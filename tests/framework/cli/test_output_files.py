@@ -66,6 +66,7 @@ def test_an_output_does_not_replace_a_file_of_another_kind(arguments):
     assert notes.read_text() == "important"
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("arguments", REPORTS)
 def test_a_report_replaces_an_earlier_one_whatever_its_suffix(arguments):
     Path("report.txt").touch()
@@ -93,11 +94,13 @@ def test_an_output_does_not_replace_an_input(recording):
     assert "named twice" in refusal("export", file, "--to", file.absolute())
 
 
+@pytest.mark.slow
 def test_stress_shrinks_a_recording_in_place():
     command("stress", *PING, "--faults", "loss", "--jobs", 1, "--record", "run.jsonl")
     assert command("stress", "--replay", "run.jsonl", "--record", "run.jsonl").status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "source",
     [

@@ -37,6 +37,7 @@ def replay_command(folder, source, *options):
     return words_of(typed)[2:]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("search", ["stress", "explore"])
 def test_a_replay_takes_its_checks_from_the_recording(tmp_path, search):
     arguments = replay_command(tmp_path, OFFERS, search, "--check", "message_budget=2")
@@ -46,6 +47,7 @@ def test_a_replay_takes_its_checks_from_the_recording(tmp_path, search):
     assert command(*arguments, "--check", "none").status == 0
 
 
+@pytest.mark.slow
 def test_a_property_from_a_file_stays_in_the_command(tmp_path):
     file = tmp_path / "safety.py"
     file.write_text("def cheap(devices):\n    return devices[2]._best['apples'] < 6\n", "utf-8")

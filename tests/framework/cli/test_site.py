@@ -40,6 +40,7 @@ def test_a_course_json_of_the_users_does_not_make_a_folder_a_site(tmp_path, caps
     assert "contains other files" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_without_npm_one_line_says_what_is_missing(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(shutil, "which", lambda name: None)
     assert main(["site", str(tmp_path / "new"), "--lectures", "0"]) == 2
@@ -59,6 +60,7 @@ def written(tmp_path, monkeypatch):
     return write
 
 
+@pytest.mark.slow
 def test_the_site_of_one_lecture_has_that_lecture_and_its_template(written):
     files = written("--lectures", 0)
     course = json.loads(files["course.json"])
@@ -66,6 +68,7 @@ def test_the_site_of_one_lecture_has_that_lecture_and_its_template(written):
     assert "exercises/demo.py" in files
 
 
+@pytest.mark.slow
 def test_a_site_keeps_a_copy_of_its_own_templates_to_recognize_provided_code(written):
     files = written("--lectures", 0)
     templates = decode_manifest(files[TEMPLATE_MANIFEST], TEMPLATE_MANIFEST, remedy="").files

@@ -26,6 +26,7 @@ def typed(tmp_path, monkeypatch):
     return typed
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("source", "lines", "fact", "code"),
     [

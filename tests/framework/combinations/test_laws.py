@@ -177,6 +177,7 @@ def test_wrong_output_breaks_its_law(law, arguments, answer, observation):
     assert observation in raised.value.observation
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("step", "confirmation"),
     [

@@ -233,6 +233,7 @@ def in_a_script(tmp_path, before, found):
     return runpy.run_path(str(file), run_name="script")["result"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS_TO_WRITE)
 def test_the_copy_of_a_class_does_what_the_class_does(way, tmp_path):
     assert in_a_script(tmp_path, *WAYS_TO_WRITE[way]).devices[0].found == 7

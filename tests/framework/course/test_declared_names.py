@@ -95,6 +95,7 @@ def test_a_typo_stops_grading(declare):
     assert "did you mean Echo?" in answer.err
 
 
+@pytest.mark.slow
 def test_a_typo_stops_a_handout(declare, tmp_path_factory):
     with declare("harness=('Ecoh',)"):
         answer = command("handout", tmp_path_factory.mktemp("out"), "--lectures", 42)

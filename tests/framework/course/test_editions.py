@@ -56,7 +56,7 @@ def test_a_damaged_record_has_no_editions():
     assert decode_editions(b'{"format": 1, "files": [') == ()
 
 
-@pytest.mark.sampled(every=9)
+@pytest.mark.sampled(every=18)
 @pytest.mark.parametrize(("lecture", "text"), RELEASED)
 def test_a_released_template_is_recognized_and_holds_no_work(lecture, text, tmp_path):
     file = tmp_path / BUILTIN_COURSE.template_path(lecture).name

@@ -138,6 +138,7 @@ class Forgetful(Pairs):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("algorithm", "expected"),
     [

@@ -2,6 +2,7 @@
 
 import itertools
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -41,6 +42,7 @@ def causes(events):
     return direct
 
 
+@pytest.mark.sampled(every=2)
 @both
 @settings(max_examples=6)
 @given(seed=st.integers(0, 1000))

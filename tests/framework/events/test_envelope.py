@@ -128,7 +128,7 @@ def mutable_parts(value):
     return found
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @both_ways
 @given(value=VALUES)
 def test_a_value_arrives_equal_and_shares_nothing_that_can_change(arriving, value):

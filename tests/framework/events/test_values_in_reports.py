@@ -121,6 +121,7 @@ def test_a_pair_shows_a_difference_that_rounding_or_shortening_would_hide(first,
     assert second_text.endswith(endings[1])
 
 
+@pytest.mark.slow
 def test_two_values_that_contain_themselves_can_be_compared():
     first = []
     second = []

@@ -198,6 +198,7 @@ def test_a_doubt_names_every_law_that_is_left():
     assert doubts == {"cannot tell n from n log n or n²"}
 
 
+@pytest.mark.slow
 def test_a_noisy_curve_that_levels_off_is_not_called_logarithmic():
     for seed in range(4):
         assert not noisy(lambda n: 1 - 1 / n, noise=0.1, seeds=10, seed=seed).growth

@@ -147,6 +147,7 @@ def test_measures_and_constants_keep_clear_of_the_other_columns(tmp_path):
     assert [line[name] for name in names] == ["0", "15", "3", "6", "2", "7"]
 
 
+@pytest.mark.slow
 @given(st.sets(st.text("ab", max_size=12), max_size=6))
 def test_different_values_have_different_short_labels(names):
     labels = shorten_labels(list(names), 6)

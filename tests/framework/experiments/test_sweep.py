@@ -51,6 +51,7 @@ def test_seeds_count_from_the_given_one_and_numbers_of_all_devices_are_summed():
         assert first[measure]["sd"] == 0 < both[measure]["sd"]
 
 
+@pytest.mark.slow
 def test_failed_runs_and_what_is_not_implemented_are_told_once():
     what = ("--exercises", FAILURES, "--lecture", 0, "--algorithm", "ForgetsRun")
     answer = sweep(*what)
@@ -62,7 +63,7 @@ def test_failed_runs_and_what_is_not_implemented_are_told_once():
     assert all(line.startswith("Not implemented yet: ReliableSanders") for line in lines)
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("option", "typed", "values"),
     [
@@ -99,6 +100,7 @@ def test_a_constant_takes_lists_and_a_number_takes_ranges(typed, values, program
     assert [row["settings"][typed.partition("=")[0]] for row in found] == values
 
 
+@pytest.mark.slow
 def test_algorithms_of_two_lectures_are_compared():
     words = ("--lecture", "4,16", "--algorithm", "TokenRing,Sanders", "--max-rounds", 5)
     found = [row["options"] for row in tree(*words, "--seeds", 1)["rows"]]

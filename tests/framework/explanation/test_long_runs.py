@@ -57,6 +57,7 @@ def ping_pong(folder, turn="pass", end="pass", **options):
     return config_of(folder, text, **{"type": "async", "max_time": 1e6, **options})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("when", [3, 300])
 @pytest.mark.parametrize("timing", ["async", "sync"])
 def test_an_old_write_is_found_from_a_late_assertion(tmp_path, when, timing):
@@ -67,6 +68,7 @@ def test_an_old_write_is_found_from_a_late_assertion(tmp_path, when, timing):
     assert not why.notes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["self.x", "local"])
 def test_a_rare_update_is_found_behind_many_usual_ones(tmp_path, name):
     turn = f"{name} += 1\nif turn == 200:\n    {name} -= 3"
@@ -74,12 +76,14 @@ def test_a_rare_update_is_found_behind_many_usual_ones(tmp_path, name):
     assert "= 198" in line_with(why, "-= 3").values
 
 
+@pytest.mark.slow
 def test_the_write_of_the_item_that_is_read_is_found(tmp_path):
     turn = "self.table[turn] = turn - 250"
     why = explain(ping_pong(tmp_path, turn, "assert self.table[250]"), FAILURE)
     assert "table[250] = 0" in values_of(why, "turn - 250")[0]
 
 
+@pytest.mark.slow
 def test_a_statement_that_writes_after_it_has_waited_keeps_its_value(tmp_path):
     turn = """if turn == 300:
     self.medium.send(Note(self.index, 1 - self.index, -1))
@@ -94,6 +98,7 @@ def test_a_failure_in_the_middle_of_a_run_is_traced_there(tmp_path):
     assert "turn = 400" in values_of(why, "assert")[-1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["self.x", "local"])
 def test_a_write_is_not_shown_if_a_gap_has_replaced_it(tmp_path, monkeypatch, name):
     monkeypatch.setattr(planning, "_OPTIONAL_TICKS_BUDGET", 0)
@@ -103,24 +108,28 @@ def test_a_write_is_not_shown_if_a_gap_has_replaced_it(tmp_path, monkeypatch, na
     assert not [line for line in why.lines if f"{name.removeprefix('self.')} = 5" in line.values]
 
 
+@pytest.mark.slow
 def test_the_turns_of_a_loop_are_not_counted_across_a_gap(tmp_path):
     why = explain(ping_pong(tmp_path, end="assert turn == 0"), FAILURE)
     assert not [line for line in why.lines if "ran " in line.values]
     assert not [step for step in why.steps if "starts" in step.text and step.step > 2]
 
 
+@pytest.mark.slow
 def test_a_long_computation_is_followed_to_its_end(tmp_path):
     end = "for number in range(5000):\n    self.x += 1\nassert self.x < 0"
     why = explain(ping_pong(tmp_path, end=end), FAILURE)
     assert "x = 5000, was 4999" in line_with(why, "self.x += 1").values
 
 
+@pytest.mark.slow
 def test_large_comprehensions_do_not_crowd_out_the_cause(tmp_path):
     turn = "odd = [n for n in range(300) if n % 2]\nif turn == 300:\n    self.x = len(odd)"
     why = explain(ping_pong(tmp_path, turn, "assert self.x == 0"), FAILURE)
     assert "x = 150, was 0" in line_with(why, "len(odd)").values
 
 
+@pytest.mark.slow
 def test_the_message_that_a_violation_names_is_traced(tmp_path):
     def violation(trace, result):
         sends = [event for event in trace if event.kind == "send"]
@@ -144,6 +153,7 @@ class Node(Device):
 """
 
 
+@pytest.mark.slow
 def test_a_late_deadlock_says_where_each_device_waits(tmp_path):
     why = explain(config_of(tmp_path, RELAY, devices=4, type="async"), DEADLOCK)
     [line] = {line.line for line in why.lines if "wait_for_message" in line.code}
@@ -152,6 +162,7 @@ def test_a_late_deadlock_says_where_each_device_waits(tmp_path):
     assert "receives Note(number=900)" in " ".join(step.text for step in why.steps)
 
 
+@pytest.mark.slow
 def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypatch):
     monkeypatch.setattr(planning, "_OPTIONAL_TICKS_BUDGET", 0)
     stuck = replace(DEADLOCK, about=(about.device(2),))
@@ -159,6 +170,7 @@ def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypat
     assert "The last message sent to it, Note from device 1, was received." in why.steps[-1].text
 
 
+@pytest.mark.slow
 def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
     turn = "if turn == 300:\n    self.x = 1"
     config = ping_pong(tmp_path, turn, "while self.x:\n    local += 1")
@@ -167,6 +179,7 @@ def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
     assert "is busy" in why.steps[-1].text
 
 
+@pytest.mark.slow
 def test_an_answer_says_so_if_a_long_loop_hides_the_rest_of_the_run(tmp_path, monkeypatch):
     monkeypatch.setattr(survey, "MAX_TICKS_WITHOUT_WAIT", 2_000)
     end = "for number in range(5000):\n    local += 1\nself.x = 7"
@@ -174,6 +187,7 @@ def test_an_answer_says_so_if_a_long_loop_hides_the_rest_of_the_run(tmp_path, mo
     assert why.notes[-1].endswith("is left out: a long loop begins there.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("steps_before", "is_warned"), [(0, True), (1, False)])
 def test_the_warning_about_a_long_loop_begins_with_its_step(
     tmp_path, monkeypatch, steps_before, is_warned
@@ -192,6 +206,7 @@ def test_a_run_that_is_too_long_even_for_a_survey_says_so(tmp_path, monkeypatch)
     assert "statements before it gets there" in why.problem
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [900, 2_000, None])
 @pytest.mark.parametrize(
     "subject",
@@ -217,6 +232,7 @@ def test_a_late_question_has_the_same_answer_as_with_a_whole_trace(
     assert (sparse.sentence, sparse.step, sparse.steps) == (whole.sentence, whole.step, whole.steps)
 
 
+@pytest.mark.slow
 def test_a_value_that_a_restart_in_the_middle_has_lost_is_traced_to_it(tmp_path):
     text = """
     import time

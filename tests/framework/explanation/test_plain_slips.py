@@ -60,6 +60,7 @@ def run_plainly(folder, **options):
     return run(lecture=0, algorithm="PingPong", exercises=folder, devices=2, seed=1, **options)
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("code", "slip"),
     [
@@ -88,6 +89,7 @@ def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
     assert slip in first_row
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     "code",
     [

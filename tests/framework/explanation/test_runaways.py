@@ -62,6 +62,7 @@ def explain_loop(folder, code, function, turns=10, in_constructor=False):
     return explain(config, Violation("no_failure", "", failure.problem, (event,)))
 
 
+@pytest.mark.slow
 def test_a_long_loop_before_an_endless_one_does_not_get_the_blame(tmp_path, traced):
     why = explain_loop(tmp_path, "while tries", "work", turns=100_000)
     assert line_with(why, "while tries").values.endswith("> 0 is True")
@@ -79,6 +80,7 @@ def test_a_loop_in_a_constructor_is_shown(tmp_path):
     assert line_with(why, "while tries")
 
 
+@pytest.mark.slow
 def test_a_flood_is_shown_after_it_has_settled(tmp_path, traced):
     text = """
     class Node(Device):

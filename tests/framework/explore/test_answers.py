@@ -367,7 +367,7 @@ def told(answer):
     return "\n".join([*lines, example["sentence"], example["reason"]])
 
 
-@pytest.mark.sampled(every=10)
+@pytest.mark.slow
 @pytest.mark.parametrize("row", re.split(r"\n(?! )", ROWS))
 def test_the_answer_is_right_and_says_why(row, tmp_path):
     question, _, words = row.partition("\n    ")

@@ -91,6 +91,7 @@ def test_a_worker_enters_as_often_as_in_the_runs(bounds, faults, tmp_path):
     subject.check(depth=3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", [LOSS, DUPLICATE], ids=str)
 def test_a_message_to_oneself_can_be_lost_or_duplicated(faults, tmp_path):
     plans = [["wait", "receive", "send to itself", "listen", "receive"], []]
@@ -129,6 +130,7 @@ class Relayed(Property):
 """
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("strategy", ["bfs", "dfs"])
 @pytest.mark.parametrize("fifo", [False, True])
 @pytest.mark.parametrize("texts", [("hello", 0), (0, 0), ("hello", "hello")], ids=str)
@@ -141,6 +143,7 @@ def test_a_goal_is_reached_exactly_if_some_run_reaches_it(texts, fifo, strategy,
     assert answer.verdict == (REACHED if is_reachable else HOLDS)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("strategy", ["random", "pct"])
 def test_random_walks_see_only_what_some_run_shows(strategy, tmp_path):
     subject = Subject(tmp_path, [["send", "draw", "send"], ["receive", "show", "listen"]], LOSS)
@@ -178,6 +181,7 @@ def test_a_message_from_before_the_stages_can_be_repeated_after_them(stages, tmp
     assert "comes again" in answer.counterexample.violation.reason
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("plans", "faults", "options"),
     [
@@ -262,6 +266,7 @@ else:
 """
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("faults", [NONE, LOSS, DUPLICATE], ids=str)
 @pytest.mark.parametrize("depth", [None, 2, 3, 4])
 def test_symmetry_changes_no_verdict(faults, depth, tmp_path):

@@ -48,6 +48,7 @@ def explored(folder, source, *more):
     return command("explore", *program, "--devices", 3, "--seed", 1, *more).out
 
 
+@pytest.mark.slow
 def test_the_message_that_should_have_come_later_is_named_where_that_saves_the_run(tmp_path):
     change = "This does not happen if device 0 receives Note(text=2) from device 2 later"
     assert change in explored(tmp_path, ORDER)
@@ -165,7 +166,7 @@ SAVED = {
 }
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.slow
 @pytest.mark.parametrize("asked", SAVED)
 def test_a_saved_run_is_replayed_event_for_event(tmp_path, asked):
     file = tmp_path / "run.jsonl"

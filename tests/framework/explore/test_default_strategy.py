@@ -55,6 +55,7 @@ def test_a_search_in_turns_visits_each_state_once_like_a_single_search(short_tur
     assert (in_turns.states, in_turns.moves) == (at_once.states, at_once.moves)
 
 
+@pytest.mark.slow
 def test_a_later_turn_continues_without_loading_the_program_again(short_turns, monkeypatch):
     load_program = Mock(wraps=system_builder._load_program)
     monkeypatch.setattr(system_builder, "_load_program", load_program)

@@ -77,6 +77,7 @@ def test_a_constructor_draws_again_after_a_restart(tmp_path):
     assert "(1)^0+" in elected(tmp_path, DRAWING, checks=checks).counterexample.schedule
 
 
+@pytest.mark.slow
 def test_an_attribute_that_cannot_be_stored_fails_the_device(tmp_path):
     source = edited(RIGHT, ("voted = note.source", "voted = (vote for vote in ())"))
     assert (

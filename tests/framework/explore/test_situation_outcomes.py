@@ -37,6 +37,7 @@ STYLES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("style", "kind"),
     [*((style, "async") for style in STYLES), ("polling", "sync"), ("timers", "sync")],
@@ -48,6 +49,7 @@ def test_the_original_run_is_one_of_the_outcomes_from_each_step(style, kind, tmp
         assert original <= compare_with_runs(situation)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("style", ["blocking", "polling", "timeouts"])
 def test_a_synchronous_run_can_be_continued_in_rounds(style, tmp_path):
     config = written(tmp_path, [f"{plan}, draw" for plan in STYLES[style]], type="sync")
@@ -56,6 +58,7 @@ def test_a_synchronous_run_can_be_continued_in_rounds(style, tmp_path):
         assert original <= compare_with_runs(situation, in_rounds=True)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", [Faults(), Faults(duplicates=1), Faults(restarts=1)], ids=str)
 @pytest.mark.parametrize("style", ["blocking", "polling", "timers"])
 def test_from_step_zero_the_search_is_the_ordinary_one(style, faults, tmp_path):
@@ -69,6 +72,7 @@ def test_from_step_zero_the_search_is_the_ordinary_one(style, faults, tmp_path):
     assert from_start == ordinary
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["async", "sync"])
 @pytest.mark.parametrize("action", ["hold 1", "hold all", "pick 1", "delay 1", "pause 0", "swap"])
 def test_an_action_that_only_delays_rules_nothing_out(action, kind, tmp_path):
@@ -77,6 +81,7 @@ def test_an_action_that_only_delays_rules_nothing_out(action, kind, tmp_path):
     assert compare_with_runs(Situation.at_step(branch(config, (1, action)), 1)) == untouched
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "action",
     [
@@ -90,6 +95,7 @@ def test_the_effect_of_an_action_carries_over(action, tmp_path):
         compare_with_runs(situation)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["async", "sync"])
 @pytest.mark.parametrize(
     "scenario",
@@ -117,6 +123,7 @@ def test_a_byzantine_device_that_is_rarely_honest_is_also_tried_honest(tmp_path)
     assert answer.counterexample.is_goal
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "faults",
     [Faults(losses=1), Faults(duplicates=1), Faults(crashes=1), Faults(restarts=1)],
@@ -134,6 +141,7 @@ def test_a_duplicate_of_an_earlier_message_has_its_changed_content(tmp_path):
     assert ((0, ("end",)), (1, ((0, 7), (0, 7), "end"))) in seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("faults", [Faults(losses=1), Faults(duplicates=1)], ids=str)
 def test_a_fault_leaves_a_fifo_channel_in_order(faults, tmp_path):
     plans = ["send, note, send, note, sleep, send", "listen, listen, listen, listen"]
@@ -141,6 +149,7 @@ def test_a_fault_leaves_a_fifo_channel_in_order(faults, tmp_path):
     compare_with_runs(Situation.at_step(config, 2), faults=faults)
 
 
+@pytest.mark.slow
 def test_a_run_in_which_each_device_has_its_own_clock_can_be_continued(tmp_path):
     steps = (
         AttackStep("wake", 0, wait=50_000),
@@ -153,6 +162,7 @@ def test_a_run_in_which_each_device_has_its_own_clock_can_be_continued(tmp_path)
     assert len(outcomes) == 5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("from_situation", [False, True])
 def test_a_run_that_a_search_has_found_can_be_continued(from_situation, tmp_path):
     config = written(tmp_path, ["send, listen", "listen, send"])
@@ -173,6 +183,7 @@ def test_a_cue_outlives_the_run_of_its_device(step, tmp_path):
     assert final_state(config) <= seen
 
 
+@pytest.mark.slow
 def test_two_cues_of_an_ended_device_are_both_finished(tmp_path):
     config = written(tmp_path, ["", "send, send"])
     config = branch(config, (1, "cue 0 listen"), (1, "cue 0 listen"))

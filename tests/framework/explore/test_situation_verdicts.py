@@ -45,6 +45,7 @@ def program(folder, source, devices=2, **options):
 # -- properties
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "actions",
     [(), ((0, "crash 1 for 0.15"),), ((0, "crash 1"),), ((1, "duplicate 1"),)],
@@ -80,6 +81,7 @@ class Program(Device):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("result", "verdict"), [(1, BOUNDED), (None, VIOLATED)])
 def test_finished_and_open_operations_count_for_linearizability(result, verdict, tmp_path):
     config = program(tmp_path, STALE_READ.format(result=result))
@@ -101,6 +103,7 @@ class Program(WorkerDevice):
     assert "critical section at the same time" in answer.counterexample.violation.reason
 
 
+@pytest.mark.slow
 def test_the_calls_that_an_application_has_made_count(tmp_path):
     (tmp_path / "once.py").write_text(
         """
@@ -131,6 +134,7 @@ class Program(Device):
         assert search_from(situation, checks=(f"{tmp_path / 'once.py'}:Once",)).verdict == VIOLATED
 
 
+@pytest.mark.slow
 def test_a_violation_on_the_way_is_reported_as_such(tmp_path):
     config = program(tmp_path, STALE_READ.format(result=None))
     first, *_, last = (search_from(start, checks=("linearizable",)) for start in situations(config))
@@ -141,6 +145,7 @@ def test_a_violation_on_the_way_is_reported_as_such(tmp_path):
 # -- live runs and shared variables
 
 
+@pytest.mark.slow
 def test_a_request_of_a_live_run_is_carried_out_in_the_search():
     config = RunConfig(4, "Centralised", "async", 3, 1, SOLUTIONS)
     config = branch(config, (0, "live"), (0, "request 1 enter"), (0, "request 2 enter"))
@@ -151,6 +156,7 @@ def test_a_request_of_a_live_run_is_carried_out_in_the_search():
     assert answer.states > 10
 
 
+@pytest.mark.slow
 def test_a_shared_variable_has_the_value_that_it_had_in_the_run(tmp_path):
     config = written(tmp_path, ["count, send, listen, count", "listen, count, send"])
     for situation in situations(config):
@@ -177,6 +183,7 @@ class Program(Device):
 # -- counterexamples
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "asked",
     [{}, {"in_rounds": True}, {"strategy": "dfs"}, {"strategy": "random"}, {"jobs": 2}],
@@ -257,6 +264,7 @@ while True:
 """
 
 
+@pytest.mark.slow
 def test_a_limit_on_states_also_limits_the_steps_of_the_devices(tmp_path):
     situation = Situation.at_step(program(tmp_path, COUNTS_ROUNDS.format(messages=6)), 12)
     answer = search_from(situation, checks=("none",), states=10)
@@ -276,6 +284,7 @@ def test_a_random_run_from_a_situation_ends_when_the_devices_only_poll(tmp_path)
 # -- goals
 
 
+@pytest.mark.slow
 def test_a_goal_behind_a_timeout_is_reached_although_others_never_rest(tmp_path):
     source = """
 self.has_timed_out = False
@@ -333,6 +342,7 @@ def test_a_search_in_rounds_is_not_complete_if_a_device_sleeps(tmp_path):
     assert (answer.verdict, answer.is_complete) == (BOUNDED, False)
 
 
+@pytest.mark.slow
 def test_a_missed_goal_names_the_limit_on_timeouts(tmp_path):
     options = SearchOptions(written(tmp_path, ["timer, await event", "listen"]), timers=0)
     answer = search_for_goal(options, "len(device[1].got) > 5")

@@ -165,7 +165,7 @@ LOOKED_INTO = ("loop over a generator", "generator that hands on", "generators t
 BY_NAME = {way.partition("\n")[0]: way.partition("\n")[2] for way in WAYS.strip().split("\n\n")}
 
 
-@pytest.mark.sampled(every=10)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BY_NAME)
 def test_a_suspended_device_comes_out_as_in_every_single_run(name, monkeypatch, tmp_path):
     source = SUSPENDED + indent(BY_NAME[name], "    ")

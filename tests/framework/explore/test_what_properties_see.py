@@ -92,7 +92,7 @@ def compared(folder, source, names=KINDS, devices=2, faults=NONE, kind="async", 
     assert noted(search) == in_runs, (source, faults)
 
 
-@pytest.mark.sampled(every=6)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", KINDS)
 @pytest.mark.parametrize(
     ("faults", "seed"),

@@ -86,6 +86,7 @@ def test_the_player_has_less_than_150_kb():
     assert (ROOT / "emulators/export/player.html").stat().st_size < 150_000
 
 
+@pytest.mark.slow
 def test_texts_of_messages_stay_texts(hostile):
     (carried,) = RUN.findall(hostile["html"])
     assert not set("<>&") & set(carried)
@@ -130,6 +131,7 @@ def test_servers_that_have_nothing_more_to_do_are_not_stuck(tmp_path):
     assert words(end.sentence).startswith("Stopped after")
 
 
+@pytest.mark.slow
 def test_a_message_shows_its_label_or_its_fields_but_never_its_own_text(tmp_path):
     rows = exported(tmp_path, ["ping", ""])["story"].rows
     texts = [row.text for row in rows if row.kind == "send"]
@@ -233,6 +235,7 @@ def test_a_property_that_had_nothing_to_check_is_counted_and_does_not_hold(tmp_p
     assert end.detail == "1 property holds, and 1 had nothing to check"
 
 
+@pytest.mark.slow
 def test_a_failure_of_the_whole_run_names_no_device(tmp_path):
     stuck = exported(tmp_path, ["one"], sender=2, network="async")
     assert ",failure,,,,,all devices wait forever (deadlock)," in stuck["csv"]

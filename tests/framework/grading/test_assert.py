@@ -49,6 +49,7 @@ PLACES = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("place", PLACES)
 def test_a_failed_assert_has_its_values_a_recording_and_an_explanation(example, place):
     example.write_case(PLACES[place])
@@ -60,6 +61,7 @@ def test_a_failed_assert_has_its_values_a_recording_and_an_explanation(example, 
     assert "self.largest = -1" in "\n".join(verdict.evidence.lines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("series", ["runs()", "stress(runs=2)", "schedules()"])
 @pytest.mark.parametrize(
     ("name", "message"), [("nothing_invented", "invents -1"), ("largest_known", "ends with -1")]
@@ -88,6 +90,7 @@ def test_a_condition_is_evaluated_once_and_shown_with_its_values(condition, valu
     assert str(failure.value).endswith(f"is false: {values}")
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "body",
     [
@@ -198,6 +201,7 @@ def test_a_class_gets_the_same_reason(example, place, tmp_path, monkeypatch):
     assert "is false for device 0: -1 > 0" in grade_in_a_class(example, tmp_path, monkeypatch)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("program", ["overwriting", "constant"])
 def test_the_example_gives_nothing_for_overwritten_inputs(example, program):
     assert example.grade(program).outcome is Outcome.FAILED

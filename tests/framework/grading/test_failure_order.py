@@ -63,6 +63,7 @@ def test_a_wrong_address_alone_costs_no_points(tmp_path):
     assert verdict.points == 1
 
 
+@pytest.mark.slow
 def test_a_later_case_with_an_exception_is_explained_before_a_run_without_end(tmp_path):
     then = "while 1 / (3 - self.number_of_devices): self.medium.wait_for_next_round()"
     first = checking("termination")
@@ -107,6 +108,7 @@ class RingGossip(Gossip):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("turns", "is_hinted"), [(1, True), (3, False)])
 def test_gossip_is_said_to_stop_sending_too_soon_only_if_it_does(tmp_path, turns, is_hinted):
     template = current_course().template_path(1).read_text(encoding="utf-8")
@@ -194,6 +196,7 @@ def test_closeness_names_what_separates_the_failing_runs_from_the_others(runs, t
     assert describe_closeness(runs) == text
 
 
+@pytest.mark.slow
 def test_a_failure_is_explained_if_the_case_that_it_follows_was_not_asked_for(tmp_path):
     solution = current_course().solution_path(1)
     wrong = solution.read_text(encoding="utf-8").replace(

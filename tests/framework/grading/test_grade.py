@@ -31,6 +31,7 @@ def test_the_template_is_to_do_and_nothing_failed(tmp_path):
     assert "  failed " not in out
 
 
+@pytest.mark.slow
 def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
     more = ("--seeds", 8, "--algorithm", "RicartAgrawala", "--out", tmp_path / "out")
     status, out, _ = command(*GRADE, *more, "--exercises", wrong)
@@ -51,6 +52,7 @@ def test_one_algorithm_is_graded_and_written_in_every_form(tmp_path):
     assert json.loads((tmp_path / "json").read_text())["lecture"] == 4
 
 
+@pytest.mark.slow
 def test_a_class_of_another_name_is_graded_in_its_place(tmp_path):
     mine = (
         "from exercises.exercise4 import *\nclass Mine(Bully):\n    def run(self): super().run()\n"

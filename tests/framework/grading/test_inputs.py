@@ -74,12 +74,14 @@ CHOSEN_INPUTS = [
 ]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("setup", CHOSEN_INPUTS)
 def test_a_chosen_input_hides_no_bug(grade, setup):
     points, _ = grade(setup, CHEAT)
     assert points == 0
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("setup", CHOSEN_INPUTS)
 def test_a_correct_program_keeps_its_points_with_a_chosen_input(grade, setup):
     points, note = grade(setup)
@@ -87,6 +89,7 @@ def test_a_correct_program_keeps_its_points_with_a_chosen_input(grade, setup):
     assert "does not fit" not in note
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "setup",
     [

@@ -101,6 +101,7 @@ def test_a_mistake_at_the_beginning_of_a_later_run_is_still_found(tmp_path):
     assert error.evidence.run.endswith("seed 7; fails in 1 of 7 runs with 2 devices")
 
 
+@pytest.mark.slow
 def test_runs_against_the_adversary_are_cut_short_too(tmp_path, done):
     submission = submitted(tmp_path, f"self.medium.receive_all()\n        {STAYS}")
     bounds = {"types": ("sync",), "devices": (2,), "faults": (), "limits": Limits(rounds=2_000)}

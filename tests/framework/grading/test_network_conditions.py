@@ -237,6 +237,7 @@ def test_bad_weather(submission):
 '''
 
 
+@pytest.mark.slow
 def test_a_run_that_fails_in_grade_replays_with_its_conditions(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", tmp_path / "course")
@@ -251,6 +252,7 @@ def test_a_run_that_fails_in_grade_replays_with_its_conditions(tmp_path, monkeyp
     assert "Stopped where the recording ends, but after 3 s" in replay.out
 
 
+@pytest.mark.slow
 @BOTH_TYPES
 def test_a_failure_that_needs_the_latency_is_shrunk(file, kind):
     receive = "self.heard.append(self.medium.wait_for_message().text)"

@@ -46,6 +46,7 @@ def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
         assert (reason.rpartition(", at ")[0] if verdict.place else reason) in out + err
 
 
+@pytest.mark.slow
 def test_what_a_case_has_found_is_not_said_of_a_changed_program(tmp_path):
     verdict = failed_with_a_command(1, tmp_path)
     with (tmp_path / "exercise1.py").open("a") as file:

@@ -171,6 +171,7 @@ def test_a_change_to_provided_code_is_named(hand_in, old, new, expected):
     assert changes(hand_in(edited(old, new))) == expected
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -240,7 +241,7 @@ def test_without_a_declared_harness_a_change_costs_nothing(hand_in):
     assert (verdict.points, note) == (1, "Provided code was changed: Client.run")
 
 
-@pytest.mark.sampled(every=8)
+@pytest.mark.slow
 @pytest.mark.parametrize("way", DEMANDS_LESS)
 def test_a_harness_that_demands_less_hides_no_bug(hand_in, way):
     old, new, _ = DEMANDS_LESS[way]
@@ -275,6 +276,7 @@ def test_a_finished_checklist_has_the_note(hand_in, tmp_path):
     assert "Provided code was changed: Client.run" in checklist.summarize_passed_cases(cases).hint
 
 
+@pytest.mark.slow
 def test_the_harness_gets_back_the_imports_that_it_needs(hand_in):
     text = edited("import random\n", "", edited("random.choice([0])", "0", FORGETFUL))
     verdict, _ = graded(hand_in(without_writes(text), HARNESS))
@@ -301,6 +303,7 @@ def test_the_note_says_that_a_renamed_interface_has_prevented_the_second_test(ha
     assert "graded as submitted" in note
 
 
+@pytest.mark.slow
 def test_the_run_that_fails_with_the_templates_harness_replays(hand_in, tmp_path):
     verdict, _ = graded(hand_in(without_writes(FORGETFUL), HARNESS))
     recording = verdict.evidence.recording
@@ -331,6 +334,7 @@ def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
     assert describe_provided_changes(submission, load_cases(lecture), solution_edits=()) == ""
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("lecture", range(1, 21))
 def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     template = BUILTIN_COURSE.template_path(lecture)
@@ -395,6 +399,7 @@ def hand_in_with_module(hand_in, tmp_path):
     return submit
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("patch", PATCHES, ids=PATCHES.values())
 def test_a_patch_through_the_provided_module_is_named_and_hides_no_bug(hand_in_with_module, patch):
     verdict, note = graded(hand_in_with_module(FORGETFUL, patch))
@@ -440,6 +445,7 @@ def test_a_class_keeps_its_own_bases_if_only_a_member_is_in_the_harness(hand_in)
 STAR = "harness=('*',)"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["method", "constant", "subclass"])
 def test_a_star_protects_a_finished_client(hand_in, way):
     old, new, _ = DEMANDS_LESS[way]
@@ -448,6 +454,7 @@ def test_a_star_protects_a_finished_client(hand_in, way):
     assert "editable" not in verdict.hint
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("patch", PATCHES, ids=PATCHES.values())
 @pytest.mark.usefixtures("hand_in_with_module")
 def test_a_star_protects_a_per_run_module(hand_in, patch):

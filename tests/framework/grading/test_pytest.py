@@ -102,6 +102,7 @@ def test_a_checkout_names_its_own_tests_when_it_only_collects():
     assert lines[-2].endswith(" tests` tests the framework.")
 
 
+@slow
 def test_undone_work_fails_grade_only_if_all_is_required(tmp_path):
     grade = ("grade", "--lecture", 2, "--seeds", 1, "--junit", tmp_path / "j.xml")
     assert command(*grade).status == 0

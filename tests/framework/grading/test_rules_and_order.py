@@ -142,6 +142,7 @@ def test_cases_that_fail_after_a_failed_one_are_reported_as_one_failure(tmp_path
     assert "Also failed in task PingPong: the rule is not followed" in text
 
 
+@pytest.mark.slow
 def test_a_stored_result_keeps_the_points_and_the_cause_of_each_case(tmp_path):
     first = checking(holds, rules=[rule])
     cases = suite_of(first, checking(guarantee, name="second"))

@@ -37,6 +37,7 @@ def notes_of(submission, cases=CASES[:1]):
     return verdict.notes
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "line",
     [
@@ -59,6 +60,7 @@ def test_what_works_in_the_sandbox_gets_no_warning(line, hand_in):
     assert notes_of(hand_in(line)) == ()
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("line", "offence"),
     [
@@ -105,6 +107,7 @@ def test_a_checklist_shows_the_warning(hand_in):
     assert "line 11 " in build_case_result(grader.grade(CASES[0]), grader).hint
 
 
+@pytest.mark.slow
 def test_a_finished_checklist_repeats_the_warning(tmp_path):
     (tmp_path / "exercise1.py").write_text(f"import gc; gc.get_referents()\n{RIGHT}", "utf-8")
     checklist = Checklist(Submission(1, tmp_path, seeds=1))
@@ -127,6 +130,7 @@ def test_a_line_at_the_top_is_named_once_with_several_jobs(tmp_path):
     assert (status, out.count("will be blocked")) == (0, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(os.name == "nt", reason="Windows does not count descriptors")
 @pytest.mark.filterwarnings("ignore::ResourceWarning", "ignore:codecs.open")
 @pytest.mark.parametrize(

@@ -161,6 +161,7 @@ def test_each_goal_may_need_a_schedule_of_its_own(search, kind):
     assert "some schedule reaches the goal: b comes first" in verdict.looked_at
 
 
+@pytest.mark.slow
 @BOTH_TYPES
 def test_a_goal_that_a_complete_search_misses_fails(search, kind):
     goals = {"a comes first": heard(1, "ab"), "c arrives": heard(1, "c")}
@@ -182,6 +183,7 @@ def crashed_0(stage):
     stage.crash(0)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 @pytest.mark.parametrize(
     ("text", "reason"),
@@ -197,6 +199,7 @@ def test_a_text_that_can_never_be_evaluated_is_a_suite_error(search, keyword, te
     assert reason in verdict.happened
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("timers", [None, 1])
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 @pytest.mark.parametrize(
@@ -214,6 +217,7 @@ def test_a_misspelled_attribute_is_a_suite_error_at_any_depth(search, text, keyw
     assert "nothing ever had an attribute 'txet'" in verdict.happened
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("timers", [None, 1])
 def test_an_attribute_of_a_placeholder_has_just_not_come_about(search, timers):
     options = {"algorithm": "Keeps", "timers": timers}
@@ -224,16 +228,19 @@ def test_an_attribute_of_a_placeholder_has_just_not_come_about(search, timers):
     assert "nothing ever had an attribute 'text'" in verdict.notes[0]
 
 
+@pytest.mark.slow
 def test_a_goal_fails_if_its_value_never_comes_about(search):
     assert search(held("a"), goals=["device[1].heard[5] == 'a'"]).outcome is Outcome.FAILED
 
 
+@pytest.mark.slow
 def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
     verdict = search(held("a"), invariants=["device[1].heard[5] == 'a'"])
     assert verdict.outcome is Outcome.PASSED
     assert "device[1].heard[5] does not exist" in verdict.notes[0]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 def test_an_attribute_that_a_stopped_search_has_not_seen_costs_nothing(search, keyword):
     verdict = search(
@@ -249,6 +256,7 @@ def test_the_program_is_blamed_if_it_lacks_an_attribute_that_the_reference_has(s
     assert "Chat has no attribute term" in verdict.happened
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 def test_a_value_that_a_stopped_search_has_not_seen_yet_costs_nothing(search, keyword):
     verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
@@ -267,6 +275,7 @@ def test_a_failed_invariant_is_named(search):
     assert verdict.happened == "the invariant “a comes first” does not hold"
 
 
+@pytest.mark.slow
 def test_only_an_open_goal_gets_a_note_in_the_brief_report(search):
     assert search(held("abcdef"), "none", states=20).notes == ()
     assert search(held("abcdef"), goals={"x arrives": heard(1, "x")}, states=20).notes == (
@@ -274,6 +283,7 @@ def test_only_an_open_goal_gets_a_note_in_the_brief_report(search):
     )
 
 
+@pytest.mark.slow
 def test_without_states_only_random_schedules_are_tried(search):
     random_only = {"states": 0, "moves": 500}
     passed = search(held("ab"), invariants=never_heard(1, "c"), **random_only)
@@ -282,11 +292,13 @@ def test_without_states_only_random_schedules_are_tried(search):
     assert failed.outcome is Outcome.FAILED
 
 
+@pytest.mark.slow
 def test_a_reached_goal_does_not_end_the_search_for_violations(search):
     verdict = search(held("ab"), goals=[heard(1, "a")], invariants=never_heard(1, "ba"))
     assert verdict.outcome is Outcome.FAILED
 
 
+@pytest.mark.slow
 def test_a_search_that_runs_out_of_states_says_so_and_passes(search):
     verdict = search(held("abcdef"), goals={"x arrives": heard(1, "x")}, states=20)
     assert verdict.outcome is Outcome.PASSED
@@ -297,6 +309,7 @@ def test_a_search_that_runs_out_of_states_at_once_says_so(search):
     assert "ran out of states too early" in search(held("abc"), "none", states=1).looked_at
 
 
+@pytest.mark.slow
 def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
     verdict = search(held("#"), goals=[heard(1, "#5")])
     assert verdict.outcome is Outcome.PASSED
@@ -304,6 +317,7 @@ def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
     assert "an incomplete search did not reach the goal" in verdict.notes[0]
 
 
+@pytest.mark.slow
 @BOTH_TYPES
 def test_a_counterexample_is_one_run_that_replays_from_its_beginning(search, tmp_path, kind):
     def story(stage):
@@ -319,6 +333,7 @@ def test_a_counterexample_is_one_run_that_replays_from_its_beginning(search, tmp
     stepper.close()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "outcome"),
     [
@@ -342,12 +357,14 @@ def crashed_and_held(stage):
     held("ab")(stage)
 
 
+@pytest.mark.slow
 def test_a_replay_does_not_blame_the_faults_of_a_story(search, tmp_path):
     recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
     status, out, _ = command("--replay", recording, "--exercises", tmp_path, "--check", "deadlock")
     assert (status, "not meant to survive" in out) == (1, False)
 
 
+@pytest.mark.slow
 def test_the_faults_of_a_story_count_in_a_search_that_its_case_has_not_made(search, tmp_path):
     recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
     replay = ("--replay", recording, "--exercises", tmp_path, "--step", 2)
@@ -360,41 +377,48 @@ def running_timer(stage):
     held("a")(stage)
 
 
+@pytest.mark.slow
 def test_a_replay_does_not_blame_the_early_timeout_that_a_story_asks_for(search, tmp_path):
     grade = search(running_timer, invariants=never_heard(1, "t"), timeouts=True)
     status, out, _ = command("--replay", grade.evidence.recording, "--exercises", tmp_path)
     assert (status, "not meant to survive" in out) == (1, False)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("timers", "outcome"), [(1, Outcome.FAILED), (0, Outcome.PASSED)])
 def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outcome):
     assert search(running_timer, invariants=never_heard(1, "at"), timers=timers).outcome is outcome
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["at", "ta"], ids=["late", "early"])
 def test_a_goal_may_need_more_timeouts_than_the_search_allows(search, text):
     verdict = search(running_timer, goals=[heard(1, text)], timers=0)
     assert "some schedule reaches the goal" in verdict.looked_at
 
 
+@pytest.mark.slow
 def test_a_goal_fails_if_the_runs_without_a_limit_on_timers_are_pruned_before_it(search):
     verdict = search(running_timer, goals=[heard(1, "at")], prunes=[heard(1, "a")], timers=0)
     assert verdict.outcome is Outcome.FAILED
     assert "40 random runs without that limit" in verdict.happened
 
 
+@pytest.mark.slow
 def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
     verdict = search(held("ab"), goals=[heard(1, "c")], timers=0, algorithm="Counts")
     assert "ran out of states" not in verdict.looked_at
     assert "an incomplete search did not reach the goal" in verdict.looked_at
 
 
+@pytest.mark.slow
 def test_the_limit_on_states_also_stops_a_search_whose_states_are_expensive(search):
     verdict = search(held("abcdefgh"), goals=[heard(1, "x")], states=1, algorithm="Counts")
     assert verdict.outcome is Outcome.PASSED
     assert "ran out of states before it reached the goal" in verdict.looked_at
 
 
+@pytest.mark.slow
 def test_without_timers_a_device_that_counts_its_rounds_still_receives_in_any_order(search):
     verdict = search(held("ab"), invariants=never_heard(1, "ba"), timers=0, algorithm="Counts")
     assert verdict.outcome is Outcome.FAILED
@@ -405,12 +429,14 @@ def test_devices_may_share_an_object_of_their_constructors_unless_it_changes(sea
     assert extent in search(held(text), "none", algorithm="Maps").looked_at
 
 
+@pytest.mark.slow
 def test_a_story_in_rounds_gives_all_decisions_to_the_program(search):
     options = {"story_type": "sync", "decisions": [7, 8, 9], "algorithm": "Draws"}
     verdict = search(held("ab"), goals={"b overtakes a": heard(1, "8xba")}, **options)
     assert "some schedule reaches the goal: b overtakes a" in verdict.looked_at
 
 
+@pytest.mark.slow
 def test_a_message_from_before_the_search_can_be_duplicated(search):
     def story(stage):
         stage.cue(0, "say", 1, "a")
@@ -438,6 +464,7 @@ def held_a_and_then_a_rule(stage):
     stage.lose(lambda message: message.text == "a", "the a's")
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("limits", [{}, {"states": 0, "moves": 1_000}], ids=["search", "runs"])
 @pytest.mark.parametrize(
     ("story", "text"),
@@ -449,6 +476,7 @@ def test_a_duplicate_undoes_no_loss_and_passes_no_rule(search, story, text, limi
     assert "inconclusive" not in verdict.looked_at
 
 
+@pytest.mark.slow
 def test_a_recording_duplicates_the_same_message_without_the_rules(search, tmp_path):
     def story(stage):
         stage.cue(0, "say", 1, "ab")
@@ -501,6 +529,7 @@ def test_a_pruned_search_does_not_claim_all_schedules(search):
     assert "some schedules of 3 devices after the story" in verdict.looked_at
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("text", "points"), [("a", 0.75), ("b", 0)])
 def test_a_goal_is_still_demanded_after_a_broken_rule(search, text, points):
     def story(stage):
@@ -556,6 +585,7 @@ def test_options_that_make_no_sense_are_a_suite_error(search, options):
     assert search(held("a"), **options).outcome is Outcome.SUITE_ERROR
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("draw", "extent"),
     [
@@ -571,6 +601,7 @@ def test_a_search_ends_although_a_step_draws_again_and_again(example, monkeypatc
     assert extent in example.grade("right").looked_at
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("network", ["async", "sync"])
 def test_random_schedules_replace_a_search_that_draws_in_vain(example, network):
     file = example.folder / "wrong/exercise42.py"
@@ -587,6 +618,7 @@ DRAWS = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("draw", DRAWS)
 def test_draws_do_not_hide_a_broken_invariant(example, monkeypatch, draw):
     monkeypatch.setattr("emulators.explore.device.process_automaton._MAX_DRAWS", 1_000)
@@ -596,6 +628,7 @@ def test_draws_do_not_hide_a_broken_invariant(example, monkeypatch, draw):
     assert "is_safe" in example.grade("wrong").happened
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("losses", "outcome"), [(0, Outcome.PASSED), (1, Outcome.FAILED)])
 def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
     file = example.folder / "right/exercise42.py"
@@ -614,6 +647,7 @@ def test_draws_do_not_hide_a_deadlock_after_a_loss(example, losses, outcome):
         assert replay.status == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("prunes", [[], ["device[0].number < 0"]])
 def test_draws_do_not_hide_that_a_program_never_ends(example, prunes):
     file = example.folder / "right/exercise42.py"
@@ -628,6 +662,7 @@ def test_draws_do_not_hide_that_a_program_never_ends(example, prunes):
     assert "had not ended" in example.grade("right").happened
 
 
+@pytest.mark.slow
 def test_draws_do_not_bring_back_what_a_case_prunes(example):
     file = example.folder / "wrong/exercise42.py"
     draw = f"  {DRAWS[0]}\n        self.is_excluded = True\n        last = "

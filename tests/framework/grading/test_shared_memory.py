@@ -353,6 +353,7 @@ def test_a_harmless_counter_beside_the_guilty_variable_is_not_named(tmp_path):
     assert "share BOARD;" in verdict_on(source, tmp_path, evidence=False).happened
 
 
+@pytest.mark.slow
 def test_a_shared_variable_is_one_failure_and_is_named_in_the_gradebook(tmp_path):
     source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 1000")
     cases = [*get_cases(knows_under_stress), *get_cases(knows_in_every_order)]
@@ -441,6 +442,7 @@ def test_what_a_repair_sets_is_not_taken_for_shared_memory(tmp_path):
     assert verdict_on(source, tmp_path, repaired).outcome is Outcome.PASSED
 
 
+@pytest.mark.slow
 def test_a_variable_that_only_one_size_of_many_needs_is_noticed(tmp_path):
     @case("PingPong")
     def knows_in_any_size(submission):
@@ -486,6 +488,7 @@ def test_a_global_does_not_survive_a_crash(tmp_path, capsys):
     assert capsys.readouterr().out.count("start 1") == 4
 
 
+@pytest.mark.slow
 def test_the_run_with_separate_memory_can_be_replayed(tmp_path):
     source = through(
         "BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = max(BOARD)"

@@ -69,6 +69,7 @@ SLIPS = {
 }
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("body", SLIPS)
 def test_a_slip_is_a_suite_error_with_its_line(example, body):
     example.write_case(body)
@@ -78,6 +79,7 @@ def test_a_slip_is_a_suite_error_with_its_line(example, body):
     assert SLIPS[body] in verdict.happened
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "body",
     [
@@ -117,6 +119,7 @@ def test_a_property_that_a_story_cuts_off_gets_a_note(example):
     assert "before largest_known was checked" in note
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("options", ["", "story=lambda story: story.wait(0)"])
 @pytest.mark.parametrize(
     ("program", "outcome"),

@@ -167,6 +167,7 @@ def test_a_story_lets_a_device_time_out_early(file):
     assert "device 0 times out early; device 0 has asked" in "\n".join(found.evidence.lines)
 
 
+@pytest.mark.slow
 def test_messages_are_lost_held_repeated_and_counted(file):
     def story(story):
         story.lose(lambda message: message.destination == 1, "words for 1")
@@ -266,12 +267,14 @@ def seeking(word, seeds):
     return story
 
 
+@pytest.mark.slow
 def test_a_situation_that_no_run_reaches_is_named_and_costs_no_points(file):
     said = verdict(file, seeking("nothing", []))
     assert said.outcome is Outcome.PASSED
     assert "not reached: device 1 hears nothing" in said.looked_at
 
 
+@pytest.mark.slow
 def test_a_story_is_told_on_further_seeds_until_it_reaches_its_situation(file):
     seeds = []
     said = verdict(file, seeking("late", seeds))

@@ -25,6 +25,7 @@ def verdict(lecture, algorithm, judge, folder=SOLUTIONS, **options):
     return grade_case(made, Submission(lecture, folder, **options))
 
 
+@pytest.mark.slow
 def test_a_passed_case_says_against_which_faults():
     found = verdict(13, "Bank", lambda submission: submission.stress(runs=4).satisfy())
     assert found.outcome is Outcome.PASSED
@@ -32,6 +33,7 @@ def test_a_passed_case_says_against_which_faults():
     assert "against an adversary (delay)" in found.looked_at
 
 
+@pytest.mark.slow
 def test_an_untouched_template_is_not_yet_implemented():
     found = verdict(
         13, "Bank", lambda it: it.stress(runs=4).satisfy(), Path(PROVIDED_COURSE_DIR, "exercises")

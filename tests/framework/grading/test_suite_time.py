@@ -143,6 +143,7 @@ def test_many_short_calls_of_a_suite_are_not_charged_either(tmp_path):
     assert verdict.outcome is Outcome.PASSED
 
 
+@pytest.mark.slow
 def test_a_slow_program_is_stopped_beside_a_slow_suite(tmp_path):
     slow = {"messages": 10_000, "work": "sum(range(500_000))"}
     verdict = verdict_of(tmp_path, in_an_adversary, lambda: compute(0.002), **slow)

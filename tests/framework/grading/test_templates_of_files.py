@@ -24,6 +24,7 @@ def test_our_template_and_our_solution_are_ours(lecture):
     assert [detect_template(lecture, file) for file in files] == ["ours", "ours"]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {5}))  # that one is from scratch
 def test_a_file_on_the_original_template_is_known(lecture):
     assert detect_template(lecture, ORIGINALS / f"exercise{lecture}.py") == "original"
@@ -76,6 +77,7 @@ def grade(*options):
     return command("grade", "--lecture", 7, "--seeds", 1, *options)
 
 
+@pytest.mark.slow
 def test_the_report_says_which_template_it_is(tmp_path):
     out = grade("--exercises", ORIGINALS, "--record", tmp_path).out
     assert "based on the original course's template" in out

@@ -55,6 +55,7 @@ class PingPong(Device):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("devices", "receive", "note"),
     [(2, "receive_all", "still sending"), (30, "receive", "unread, which is a flood unless")],
@@ -79,6 +80,7 @@ def test_a_graded_flood_does_not_read_like_a_deadlock(tmp_path):
     assert "sending yet another MessageStub" in verdict.hint
 
 
+@pytest.mark.slow
 def test_the_case_about_a_flood_comes_before_what_the_flood_prevents(tmp_path):
     def is_quiet(run):
         return run.wrong("too many", list(run.trace.of("send"))[-1])
@@ -162,6 +164,7 @@ class Gossip(Gossip):
 """
 
 
+@pytest.mark.slow
 def test_gossip_that_invents_nothing_does_not_fail_for_inventing(tmp_path):
     verdict = grade_subclass(tmp_path, 1, DEAF_GOSSIP, "no_secret_comes_from_nowhere")
     assert verdict.outcome is Outcome.COULD_NOT_RUN
@@ -178,6 +181,7 @@ class Gossip(Gossip):
 """
 
 
+@pytest.mark.slow
 def test_another_failure_that_only_the_case_on_inventing_meets_has_its_steps(tmp_path):
     name = "no_secret_comes_from_nowhere"
     assert grade_subclass(tmp_path, 1, GOSSIP_THAT_FAILS_WITH_SIX, name, evidence=True).why.steps
@@ -197,6 +201,7 @@ class Gossip(Gossip):
 """
 
 
+@pytest.mark.slow
 def test_slow_gossip_that_is_stuck_only_with_two_devices_gets_its_time(tmp_path):
     assert grade_subclass(tmp_path, 1, SLOW_GOSSIP, "everybody_knows_everything").has_full_points
 

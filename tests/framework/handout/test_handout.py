@@ -36,6 +36,7 @@ def out(tmp_path):
     return tmp_path / "out"
 
 
+@slow
 def test_nothing_goes_out_that_nobody_has_named(course, out):
     notes = ("notes.md", "exercises/old.py", "docs/lectures/pictures/answer.svg", "data/key.csv")
     for name in (*notes, "lectures/lecture43_ring/draft.py", "tests/lectures/draft.py"):
@@ -49,6 +50,7 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
     assert dead_links(out) == []
 
 
+@slow
 def test_students_get_only_their_own_pages_about_their_own_lectures():
     files = collect_student_files([0, 1]).contents
     guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites")
@@ -60,6 +62,7 @@ def test_students_get_only_their_own_pages_about_their_own_lectures():
     assert headings == ["For any program", "Lecture 0", "Lecture 1"]
 
 
+@slow
 def test_a_property_that_an_earlier_lecture_describes_is_described_in_the_handout():
     page = collect_student_files([7]).contents["docs/reference/properties.md"].decode()
     assert "[`leader_known`](#lecture-4)" in page

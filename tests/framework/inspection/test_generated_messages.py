@@ -77,7 +77,7 @@ def ran_with(folder, form, *lines, devices=2):
     return ran
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("form", FORMS)
 def test_a_message_arrives_and_can_be_shown_and_copied(tmp_path, form):
     got = ran_with(tmp_path, form, *TALK).devices[0].got

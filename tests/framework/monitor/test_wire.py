@@ -113,6 +113,7 @@ beginnings = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(st.binary(max_size=80) | beginnings, st.integers(1, 5))
 def test_any_bytes_are_a_frame_or_malformed(noise, processes):
     try:

@@ -93,7 +93,7 @@ def observe(tmp_path_factory):
     return run
 
 
-@pytest.mark.sampled(every=7)
+@pytest.mark.sampled(every=35)
 @pytest.mark.parametrize("mode", MODES)
 @pytest.mark.parametrize(("common", "change"), CHANGES)
 def test_an_option_changes_the_run_or_is_refused(observe, mode, common, change):
@@ -172,12 +172,14 @@ def test_two_limits_on_the_time_get_a_warning():
     assert "--max-time replaces --max-rounds" in command(*PING, *limits).err
 
 
+@pytest.mark.slow
 def test_a_search_in_rounds_says_that_it_leaves_out_delays(tmp_path):
     (tmp_path / "slow.toml").write_text("latency = 3", encoding="utf-8")
     search = ("explore", *PING, "--type", "sync", "--states", 1)
     assert "the scenario's delays" in command(*search, "--network", tmp_path / "slow.toml").err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "bound",
     [

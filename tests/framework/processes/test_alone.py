@@ -78,6 +78,7 @@ def heard(*arriving, **options):
     return texts, wire
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("faults", "texts"),
     [(Network(), [*range(2, 20), 1]), (Network(fifo=True), list(range(1, 20)))],

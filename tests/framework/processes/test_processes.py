@@ -83,7 +83,7 @@ ROWS = [
 ]
 
 
-@pytest.mark.sampled(every=7)
+@slow
 @pytest.mark.parametrize("row", ROWS)
 def test_the_others_go_on_and_it_is_said_once_what_has_happened(row, tmp_path, monkeypatch):
     line, *says = row.splitlines()

@@ -203,6 +203,7 @@ def test_without_keys_an_address_that_others_reach_is_refused(monkeypatch):
         ZeroMQTransport(0, "tcp://127.0.0.1:*")
 
 
+@pytest.mark.slow
 def test_a_device_that_restarts_at_a_new_address_is_reached_there(made):
     sender = made(ZeroMQTransport(0, "tcp://127.0.0.1:*"))
     receivers = [made(ZeroMQTransport(1, "tcp://127.0.0.1:*")) for _ in range(2)]

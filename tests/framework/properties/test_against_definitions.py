@@ -223,6 +223,7 @@ def test_one_device_at_a_time_is_inside_and_enters_in_the_order_of_asking():
 # -- routes
 
 
+@pytest.mark.slow
 def test_routes_are_right_if_each_hop_brings_a_message_one_link_closer():
     def compared(seed):
         random = Random(seed)

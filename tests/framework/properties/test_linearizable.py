@@ -308,7 +308,7 @@ def test_a_long_history_has_its_verdict_though_there_is_no_time_to_shorten_the_c
     assert len(explain(verdict.conflict)) < 10_000
 
 
-@pytest.mark.sampled(every=7)
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [*ASKED, None], ids=lambda kind: kind and kind.__name__)
 @settings(max_examples=40)
 @given(data=st.data())

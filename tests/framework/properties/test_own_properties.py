@@ -171,7 +171,7 @@ WAYS = [
 ]
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS)
 def test_every_command_tells_a_right_program_from_a_wrong_one(ask, way):
     right = ask(way, "Right", "safety.py:one_leader,safety.py:led,safety.py:OneVote,deadlock")
@@ -229,7 +229,7 @@ def test_a_property_cannot_change_a_run(ask, tmp_path, kind):
     assert (tmp_path / "seen.jsonl").read_bytes() == (tmp_path / "plain.jsonl").read_bytes()
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("way", ["run", "run --type async", "explore", "explore --type sync"])
 def test_devices_that_poll_are_quiet_only_when_they_have_nothing_left_to_do(ask, way):
     assert "safety.py:led holds" in ask(way, "Polling", "safety.py:led", "--devices", 2).out

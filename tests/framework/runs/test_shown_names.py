@@ -102,6 +102,7 @@ def test_until_finds_a_label_before_and_after_it_is_first_drawn(typed, word):
         assert format_message(terminal.stepper.last.envelope) == word.capitalize()
 
 
+@pytest.mark.slow
 def test_until_takes_an_annotation_with_its_value(typed):
     terminal = typed(PAXOS, "request 0 propose 7", "request 2 propose 9", "until promised #2")
     devices = terminal.printer.describe_step().devices

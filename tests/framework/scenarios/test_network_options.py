@@ -31,6 +31,7 @@ def test_the_shipped_scenarios_are_listed_with_their_titles():
     assert [line.split()[0] for line in answer.out.splitlines()] == scenario_names()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["sync", "async"])
 def test_options_change_the_network(kind, tmp_path):
     counted = statistics("--type", kind, "--loss", 1, "--duplicate", 1, "--max-rounds", 20)

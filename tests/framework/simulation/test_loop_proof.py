@@ -139,6 +139,7 @@ def test_a_loop_that_repeats_its_state_is_proven_endless(tmp_path, monkeypatch, 
     assert run_with_proof(tmp_path, loop)
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("loop", FINITE.values(), ids=FINITE)
 def test_a_loop_that_ends_is_not_interrupted(tmp_path, monkeypatch, loop):
     monkeypatch.setattr(watchdog, "_proof_delay", float("inf"))
@@ -165,6 +166,7 @@ def test_no_second_call_of_the_main_thread_is_requested_during_the_first():
     assert calls == [True]
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.gettrace() is not None, reason="the proof needs the trace function")
 def test_each_device_in_an_endless_loop_fails_without_a_time_limit(monkeypatch):
     @device_runs.device

@@ -72,6 +72,7 @@ def test_an_endless_loop_is_found_and_named(algorithm, network):
     assert "Statistics\n" in answer.out
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 def test_a_loop_that_sends_and_swallows_its_limit_is_found():
     answer = run("LoopsAndSendsAndCatchesInConstructor", "--max-messages", 50, "--quiet")
@@ -284,6 +285,7 @@ def loop_until_interrupted():
             pass
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="Windows has no fork")
 @pytest.mark.filterwarnings("ignore:.*multi-threaded.*:DeprecationWarning")

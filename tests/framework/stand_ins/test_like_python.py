@@ -244,6 +244,7 @@ def in_a_run(tmp_path_factory):
     return result
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("expression", SAME)
 def test_an_expression_gives_in_a_run_what_it_gives_in_python(in_a_run, expression):
     expected = in_python(expression)

@@ -55,12 +55,14 @@ def faults_of(model):
     return [fault for config, _ in attacked_runs(model, 5) for fault in config.attack.faults]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("algorithm", ["Mirrors", "Leases"])
 def test_a_short_search_finds_the_stale_read(algorithm):
     model = model_of(algorithm, NETWORK, victims=SERVERS, cut_clients=True, longest_delay=3)
     assert stress([model], runs=100, effort=0).found.signature == ("linearizable",)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "kind"), [("partition", "cut"), ("loss", "lose"), ("delay", "hold")]
 )

@@ -47,6 +47,7 @@ def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
     assert "(a lie: made up)" in narrate_run(find.run.config).format_fault_lines()[0]
 
 
+@pytest.mark.slow
 def test_the_chain_says_who_has_made_a_message_up():
     assert "(byzantine) makes up Order(" in "\n".join(find_of("Obedient").explain_failure().text())
 

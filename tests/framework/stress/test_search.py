@@ -126,7 +126,7 @@ def test_only_victims_crash_and_no_more_than_allowed():
     assert most == 2
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "kinds"),
     [

@@ -57,6 +57,7 @@ def count_events(stepper, kind):
     return sum(event.kind == kind for event in stepper.trace)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("messages", [TOGETHER, ONE_BY_ONE])
 def test_a_crash_keeps_the_effect_of_the_shown_message_and_loses_the_next(counter, messages):
     config, stepper = counter(messages)
@@ -103,6 +104,7 @@ def test_a_recording_keeps_when_the_crash_struck(counter, tmp_path):
         assert replay.emulator.devices[0].count == 2
 
 
+@pytest.mark.slow
 def test_a_crash_waits_for_the_answers_that_come_before_what_is_shown(counter):
     config, stepper = counter(answers=True)
     stepper.go_to(find_crash_step(config, stepper, 0))
@@ -110,6 +112,7 @@ def test_a_crash_waits_for_the_answers_that_come_before_what_is_shown(counter):
     assert stepper.emulator.devices[0].count == 3
 
 
+@pytest.mark.slow
 def test_any_other_crash_stays_at_its_step(counter):
     config, stepper = counter()
     assert find_crash_step(config, stepper, 0) == SECOND_RECEIPT
@@ -124,6 +127,7 @@ def test_a_live_run_that_waits_has_no_coming_steps():
         assert list(iter_coming_steps(config, stepper)) == []
 
 
+@pytest.mark.slow
 def test_a_crash_that_waits_for_answers_replaces_the_later_actions(counter):
     config, stepper = counter(answers=True)
     perform_action(config, stepper, "crash 0")
@@ -153,6 +157,7 @@ def test_an_action_at_the_step_of_a_timeout_keeps_the_timeout(counter):
     assert [action.kind for action in stepper.branch.actions] == ["timeout", "crash"]
 
 
+@pytest.mark.slow
 def test_a_pause_keeps_the_effect_of_the_shown_messages(counter):
     config, stepper = counter(step=6)
     stepper.do("swap")

@@ -264,6 +264,7 @@ def test_aligned_lanes_begin_at_the_left_edge_and_have_no_names():
     assert {device: grid.device_to_y(device) for device in grid.lanes} == viewport.lane_ys
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("told", [TALK, PLAYED, CROWD])
 def test_later_events_change_nothing_in_the_picture_of_a_step(told):
     history = history_of(told)

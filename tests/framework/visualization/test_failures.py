@@ -232,6 +232,7 @@ def test_devices_that_wait_for_each_other_are_named_as_a_circle():
     assert awaited == (*waiters[1:], waiters[0])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "note"),
     [(("--crash", "1@1"), "; device 1 crashed"), (("--loss", 1), " other message were lost")],

@@ -62,6 +62,7 @@ def test_a_sentence_names_the_devices_in_a_mark():
     assert "Device 3 queues the request from itself" in headlines
 
 
+@pytest.mark.slow
 def test_a_send_is_told_with_its_reason_and_a_loop_counter_is_not_mentioned():
     config = RunConfig(16, "Sanders", "async", 4, 1)
     steps = live_steps(config, "request 0 enter", "request 3 enter", 20)
@@ -75,6 +76,7 @@ def paxos_headlines():
     return [to_plain_text(step.sentence) for step in live_steps(config, "request 0 propose", 10)]
 
 
+@pytest.mark.slow
 def test_the_sends_of_a_broadcast_are_told_as_one():
     assert paxos_headlines()[2:5] == [
         "Device 0 sends Prepare #0 to itself",
@@ -100,6 +102,7 @@ def test_a_step_with_nothing_to_add_has_no_second_line():
     assert steps[1].above == ()
 
 
+@pytest.mark.slow
 def test_the_newcomer_of_chord_offers_to_join_until_it_has_been_asked():
     config = RunConfig(11, "ChordNetwork", "sync", 6, 1, SOLUTIONS)
     first, *_, last = live_steps(config, "request 0 join", 5)

@@ -35,6 +35,7 @@ class FirstPromise(KeyMoments):
             yield turn.received()[0], f"device 1 goes from {turn.before} to {turn.after}"
 
 
+@pytest.mark.slow
 def test_a_key_moment_is_the_headline_of_its_step_and_stays_until_the_end():
     story = story_with(FirstPromise)
     moment = story.steps[-1].key_moment
@@ -46,6 +47,7 @@ def test_a_key_moment_is_the_headline_of_its_step_and_stays_until_the_end():
     assert {step.key_moment for step in story.steps[moment.step :]} == {moment}
 
 
+@pytest.mark.slow
 def test_a_stored_story_keeps_its_key_moments():
     story = story_with(FirstPromise)
     restored = stored_story.unpack_story(stored_story.pack_story(story, story.steps))
@@ -61,6 +63,7 @@ def test_a_lecture_that_raises_gets_one_warning_and_no_key_moment(capsys):
     assert capsys.readouterr().err.count("without its key_moments") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("config", [PAXOS, RAFT], ids=["in batches", "one by one"])
 def test_a_jump_shows_the_same_key_moment_as_single_steps(config):
     config, stepper = in_steps(config)
@@ -76,6 +79,7 @@ def test_a_jump_shows_the_same_key_moment_as_single_steps(config):
             assert jumped.key_moment == stepped[number].key_moment
 
 
+@pytest.mark.slow
 def test_the_next_change_and_until_stop_at_a_key_moment_that_changes_no_mark():
     config, stepper = in_steps(PAXOS)
     with closing(stepper), closing(Lookahead()) as lookahead:
@@ -85,6 +89,7 @@ def test_the_next_change_and_until_stop_at_a_key_moment_that_changes_no_mark():
         assert StepFilter(changes=True).stops_at(step, lookahead.rows[step.event])
 
 
+@pytest.mark.slow
 def test_the_search_for_a_role_does_not_stop_again_within_its_announcement():
     config, stepper = in_steps(RunConfig(7, "Bully", "sync", 5, 1, SOLUTIONS))
     leaders = []

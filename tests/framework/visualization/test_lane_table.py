@@ -74,6 +74,7 @@ def test_a_recorded_run_has_room_for_a_later_column_but_does_not_name_it():
     assert ["decision" in texts(table) for table in (first, second)] == [False, True]
 
 
+@pytest.mark.slow
 def test_marks_with_ever_new_names_do_not_pile_up_as_columns():
     boards = LaneBoardBuilder()
     for number in range(50):
@@ -100,7 +101,7 @@ def test_what_the_network_draws_as_red_lines_is_said_in_words():
     assert {"waits for 1, 2", "cut from 4", "cut from 3", "Heal"} <= set(said)
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("card", CARDS)
 @pytest.mark.parametrize("count", [3, 5, 8])
 def test_whatever_the_marks_say_no_text_overlaps_or_leaves_the_table(count, card):

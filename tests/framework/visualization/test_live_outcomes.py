@@ -46,6 +46,7 @@ def read_step(config, stepper):
     return f"{to_plain_text(step.sentence)}\n{to_plain_text(step.above)}"
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("closed_bank", [-1, 1, 2, 3])
 def test_the_coordinator_decides_before_it_tells_any_bank(play, tmp_path, closed_bank):
     config = edited(COMMIT, tmp_path, "CLOSED = -1", f"CLOSED = {closed_bank}")
@@ -54,6 +55,7 @@ def test_the_coordinator_decides_before_it_tells_any_bank(play, tmp_path, closed
     assert not any(message.envelope.is_a("Decision") for message in stepper.waiting())
 
 
+@pytest.mark.slow
 def test_a_restarted_coordinator_does_not_decide_again(play):
     run = play(COMMIT, "request 0 begin", "Z", "crash 0", "Z", "restart 0", "Z")
     assert "sends its earlier decision to commit" in read_step(*run)
@@ -69,6 +71,7 @@ def test_until_key_moment_accepts_no_other_step(play):
         list(seek_annotation(*play(COMMIT, "request 0 begin", "Z"), "key moment"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("first", "second"), [(1, 2), (2, 1)])
 def test_successive_requests_are_concurrent_also_in_a_replay(play, tmp_path, first, second):
     run = play(MUTEX, f"request {first} enter", f"request {second} enter", "Z")
@@ -98,6 +101,7 @@ def test_a_holder_that_crashes_is_not_said_to_leave(play):
     assert "Device 1 was still in the critical section" in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crashes", [(), ("crash 4", "crash 5")])
 def test_a_waiting_run_names_a_request_only_if_it_is_open(play, crashes):
     run = play(solved(15, "ReplicationNetwork", "sync", 7), *crashes, "request 3 read", 100)

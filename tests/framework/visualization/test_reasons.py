@@ -75,6 +75,7 @@ def captions(config, most=100, **reasons):
     return words(steps[2].sentence), words(steps[3].above)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("condition", "fact"),
     [
@@ -225,6 +226,7 @@ def test_a_lecture_can_declare_the_sentence_for_a_fact(program, reasons, said):
     assert captions(config, **reasons)[0] == f"{NO_ANSWER}: {said}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("condition", ["self.lucky", "self.term > 1 or self.votes.pop(2, 1)"])
 def test_finding_a_reason_leaves_the_run_alone(program, condition):
     config = program(answers_if(condition))
@@ -266,6 +268,7 @@ def test_reasons_go_on_after_the_history_was_discarded(program, monkeypatch):
     assert said == {f"{NO_ANSWER}: seats is 0"}
 
 
+@pytest.mark.slow
 def test_an_endless_recursion_is_shown_as_it_fails_in_a_plain_run(program):
     config = program("def again():\n    again()\nagain()")
     with prepared(config, quiet=True) as run:
@@ -273,6 +276,7 @@ def test_an_endless_recursion_is_shown_as_it_fails_in_a_plain_run(program):
     assert failure.problem in run_again(config)[0]["end"]["text"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_reference", [False, True])
 def test_a_condition_of_a_reference_solution_is_never_quoted(tmp_path, is_reference):
     source = (SOLUTIONS / "exercise2.py").read_text(encoding="utf-8")

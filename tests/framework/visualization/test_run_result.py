@@ -73,6 +73,7 @@ def test_a_stuck_run_says_who_waits_and_who_has_crashed():
     assert result == "devices 0 and 2 still wait; device 1 crashed"
 
 
+@pytest.mark.slow
 def test_without_annotations_the_result_is_a_changed_attribute_also_after_a_jump(tmp_path):
     file = tmp_path / "agreeing.py"
     file.write_text(PROGRAM, encoding="utf-8")

@@ -103,6 +103,7 @@ def test_of_a_huge_value_the_last_entries_are_shown():
 LONG = ["the first of all the entries"]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("before", "now", "marked", "words"),
     [

@@ -103,6 +103,7 @@ def write(course):
     return lambda last=LAST: Path(FILE).write_text(PROGRAM.replace(LAST, last))
 
 
+@pytest.mark.slow
 def test_a_right_program_passes_and_is_shown_at_work_without_its_prints(write, capsys):
     write()
     checked = check("first", "second")
@@ -114,6 +115,7 @@ def test_a_right_program_passes_and_is_shown_at_work_without_its_prints(write, c
     assert capsys.readouterr().out == ""
 
 
+@pytest.mark.slow
 def test_cases_are_tested_again_only_after_an_edit(write):
     write()
     assert check("first").begun == ["first"]
@@ -193,6 +195,7 @@ def test_a_failure_is_told_before_earlier_tasks_and_then_blocked_by_its_root_cau
     assert checked.results["third"]["blocker"] == "first"
 
 
+@pytest.mark.slow
 def test_a_case_that_was_tried_early_is_not_tested_twice_nor_passed_too_soon(write):
     write()
     checked = check("third")
@@ -305,6 +308,7 @@ def test_the_run_of_a_program_that_passes_is_judged_by_its_promises(course):
     assert (end.tone, end.detail) == ("good", "all 3 properties hold")
 
 
+@pytest.mark.slow
 def test_the_faulty_line_of_a_failed_case_is_located(course):
     suite_text = SUITE[: SUITE.index('@case("Listener")')]
     Path("tests/lectures/test_lecture42.py").write_text(suite_text)
@@ -315,6 +319,7 @@ def test_the_faulty_line_of_a_failed_case_is_located(course):
     assert located["listing"] == ">    9  self.medium.receive()"
 
 
+@pytest.mark.slow
 def test_a_line_is_located_by_a_python_that_has_not_checked_the_program(course):
     """That is the situation after Stop, which replaces the browser's Python."""
     suite_text = SUITE[: SUITE.index('@case("Listener")')]

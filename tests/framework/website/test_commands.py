@@ -177,6 +177,7 @@ def test_what_a_search_has_found_is_told_before_stop_can_lose_it(monkeypatch, co
     assert (last["kind"], last["verdict"]["tone"]) == ("judged", "bad")
 
 
+@pytest.mark.slow
 def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_path):
     solution = (ROOT / "tests/solutions/exercise19.py").read_text("utf-8")
     hasty = solution.replace("len(self.yes_votes) < len(self.participants)", "not self.yes_votes")

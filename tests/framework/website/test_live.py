@@ -85,6 +85,7 @@ def test_operations_are_numbered_as_in_the_window_before_and_after_an_action():
         assert [told.rows[step.event].kind for step in told.steps[1:9]] == kinds
 
 
+@pytest.mark.slow
 def test_a_typed_number_is_the_one_in_the_circle_and_a_button_gives_the_index():
     run = do(f"{SOLVED} --lecture 11 --algorithm ChordNetwork --devices 10 --live")
     action = {"kind": "typed", "text": "crash 8"}

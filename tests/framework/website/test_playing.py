@@ -101,6 +101,7 @@ def test_without_a_message_that_matters_devices_wait_for_ever_and_are_not_blamed
     assert "your action violated an assumption of PingPong" in words
 
 
+@pytest.mark.slow
 def test_a_picked_message_is_received_next():
     run = do(f"{PING_PONG} --seed 1 --type async")
     for message in (1, 2):
@@ -110,6 +111,7 @@ def test_a_picked_message_is_received_next():
         assert said(outcome)[0] == "good"
 
 
+@pytest.mark.slow
 def test_a_pick_within_the_delay_that_is_allowed_excuses_no_failure(tmp_path):
     template = (ROOT / "exercises/exercise1.py").read_text("utf-8")
     (tmp_path / "exercise1.py").write_text(template.replace("  todo(", "  print("), "utf-8")

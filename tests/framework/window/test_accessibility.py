@@ -76,11 +76,13 @@ def test_f6_reaches_every_pane_and_marks_it_and_shift_f6_goes_the_other_way(show
     assert list(tour(shown, SHIFT))[:-1] == stops[-2::-1]
 
 
+@pytest.mark.slow
 def test_the_focus_is_not_marked_until_the_keyboard_moves_it(shown):
     type_key(shown, Key.Key_Space)
     assert not has_focus_mark(shown, shown.network)
 
 
+@pytest.mark.slow
 def test_arrows_move_among_the_buttons_and_shift_return_presses_the_one_with_the_focus(shown):
     shown.footer.buttons["back"].setFocus()
     type_key(shown, Key.Key_Return, SHIFT)
@@ -96,18 +98,21 @@ def test_the_hint_says_how_to_press_a_button_only_while_one_has_the_focus(shown)
     assert "Shift+Return" not in shown.footer.hint.text()
 
 
+@pytest.mark.slow
 def test_a_button_that_is_disabled_gives_the_focus_back_to_the_picture(shown):
     go_to(shown, 1)
     shown.footer.buttons["back"].setFocus()
     assert type_key(shown, Key.Key_Return, SHIFT) is shown.network
 
 
+@pytest.mark.slow
 def test_a_click_on_a_button_leaves_the_keys_to_the_window(shown):
     QTest.mouseClick(shown.footer.buttons["back"], Qt.MouseButton.LeftButton)
     type_key(shown, Key.Key_Space)
     assert shown.session.snapshot.position == 3
 
 
+@pytest.mark.slow
 def test_more_opens_from_the_keyboard(shown):
     shown.footer.more_button.setFocus()
     type_key(shown, Key.Key_Return, SHIFT)
@@ -146,6 +151,7 @@ def test_every_control_of_the_start_window_has_an_accessible_name(app, monkeypat
     assert [control for control in controls if not Accessible.of(control).name] == []
 
 
+@pytest.mark.slow
 def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(shown):
     objects = {(item.role, item.name): item for item in Accessible.of(shown).descendants()}
     assert (STATIC_TEXT, shown.headline.text) in objects
@@ -155,6 +161,7 @@ def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(s
     assert (step.name, step.description) == ("Current step", f"Step 3: {shown.headline.text}")
 
 
+@pytest.mark.slow
 def test_a_new_step_and_a_refusal_are_reported_for_the_control_with_the_focus(shown):
     with name_changes(shown.network) as names:
         type_key(shown, Key.Key_Space)

@@ -137,6 +137,7 @@ def test_the_groups_are_named_while_drawing_and_escape_cancels(shown):
     assert shown.session.snapshot.undo_description == ""
 
 
+@pytest.mark.slow
 def test_a_stroke_that_cuts_nothing_more_is_no_action(shown):
     for _ in range(2):
         draw(shown, *loop_around(shown, 0))
@@ -154,6 +155,7 @@ def test_a_partition_is_made_with_the_buttons_of_a_form(shown):
     assert splits(shown) == (((0, 3), (1, 2)),)
 
 
+@pytest.mark.slow
 def test_undo_returns_to_the_step_without_the_action(shown):
     undo = shown.footer.buttons["undo"]
     go_to(shown, 3)

@@ -65,7 +65,7 @@ def score_after_check(desk):
     return str(desk.work.score)
 
 
-@pytest.mark.sampled(every=8)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "name",
     [
@@ -98,6 +98,7 @@ def test_the_window_notices_a_new_mistake_by_itself(desk, course, name):
     assert "line" in desk.page.note.text()
 
 
+@pytest.mark.slow
 def test_a_result_is_stale_if_the_lecture_changed_during_its_check(desk, course):
     work = desk.work
     origin = ResultOrigin(work.program, work.version, digest=work.digest)
@@ -120,6 +121,7 @@ def test_a_check_uses_the_lecture_as_it_is_now(desk, course):
     assert score_after_check(desk) == "4/8 +1"
 
 
+@pytest.mark.slow
 def test_a_stored_score_follows_the_points_of_the_course(desk, course):
     points = "".join(f"{name} = 0.5\n" for name in desk.work.outline.cases)
     append(course / "course.toml", f"\n[points.42]\n{points}")

@@ -214,6 +214,7 @@ def test_the_window_of_an_earlier_version_says_so(app, file):
     assert "out of date" in "".join(said)
 
 
+@pytest.mark.slow
 def test_a_tab_from_before_an_edit_says_so(desk, file, no_process):
     view = desk.start()
     assert view.outdated_notice.isHidden()
@@ -229,6 +230,7 @@ def test_few_tabs_are_kept(desk, no_process):
     assert desk.tabs.count() == 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("recording", ["", "run.jsonl"])
 def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
     why = Why(steps=(WhyStep("It starts.", step=7),))
@@ -251,6 +253,7 @@ def test_a_lecture_with_all_points_says_so_and_offers_the_next(app):
     assert desk.lecture.number == 2
 
 
+@pytest.mark.slow
 def test_devices_can_be_typed_and_deleted(desk):
     QTest.keyClicks(desk.devices, "12")
     assert desk.build_config().devices == 12
@@ -268,6 +271,7 @@ def test_the_time_from_saving_to_a_verdict_is_measured(desk):
 # -- points
 
 
+@pytest.mark.slow
 def test_points_are_kept_and_are_stale_until_the_file_is_as_it_was(desk, file):
     enter(desk, two="passed", three="failed")
     desk.close()
@@ -277,6 +281,7 @@ def test_points_are_kept_and_are_stale_until_the_file_is_as_it_was(desk, file):
     assert str(StartWindow().work.score) == "1/4"
 
 
+@pytest.mark.slow
 def test_points_belong_to_their_folder(desk, tmp_path):
     enter(desk, two="passed")
     desk.set_folder(tmp_path)
@@ -284,6 +289,7 @@ def test_points_belong_to_their_folder(desk, tmp_path):
     assert "There is no file" in desk.status.text()
 
 
+@pytest.mark.slow
 def test_damaged_points_in_the_settings_are_forgotten(desk):
     enter(desk, two="passed")
     for key in (key for key in open_settings().allKeys() if key.startswith("work/")):
@@ -291,6 +297,7 @@ def test_damaged_points_in_the_settings_are_forgotten(desk):
     assert StartWindow().work.score is None
 
 
+@pytest.mark.slow
 def test_the_last_failure_is_checked_first(desk):
     enter(desk, more="failed", listens="failed", three="passed")
     assert desk.work.sort_failures_first(["two", "three", "more", "listens"])[:3] == [
@@ -392,7 +399,7 @@ def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
     assert re.search(r"\d (states|random runs)", view.card.body.toPlainText())
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("chosen", "is_live", "words"),
     [
@@ -407,6 +414,7 @@ def test_step_keeps_a_chosen_network_unless_it_is_live(desk, no_process, chosen,
     assert " ".join(desk.step(is_live).arguments).endswith(f"--type {words}")
 
 
+@pytest.mark.slow
 def test_options_may_be_quoted(desk):
     desk.options.setText(r'--record "my runs\a.jsonl"')
     assert desk.build_arguments()[-1] == r"my runs\a.jsonl"
@@ -471,6 +479,7 @@ def test_half_of_a_small_screen_has_room_for_every_button(app, desk):
         assert desk.rect().contains(button.geometry())
 
 
+@pytest.mark.slow
 def test_a_long_chain_takes_the_room_of_the_output_until_it_is_folded(desk, no_process):
     view = desk.start()
     lines = tuple(WhyLine("a.py", line, "", "pass") for line in range(1, 60))
@@ -481,6 +490,7 @@ def test_a_long_chain_takes_the_room_of_the_output_until_it_is_folded(desk, no_p
     wait(view.output.isVisible)
 
 
+@pytest.mark.slow
 def test_a_failure_keeps_its_border_when_it_has_the_keyboard(desk):
     enter(desk, two="failed")
     desk.choose_task(0)

@@ -33,6 +33,7 @@ def explored(begin):
     return explored
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "check", "title"),
     [(FAILS, "", "error"), (HANGS, "", "deadlock"), (HARMLESS, A_COMES_FIRST, A_COMES_FIRST)],
@@ -50,6 +51,7 @@ def test_a_counterexample_opens_as_a_branch_and_is_explained(opened, source, che
     assert window.banner.text.startswith("Yes, this can go wrong from step 2")
 
 
+@pytest.mark.slow
 def test_a_search_that_finds_nothing_says_so_and_leaves_the_run_alone(opened):
     window = opened(FAILS, **TWO_DEVICES)
     go_to(window, 3)
@@ -59,6 +61,7 @@ def test_a_search_that_finds_nothing_says_so_and_leaves_the_run_alone(opened):
     assert (window.session.snapshot.position, len(window.session.snapshot.branches)) == (3, 1)
 
 
+@pytest.mark.slow
 def test_escape_cancels_a_search(opened):
     window = opened(ENDLESS, **TWO_DEVICES)
     window.session.explore()
@@ -78,6 +81,7 @@ def test_the_first_step_of_the_search_is_marked(explored):
     ]
 
 
+@pytest.mark.slow
 def test_a_search_is_undone_and_redone(explored):
     session = explored(HANGS)
     do(session, "undo")
@@ -86,6 +90,7 @@ def test_a_search_is_undone_and_redone(explored):
     assert session.snapshot.step.failure.title == "deadlock"
 
 
+@pytest.mark.slow
 def test_acting_in_the_branch_leaves_its_violation_behind(explored):
     session = explored(HARMLESS, A_COMES_FIRST)
     assert session.snapshot.step.failure is not None
@@ -95,6 +100,7 @@ def test_acting_in_the_branch_leaves_its_violation_behind(explored):
     assert session.snapshot.step.failure is None
 
 
+@pytest.mark.slow
 def test_the_branch_is_saved_with_its_violation_and_bookmarks(explored, tmp_path):
     session = explored(HARMLESS, A_COMES_FIRST)
     do(session, "put_bookmark", session.snapshot.bookmarks.current, "Too early", "")
@@ -106,6 +112,7 @@ def test_the_branch_is_saved_with_its_violation_and_bookmarks(explored, tmp_path
     assert other.snapshot.step.failure.title == A_COMES_FIRST
 
 
+@pytest.mark.slow
 def test_a_counterexample_is_compared_with_another_order(explored):
     session = explored(HANGS)
     noted = Heard(session.noted)

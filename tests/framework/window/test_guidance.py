@@ -97,6 +97,7 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     assert "seed" not in shown.header.title.text()
 
 
+@pytest.mark.slow
 def test_a_run_that_becomes_live_says_so(opened):
     shown = opened()
     assert not shown.actions_table["clients"].isChecked()
@@ -120,6 +121,7 @@ def test_undo_names_the_device_and_leaves_nothing_to_ask_about(opened, tmp_path)
     assert shown.windowTitle().endswith("first.jsonl")
 
 
+@pytest.mark.slow
 def test_no_button_moves_when_the_run_fails(opened):
     shown = opened(FAILS)
     press(shown, Qt.Key.Key_E)

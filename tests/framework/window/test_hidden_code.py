@@ -49,6 +49,7 @@ def all_text(shown):
     return "\n".join([*texts, snapshot.output, *snapshot.failures]).replace("\u200b", "")
 
 
+@pytest.mark.slow
 def test_a_solution_is_recognized_by_its_folder_or_its_content(tmp_path):
     def is_reference(folder):
         return runs_reference_solution(RunConfig(1, "Gossip", exercises=folder))

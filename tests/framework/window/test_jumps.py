@@ -33,6 +33,7 @@ def described(monkeypatch):
     return numbers
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("jump", [("go_to", 200), ("finish",), ("run_until", "round > 35")])
 def test_a_jump_neither_describes_nor_shows_the_steps_that_it_skips(begin, described, jump):
     session = begin(LONG_TALK)
@@ -49,6 +50,7 @@ def test_a_jump_neither_describes_nor_shows_the_steps_that_it_skips(begin, descr
     assert min(described) >= target - STEPS_NEAR_TARGET
 
 
+@pytest.mark.slow
 def test_a_jump_shows_the_same_step_as_single_steps_do(begin):
     jumping = begin(LONG_TALK)
     stepping = begin(LONG_TALK)
@@ -62,6 +64,7 @@ def test_a_jump_shows_the_same_step_as_single_steps_do(begin):
     assert [row.text for row in jumping.events] == [row.text for row in stepping.events]
 
 
+@pytest.mark.slow
 def test_the_slider_follows_a_jump_and_pause_shows_where_it_has_come(opened):
     shown = opened(ENDLESS_TALK, **NO_LIMITS)
     session = shown.session

@@ -86,6 +86,7 @@ def test_escape_and_tab_close_what_tab_has_opened(shown, before, key):
     assert shown.actions_table["present"].isChecked() == bool(before)
 
 
+@pytest.mark.slow
 def test_escape_brings_back_the_list_that_tab_has_replaced(shown):
     type_in(shown, Key.Key_M, Key.Key_Tab, Key.Key_Escape)
     assert shown.panels.events.isVisible()
@@ -99,6 +100,7 @@ def test_return_in_a_text_field_is_for_that_field(shown):
     assert shown.session.snapshot.position == 4
 
 
+@pytest.mark.slow
 def test_return_finishes_even_while_a_value_is_selected(shown):
     go_to(shown, 3)
     shown.inspector.state.setFocus()

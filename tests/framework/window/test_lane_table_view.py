@@ -62,6 +62,7 @@ def assert_lanes_continue_rows(view, diagram, top_level):
         assert (row_end - lane_start).manhattanLength() <= 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size", [(1280, 720), (960, 540), (1920, 1080)])
 def test_each_lane_begins_where_its_row_ends(own, size):
     laid_out(own, size)
@@ -69,6 +70,7 @@ def test_each_lane_begins_where_its_row_ends(own, size):
     assert own.network.width() <= 0.52 * own.pictures.width()
 
 
+@pytest.mark.slow
 def test_a_line_between_rows_partitions_them_and_heal_ends_that(own):
     (x, above), (_, below) = own.network.picture.centers[:2]
     draw(own, (x - 1, (above + below) / 2), (x + 6, (above + below) / 2))
@@ -77,6 +79,7 @@ def test_a_line_between_rows_partitions_them_and_heal_ends_that(own):
     assert splits(own) == ()
 
 
+@pytest.mark.slow
 def test_rows_and_lanes_keep_their_order_at_a_partition(own):
     own.session.request("act_as_typed", "partition 0 2 | 1 3")
     done(own)
@@ -88,6 +91,7 @@ def test_rows_and_lanes_keep_their_order_at_a_partition(own):
     assert own.session.selected_device == 1
 
 
+@pytest.mark.slow
 def test_one_click_on_a_device_opens_its_menu(own):
     QTest.mouseClick(own.network, LEFT, pos=device(own, 2))
     menu = QApplication.activePopupWidget()
@@ -95,6 +99,7 @@ def test_one_click_on_a_device_opens_its_menu(own):
     menu.close()
 
 
+@pytest.mark.slow
 def test_without_marks_the_table_has_the_attributes_that_change_and_a_click_asks_why(own):
     assert {"heard", "leader"} <= set(texts(own.network.picture))
     asked = Heard(own.session.asked)
@@ -105,6 +110,7 @@ def test_without_marks_the_table_has_the_attributes_that_change_and_a_click_asks
     assert asked.values == [subjects.Subject(subjects.VALUE, 1, ("heard",))]
 
 
+@pytest.mark.slow
 def test_a_long_list_is_only_counted_in_the_table(opened):
     shown = opened(TALK.replace("= message.source", "= list(range(80))"))
     shown.show_lecture_view(True)
@@ -112,6 +118,7 @@ def test_a_long_list_is_only_counted_in_the_table(opened):
     assert "80 entries" in texts(laid_out(shown).network.picture)
 
 
+@pytest.mark.slow
 def test_keys_choose_a_message_in_transit_and_open_its_menu_beside_the_table(own):
     assert own.network.shows_table
     first, second, *_ = sorted(message.serial for message in own.session.waiting)
@@ -133,6 +140,7 @@ def test_a_students_program_opens_with_its_code_beside_both_pictures(own):
     assert own.side.height() == own.pictures.height()
 
 
+@pytest.mark.slow
 def test_the_full_view_has_the_table_too_and_g_leads_through_the_networks_back_to_it(own):
     own.show_lecture_view(False)
     layouts = []
@@ -142,6 +150,7 @@ def test_the_full_view_has_the_table_too_and_g_leads_through_the_networks_back_t
     assert layouts == ["table", "circle", "line", "star", "grid", "table"]
 
 
+@pytest.mark.slow
 def test_devices_that_have_no_room_for_rows_are_a_network(opened):
     shown = opened(sending((0, 1, "one")), devices=12)
     shown.show_lecture_view(True)

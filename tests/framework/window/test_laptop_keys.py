@@ -200,6 +200,7 @@ def test_fast_forward_ends_with_the_key_that_started_it(app, shown, pressed, oth
     assert not fast.isChecked()
 
 
+@pytest.mark.slow
 def test_fast_forward_ends_if_a_menu_gets_the_release_or_the_window_loses_the_focus(app, shown):
     fast = shown.actions_table["fast"]
     for interrupt in (

@@ -55,6 +55,7 @@ def token_run(app):
     assert shown.session.close()
 
 
+@pytest.mark.slow
 def test_a_live_run_opens_with_six_buttons_and_f4_switches_to_the_full_view(opened):
     shown = opened(actions=LIVE)
     assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Undo", "More ▾"}
@@ -73,6 +74,7 @@ def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
     assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "More ▾"}
 
 
+@pytest.mark.slow
 def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     shown = opened(actions=LIVE)
     go_to(shown, 2)
@@ -88,6 +90,7 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     assert shown.headline.lead.geometry() == lead_area
 
 
+@pytest.mark.slow
 def test_every_listed_action_is_in_one_short_menu_and_more_has_the_same_menus(opened):
     shown = opened()
     offered = [
@@ -116,6 +119,7 @@ def test_no_menu_item_moves_when_the_run_changes(opened):
     assert layout() == before
 
 
+@pytest.mark.slow
 def test_undo_and_redo_are_named_after_what_they_do(opened):
     shown = opened()
     undo = shown.actions_table["undo"]
@@ -128,6 +132,7 @@ def test_undo_and_redo_are_named_after_what_they_do(opened):
     assert shown.session.get_device(1).flags == ("crashed",)
 
 
+@pytest.mark.slow
 def test_a_disabled_action_gives_its_reason_in_its_tooltip_and_for_its_key(opened):
     shown = opened()
     crash = shown.actions_table["crash"]
@@ -136,6 +141,7 @@ def test_a_disabled_action_gives_its_reason_in_its_tooltip_and_for_its_key(opene
     assert shown.banner.text.startswith("Select a device first")
 
 
+@pytest.mark.slow
 def test_a_key_is_not_refused_for_a_state_that_the_run_is_about_to_leave(opened):
     shown = opened()
     shown.session.request("act", "crash", 1)
@@ -160,6 +166,7 @@ def test_the_slider_only_marks_a_past_request_and_a_correct_run_ends_in_green(to
     assert token_run.header.indicator.label.tone == token_run.session.snapshot.step.tone == "good"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("command", "part"), [("queue", "lists"), ("state", "side")])
 def test_a_typed_command_opens_its_view(opened, command, part):
     shown = opened(actions=LIVE)

@@ -60,6 +60,7 @@ def test_no_property_holds_so_far_of_a_program_that_lacks_a_part():
         assert {light.outcome for light in step_after(session, 3).lights} == {"not judged"}
 
 
+@pytest.mark.slow
 def test_a_client_that_no_request_needs_has_no_lane_until_it_takes_part():
     with begun(18, "Replication", 4) as session:
         assert step_after(session, "live", 1).list_lanes() == [0, 1, 2]

@@ -201,6 +201,7 @@ def test_devices_stand_apart_in_every_arrangement(at, layout):
     assert all(0 <= y <= shown.network.height() for _, y in places)
 
 
+@pytest.mark.slow
 def test_devices_stand_where_the_network_has_them(at):
     line = at(0, devices=3, network=Network.parse({"topology": "line"})).network.picture.centers
     assert line[0].x < line[1].x < line[2].x
@@ -232,7 +233,7 @@ def test_only_single_steps_are_seen_moving(at):
     assert seen == [True, False, False]
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["light", "dark"])
 def test_it_looks_as_it_did(at, name, tmp_path):
     shown = at(90)

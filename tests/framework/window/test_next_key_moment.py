@@ -48,6 +48,7 @@ def test_a_run_without_key_moments_goes_to_the_next_change(opened):
     assert shown.session.snapshot.position == change
 
 
+@pytest.mark.slow
 def test_a_captioned_run_stops_at_its_key_moments_and_questions(app):
     story = load_captioned_run(current_course()[6])
     stops = {step.key_moment.step for step in story.steps if step.key_moment}

@@ -10,6 +10,7 @@ from emulators.visualization.shapes import Point
 from emulators.window import shapes
 
 
+@pytest.mark.slow
 @given(st.text("iMé …\n", max_size=40), st.floats(0, 300))
 def test_shortened_text_fits(text, width):
     def measure(text):

@@ -47,6 +47,7 @@ def test_the_steps_before_a_timeout_are_shown_and_the_run_stops_at_it(paxos, mon
     assert (session.last_message.kind, session.last_message.device) == ("timeout", 4)
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize(
     "line", ["heal", "release", "release 1", "hold 1", "duplicate 1", "crash 1", "pause 2"]
 )
@@ -63,6 +64,7 @@ def test_an_action_has_a_reason_exactly_if_it_is_refused(begin, before, line):
     assert bool(reason) == bool(problems.values)
 
 
+@pytest.mark.slow
 def test_why_is_disabled_until_there_is_something_to_ask_about(opened):
     shown = opened()
     assert not shown.actions_table["why"].isEnabled()
@@ -70,6 +72,7 @@ def test_why_is_disabled_until_there_is_something_to_ask_about(opened):
     assert shown.actions_table["why"].isEnabled()
 
 
+@pytest.mark.slow
 def test_the_menu_bar_follows_the_selected_message(opened):
     shown = opened()
     go_to(shown, 2)

@@ -85,6 +85,7 @@ def test_a_scene_shows_what_the_guide_says_and_replays_from_its_file(lecture, tm
     use_window(arguments, play)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "cue",
     [

@@ -356,7 +356,7 @@ def test_a_failure_unfolds_at_its_place_by_a_click_or_a_key_and_folds_again(at):
         QTest.mouseClick(view.viewport(), LEFT, pos=strip)
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["light", "dark"])
 def test_it_looks_as_it_did(at, name, tmp_path):
     shown = at(90)

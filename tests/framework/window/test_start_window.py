@@ -52,6 +52,7 @@ def test_lectures_have_titles_and_their_algorithms(start):
     assert {"TokenRing", "SuzukiKasami", "Maekawa"} <= set(names)
 
 
+@pytest.mark.slow
 def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path):
     with using_course(course_on_paper(tmp_path)):
         start = StartWindow()
@@ -71,6 +72,7 @@ def test_a_lecture_with_a_captioned_run_offers_to_watch_it(start, monkeypatch):
     assert start.tabs.currentWidget().arguments == ["watch", "--lecture", "1"]
 
 
+@pytest.mark.slow
 def test_the_choice_becomes_a_command_line_and_is_remembered(own, tmp_path):
     own.type.setCurrentIndex(1)
     own.devices.setValue(7)
@@ -88,6 +90,7 @@ def test_the_choice_becomes_a_command_line_and_is_remembered(own, tmp_path):
     again.close()
 
 
+@pytest.mark.slow
 def test_a_wrong_seed_or_algorithm_is_said(own):
     own.seed.setText("often")
     assert own.start() is None
@@ -122,6 +125,7 @@ def test_a_card_has_the_slip_and_the_hint_above_its_steps(start):
     assert card.body.toPlainText().startswith("A slip.\nHint: Count.\n1. ")
 
 
+@pytest.mark.slow
 def test_themes_can_be_changed(app, start):
     start.set_theme("dark")
     app.processEvents()
@@ -219,7 +223,7 @@ def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
     assert [type(qobject) for qobject in here() if id(qobject) not in before] == []
 
 
-@pytest.mark.sampled(every=21)
+@pytest.mark.slow
 @pytest.mark.parametrize("has_solution", [False, True])
 @pytest.mark.parametrize("number", list(current_course()))
 def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution):
@@ -355,6 +359,7 @@ def test_names_in_a_hint_are_set_as_code_and_other_markup_stays_text(start):
     assert card.body.toPlainText() == "Hint: Call run if <b> is set."
 
 
+@pytest.mark.slow
 def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
     for name, value in {"lecture": 18, "algorithm": "Server", "type": "sync", "devices": 4}.items():
         open_settings().setValue(name, value)

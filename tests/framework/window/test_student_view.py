@@ -14,6 +14,7 @@ WIDE_LINES = ("# " + "wide " * 13 + "end\n") * 100
 """Comments of 70 characters."""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("keys", [(), (Key.Key_Tab,)], ids=["state", "queue"])
 @pytest.mark.parametrize("actions", [(), (Action(0, "live"),)], ids=["stepping", "live"])
 def test_the_code_has_15_rows_of_70_characters(opened, actions, keys):
@@ -31,6 +32,7 @@ def test_the_window_takes_most_of_a_large_screen():
     assert choose_window_size(QSize(1920, 1080)) == QSize(1690, 950)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sentences", [1, 6, 30])
 def test_a_notice_covers_neither_lanes_nor_slider_and_gives_its_room_back(opened, sentences):
     shown = opened()
@@ -45,6 +47,7 @@ def test_a_notice_covers_neither_lanes_nor_slider_and_gives_its_room_back(opened
     assert shown.area.height() == height
 
 
+@pytest.mark.slow
 def test_the_slider_is_full_only_at_the_end_of_the_run(opened):
     shown = opened()
     slider = shown.footer.slider
@@ -57,6 +60,7 @@ def test_the_slider_is_full_only_at_the_end_of_the_run(opened):
 # -- the highlighted row
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("row", range(3))
 def test_the_highlight_follows_its_message_and_leaves_with_it(opened, row):
     shown = opened()
@@ -74,6 +78,7 @@ def test_the_highlight_follows_its_message_and_leaves_with_it(opened, row):
             assert (highlighted, shown.session.selected_message) == (set(), 0)
 
 
+@pytest.mark.slow
 def test_an_event_is_not_highlighted_once_another_message_is_selected(opened):
     shown = opened()
     go_to(shown, 3)
@@ -95,6 +100,7 @@ def save(shown, source):
     wait(lambda: shown.changed_file.text == "File changed: run again")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("edit", ["self.heard = 70", "self.heard = 0  # only a comment"])
 def test_saving_offers_to_run_again_and_until_then_the_old_code_is_shown(opened, edit):
     shown = opened()
@@ -108,6 +114,7 @@ def test_saving_offers_to_run_again_and_until_then_the_old_code_is_shown(opened,
     assert shown.changed_file.isHidden()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mistake", ["def (", "1 / 0", "import no_such_module"])
 def test_the_old_run_goes_on_if_the_saved_file_cannot_be_loaded(opened, mistake):
     shown = opened()

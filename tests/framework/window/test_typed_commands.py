@@ -34,6 +34,7 @@ def test_the_window_knows_every_word_of_the_terminal(begin):
     assert set(COMMAND_SYNTAX) <= set(TypedCommands(begin()).keywords)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("lines", "position"),
     [
@@ -67,6 +68,7 @@ def test_bookmarks_are_typed(begin):
     ]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("line", "problem"),
     [

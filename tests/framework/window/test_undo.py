@@ -34,6 +34,7 @@ EDITS = (
 )
 
 
+@pytest.mark.slow
 def test_everything_is_undone_in_order_and_redone_exactly(begin):
     session = begin()
     before = []
@@ -64,6 +65,7 @@ def test_undo_after_a_bookmark_leaves_the_action_before_it(begin):
     assert (session.undo_text, session.redo_text) == ("Undo heal", "Redo bookmark at step 5")
 
 
+@pytest.mark.slow
 def test_redo_returns_to_the_end_with_its_output(begin):
     session = begin()
     do(session, "go_to", 2)

@@ -179,6 +179,7 @@ def test_the_docstring_of_appearance_explains_the_text_beside_a_device(begin):
     assert session.snapshot.devices[0].legend == "H is what a device has heard."
 
 
+@pytest.mark.slow
 def test_a_snapshot_tells_of_the_topology_and_of_partitions(begin):
     plain = begin().snapshot.step.network
     assert (plain.edges, len(plain.places), plain.splits) == (None, 3, ())

@@ -83,6 +83,7 @@ def blames(shown, step, code):
     return shows(shown, position, code) and shown.questions.answer.why.step == step
 
 
+@pytest.mark.slow
 def test_a_value_leads_to_its_line_then_to_the_sender_and_back(at):
     shown = at(7)
     shown.session.select_device(2)
@@ -100,6 +101,7 @@ def test_a_value_leads_to_its_line_then_to_the_sender_and_back(at):
     assert {snapshot.position for snapshot in moves.values} == {7}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_closed", [False, True])
 def test_there_is_a_way_back_from_a_step_of_an_answer(at, is_closed):
     shown = at(7)
@@ -113,6 +115,7 @@ def test_there_is_a_way_back_from_a_step_of_an_answer(at, is_closed):
     assert (shown.session.snapshot.position, shown.why.isVisible()) == (7, not is_closed)
 
 
+@pytest.mark.slow
 def test_a_value_is_asked_about_with_the_keyboard(at):
     shown = at(7)
     shown.session.select_device(2)

@@ -162,6 +162,7 @@ def test_the_inspector_shows_the_line_and_what_changed(shown, session):
     assert "Sent (2)" in inspector.messages.toPlainText()
 
 
+@pytest.mark.slow
 def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     assert shown.headline.text == "Nothing has happened yet"
     press(shown, Key.Key_Space)
@@ -242,6 +243,7 @@ def test_the_history_travels_and_compares(shown, session):
     assert shown.inspector.isVisible()
 
 
+@pytest.mark.slow
 def test_the_timeline_travels(shown, session):
     go_to(shown, 9)
     slider = shown.footer.slider

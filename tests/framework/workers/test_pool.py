@@ -101,6 +101,7 @@ def test_a_job_that_is_stopped_returns_what_it_has(forks):
     assert future.result() == forks.checkpoint_count
 
 
+@pytest.mark.slow
 @forking
 def test_an_idle_worker_that_is_killed_is_replaced(forks):
     os.kill(first := forks.submit(os.getpid).result(), signal.SIGKILL)

@@ -20,7 +20,7 @@ def before():
     return take_snapshot()
 
 
-@pytest.mark.sampled(every=6)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("owner", "name", "value", "found"),
     [
@@ -45,6 +45,7 @@ def test_what_was_exchanged_is_named(before, monkeypatch, owner, name, value, fo
     assert len(named) == 1 or owner is Outcome.FAILED
 
 
+@pytest.mark.slow
 def test_nothing_is_named_where_nothing_has_find_changes(before):
     assert find_changes(before) == []
 
@@ -64,6 +65,7 @@ def test_a_copy_has_no_class_that_student_code_could_find_and_change():
     assert [kind for kind in classes if kind.__module__ == guard.__name__] == []
 
 
+@pytest.mark.slow
 def test_the_function_of_a_cached_property_is_watched(before, monkeypatch):
     cached = vars(harness._Harness)["changed_parts"]
     name = f"{harness.__name__}._Harness.changed_parts"

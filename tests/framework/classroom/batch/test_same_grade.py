@@ -197,16 +197,19 @@ def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(instal
     assert ["ctypes." in offence for offence in record.offences] == [True]
 
 
+@pytest.mark.slow
 def test_a_case_that_is_lost_to_a_blocked_call_needs_a_look():
     assert judged(entry(in_run="__import__('sqlite3').connect(':memory:')")).needs_a_look
 
 
+@pytest.mark.slow
 def test_a_blocked_call_that_costs_nothing_needs_no_look():
     lines = "import os\ntry:\n    os.system('date')\nexcept BaseException:\n    pass"
     record = judged(entry(at_load=lines))
     assert (bool(record.offences), record.needs_a_look) == (True, False)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(sys.platform == "win32", reason="there, select needs a socket")
 def test_a_stall_that_uses_no_processor_is_a_time_out():
     lines = "import itertools, select\nfor _ in itertools.count(): select.select([], [], [], 0.05)"
@@ -214,11 +217,13 @@ def test_a_stall_that_uses_no_processor_is_a_time_out():
     assert (record.done, record.timed_out) == (True, True)
 
 
+@pytest.mark.slow
 def test_a_log_may_go_into_a_folder_that_was_not_handed_in():
     record = judged(entry(in_run="open(f'logs/{self.index}.log', 'w').close()"))
     assert (outcomes(record), record.offences) == ({"passed"}, [])
 
 
+@pytest.mark.slow
 def test_replacing_print_needs_a_look():
     assert judged(
         entry(at_load="import builtins\nbuiltins.print = lambda *_, **__: None")

@@ -102,6 +102,7 @@ def decide(text):
 # -- who gets a row
 
 
+@pytest.mark.slow
 def test_a_folder_and_an_archive_of_one_name_are_one_student():
     assert totals({"anna/exercise1.py": ALL, "anna.docx": "x", "Anna/exercise1.py": ONE}) == {
         "Anna": "2",
@@ -109,7 +110,7 @@ def test_a_folder_and_an_archive_of_one_name_are_one_student():
     }
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("around", ["", "week 1/", "a/b/"])
 def test_somebody_who_was_added_to_a_download_has_a_row(around):
     files = {"Ida_7_assignsubmission_file/a.py": ALL, "by mail.py": ONE, "notes.md": "x"}
@@ -124,7 +125,7 @@ def moodle(name):
     return f"{name}_assignsubmission_file/a.py"
 
 
-@pytest.mark.sampled(every=13)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("files", "submissions"),
     [
@@ -178,19 +179,21 @@ def test_canvas_ids_agree_with_the_other_files(files, user_ids):
     assert " ".join(sorted({upload.student.number for upload in uploads})) == user_ids
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(("folder", "total"), [("Abgaben/Team 12", "13"), ("Exercise 1", "0")])
 def test_only_a_team_shares_its_files(folder, total):
     files = {f"{folder}/Holm_Ida_ih_1/a.py": ALL, f"{folder}/Berg_Jo_jb_2/": ""}
     assert totals(files) == {"Berg_Jo_jb_2": total, "Holm_Ida_ih_1": "13"}
 
 
+@pytest.mark.slow
 def test_somebody_who_was_added_keeps_nobody_from_feedback():
     hand_in({"Anna.py": ALL, "Ida_7_assignsubmission_file/a.py": ALL})
     out = grade("--feedback", "feedback.zip").out
     assert ("Feedback for 1 is in" in out, "no number for them: Anna" in out) == (True, True)
 
 
+@pytest.mark.slow
 def test_the_folder_around_a_plain_class_is_no_student():
     assert totals({"all/anna/exercise1.py": ALL, "all/ben.py": ONE}) == {"anna": "13", "ben": "2"}
 
@@ -216,6 +219,7 @@ def test_attempts_without_a_readable_date_are_not_guessed():
     assert totals(files) == {"Ida_5": ""}
 
 
+@pytest.mark.slow
 def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
     attempt = "T_ida_attempt_2026-12-0{}-10-00-00_".format
     assert totals({f"{attempt(1)}exercise1.py": ALL, f"{attempt(2)}a.pdf": "x"}) == {"ida": ""}
@@ -227,7 +231,7 @@ def test_a_report_that_was_handed_in_after_the_work_needs_a_look():
 # -- which file counts
 
 
-@pytest.mark.sampled(every=6)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("files", "total", "note"),
     [
@@ -272,6 +276,7 @@ def test_weights_and_decisions_need_no_run(graded, runs):
     assert "1 point less: late" in Path("grades.results/Ida_7.html").read_text("utf-8")
 
 
+@pytest.mark.slow
 def test_a_total_settles_what_needs_a_look():
     hand_in({"anna.rar": "x", "ben.rar": "x"})
     decide('[students.anna]\ntotal = 9\nreason = "seen"\n[students.ben]\nadd = 1\nreason = "why"')
@@ -279,7 +284,7 @@ def test_a_total_settles_what_needs_a_look():
     assert [row["total"] for row in rows().values()] == ["9", ""]
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(("options", "written"), [((), ("9", "2")), (("--scale",), ("18", "4"))])
 def test_a_deduction_is_felt_in_spite_of_a_bonus(options, written, graded):
     maximum = 22 if options else 11
@@ -314,6 +319,7 @@ def test_all_questions_are_asked_at_once_and_before_any_run(runs):
     assert ([part for part in parts if part not in words], runs) == ([], [])
 
 
+@pytest.mark.slow
 def test_the_decisions_of_another_lecture_are_refused(graded):
     Path("grades.toml").write_text("lecture = 2")
     assert "is for lecture 2, not for 1" in grade().err
@@ -356,7 +362,7 @@ def test_who_missed_a_package_is_graded_again_when_it_is_there():
     assert "gus: from no grade to 13" in grade().out
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("has_lecture", [True, False])
 def test_another_lecture_leaves_last_weeks_files_alone(has_lecture, graded):
     if not has_lecture:  # as releases wrote it
@@ -436,6 +442,7 @@ def test_a_page_of_the_users_is_kept():
     assert Path("grades-before1.html").read_text() == "mine"
 
 
+@pytest.mark.slow
 def test_of_the_files_of_an_earlier_release_only_those_edited_since_are_kept(graded):
     Path("grades.results/.written").rename("grades.results/.gradebooks")
     for name, time in (("Ida_7", 0), ("Ida_8", 2**31 - 1)):
@@ -451,6 +458,7 @@ def test_a_gradebook_with_tabs_has_tabs():
     assert Path("grades.tsv").read_text("utf-8-sig").startswith("submission\tpoints")
 
 
+@pytest.mark.slow
 def test_names_that_windows_forbids_are_shown_as_they_are_and_their_files_are_not():
     names = ["NUL", "a:b", "a?b", "con", "con_", "jr."]
     assert totals({f"{name}/exercise1.py": ALL for name in names}) == dict.fromkeys(names, "13")
@@ -465,6 +473,7 @@ def test_a_decision_may_have_the_name_that_an_earlier_release_showed_on_windows(
     assert totals({'Bo "B" Ek.rar': "x"}) == {'Bo "B" Ek': "3"}
 
 
+@pytest.mark.slow
 def test_the_proposed_decision_can_be_pasted_for_any_name():
     hand_in({'Bo "B" O\'Ek\u200b\x7f [ø].rar': "x", "Cy.rar": "x"})
     for status in (1, 0):
@@ -492,6 +501,7 @@ def test_a_target_that_cannot_be_is_refused_before_any_run(target, runs):
     assert (grade(*target).status, runs) == (2, [])
 
 
+@pytest.mark.slow
 def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row():
     hand_in({f"T_s_{name}_attempt_2026-12-01-10-00-00_a.py": ALL for name in ("anna", "ben")})
     sheet = "Username,T [Total Pts: 11 Score] |4711\nanna,\ns_anna,\ns_ben,\n"
@@ -501,6 +511,7 @@ def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row():
     assert "several rows match: anna" in out
 
 
+@pytest.mark.slow
 def test_the_sheet_is_never_written_over(graded):
     Path("sheet.csv").write_text("Name,Grade\nIda,\n")
     assert "--fill and --to are both" in grade("--fill", "sheet.csv", "--to", "sheet.csv").err
@@ -520,6 +531,7 @@ def test_a_workbook_has_numbers_and_texts():
     ]
 
 
+@pytest.mark.slow
 def test_only_a_few_submissions_are_in_memory_at_a_time(runs):
     ahead = []
 
@@ -542,6 +554,7 @@ def regrade(files, *options):
     return grade(*options).out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gradebook", ["grades.csv", "grades.xlsx"])
 def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook):
     regrade({"=dan.py": ONE, "ivo.py": ALL}, "--gradebook", gradebook)
@@ -600,6 +613,7 @@ def test_match_rows_gives_nobody_the_row_of_another(cells, submissions, matched,
     assert result == ({name: {"submission": name} for name in matched}, missing_count)
 
 
+@pytest.mark.slow
 def test_a_change_is_announced_once_and_stays_in_the_log():
     regrade({"dan.py": ONE})
     regrade({"dan.py": ALL})
@@ -608,6 +622,7 @@ def test_a_change_is_announced_once_and_stays_in_the_log():
     assert Path("grades.results/changes.txt").read_text("utf-8").count("from 2 to 13") == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("decision", "change"),
     [
@@ -621,6 +636,7 @@ def test_a_change_by_the_instructor_is_named(decision, change):
     assert change in grade().out
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("digest", "reason"),
     [("framework_digest", "a new version of"), ("course_digest", "a change to the suites")],
@@ -635,12 +651,14 @@ def test_an_upgrade_is_named_even_if_its_first_grading_was_interrupted(monkeypat
     assert f"dan: from 13 to 0, after {reason}" in grade().out
 
 
+@pytest.mark.slow
 def test_no_reason_is_made_up_if_the_results_were_deleted():
     regrade({"dan.py": ONE})
     shutil.rmtree("grades.results")
     assert "from 2 to 13, after changes that are not on record" in regrade({"dan.py": ALL})
 
 
+@pytest.mark.slow
 def test_a_decision_about_older_files_is_flagged_until_it_is_confirmed():
     regrade({"gus/link.txt": "https://example.org/gus", "ivo.py": ALL})
     decide('[students.gus]\ntotal = 0\nreason = "a link"')
@@ -653,18 +671,21 @@ def test_a_decision_about_older_files_is_flagged_until_it_is_confirmed():
     assert "esubmitted" not in grade().out
 
 
+@pytest.mark.slow
 def test_a_new_document_is_a_resubmission_too():
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
     regrade({"gus/a.pdf": "one", "ivo.py": ALL})
     assert "gus: has resubmitted" in regrade({"gus/a.pdf": "two", "ivo.py": ALL})
 
 
+@pytest.mark.slow
 def test_a_total_that_arrives_together_with_a_new_file_is_flagged():
     regrade({"gus.py": ONE})
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
     assert "gus: may have resubmitted" in regrade({"gus.py": ALL})
 
 
+@pytest.mark.slow
 def test_a_time_out_needs_a_look_and_is_tried_again():
     record = GradingRecord("gus", "", 1, "", problem="it did not finish", timed_out=True)
     with mock.patch.object(isolated_process, "_grade_once", return_value=record):
@@ -672,6 +693,7 @@ def test_a_time_out_needs_a_look_and_is_tried_again():
     assert "gus: from no grade to 13, after grading the same file again" in grade().out
 
 
+@pytest.mark.slow
 def test_a_weight_overrides_the_points_of_the_course():
     Path("course.toml").write_text("[points.1]\nfifty_devices = 8", "utf-8")
     regrade({"dan.py": ALL}, "--course", ".")

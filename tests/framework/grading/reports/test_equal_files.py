@@ -78,6 +78,7 @@ def test_a_template_that_was_hardly_touched_is_not():
     assert listed(TEMPLATE, TEMPLATE) == listed(touched, touched) == listed("", "") == []
 
 
+@pytest.mark.slow
 def test_members_of_one_group_are_listed_only_with_somebody_else():
     assert listed(WORK, WORK, teams=("red", "red")) == []
     assert listed(WORK, WORK, WORK, teams=("red", "red", "blue")) == [[0, 1, 2]]

@@ -104,6 +104,7 @@ def test_junit_counts_what_it_lists(then, counts, tags, tmp_path):
         assert cases[0][0].get("message").startswith("failed: the devices say <b>&\ufffd0")
 
 
+@pytest.mark.slow
 def test_gradescope_adds_a_bonus_on_top(passed, failed):
     """After "Autograder Specifications", output format."""
     of_each = {"status": "passed", "tags": ["PingPong"], "visibility": "visible"}
