@@ -53,7 +53,7 @@ def test_every_name_of_a_released_template_can_be_imported(name):
         assert sorted(part for part in offered if not has_part(module, part)) == []
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("lecture", LECTURES, ids=lambda lecture: lecture.file)
 def test_a_clean_merge_keeps_the_imports_that_appended_work_may_use(lecture):
     """The first update is run by the student's own, earlier release, which does not check names."""

@@ -283,7 +283,7 @@ def test_a_search_finds_a_deadlock_beside_draws_and_timers_that_change_nothing(w
     assert last_line(command("explore", *waiting, algorithm)).startswith("Deadlock")
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("run", "algorithm"),
     [

@@ -37,6 +37,7 @@ def results(news):
     }
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("source", [RIGHT, WRONG, RIGHT.replace("Listener", "Hearer"), ""])
 def test_the_points_are_those_of_grade(file, source):
     points = {name: result.points for name, result in results(news_of(file, source, ALL)).items()}

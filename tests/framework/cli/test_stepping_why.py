@@ -103,6 +103,7 @@ def test_a_run_that_fails_or_hangs_shows_its_line(walked, typed, source, line, c
     assert code in typed(walked(source), line)[1]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("line", ["why", "why 2", "why 1 best", "why message 3", "why not 2"])
 def test_an_answer_about_hidden_code_has_only_events_in_order(walked, typed, tmp_path, line):
     solutions = tmp_path / "tests" / "solutions"

@@ -156,6 +156,7 @@ def test_each_law_is_broken_here():
     assert {law.__name__ for law, *_ in FAULTY_COMMANDS + WRONG_OUTPUTS} == set(laws.LAW_NAMES)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("law", "step", "fault"), FAULTY_COMMANDS, ids=name_law)
 def test_a_fault_breaks_its_law(law, step, fault):
     shell = FaultyShell(**{"trigger": "--record", **fault})

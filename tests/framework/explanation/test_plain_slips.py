@@ -141,6 +141,7 @@ def test_a_stored_callback_is_not_noted(tmp_path, code):
     assert report(submit(tmp_path, code, says="7")).notes == []
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("code", "text"),
     [

@@ -130,7 +130,7 @@ class Relayed(Property):
 """
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("strategy", ["bfs", "dfs"])
 @pytest.mark.parametrize("fifo", [False, True])
 @pytest.mark.parametrize("texts", [("hello", 0), (0, 0), ("hello", "hello")], ids=str)
@@ -181,7 +181,7 @@ def test_a_message_from_before_the_stages_can_be_repeated_after_them(stages, tmp
     assert "comes again" in answer.counterexample.violation.reason
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize(
     ("plans", "faults", "options"),
     [

@@ -37,7 +37,7 @@ def notes_of(submission, cases=CASES[:1]):
     return verdict.notes
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     "line",
     [

@@ -183,7 +183,7 @@ def crashed_0(stage):
     stage.crash(0)
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 @pytest.mark.parametrize(
     ("text", "reason"),

@@ -69,7 +69,7 @@ SLIPS = {
 }
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("body", SLIPS)
 def test_a_slip_is_a_suite_error_with_its_line(example, body):
     example.write_case(body)

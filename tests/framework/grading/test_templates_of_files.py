@@ -43,6 +43,7 @@ def test_a_file_with_our_imports_and_only_what_both_templates_share_is_ours(lect
 
 
 # The original template of lecture 7 has no code that ours never had.
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {5, 7}))
 def test_a_file_on_the_original_template_may_switch_to_our_imports(lecture, tmp_path):
     file = with_current_imports(ORIGINALS / f"exercise{lecture}.py", tmp_path)

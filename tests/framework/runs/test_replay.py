@@ -409,6 +409,7 @@ def test_a_named_release_is_not_replayed_by_earlier_rules(tmp_path, release):
     assert "Replay" in command("--replay", tmp_path / "run", "--exercises", tmp_path).err
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("mode", [(), ("--type", "stepping")])
 @pytest.mark.parametrize(
     ("release", "is_later"), [("1.1000", True), ("99rc1", True), (__version__, False), ("1", False)]

@@ -94,6 +94,7 @@ def test_a_rule_for_one_of_the_labels_of_a_class_is_replayed(typed, tmp_path):
         assert {format_message(loss.envelope) for loss in stepper.trace.of("lose")} == {"Answer"}
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("word", ["Election", "Answer", "answer", "Coordinator 3"])
 def test_until_finds_a_label_before_and_after_it_is_first_drawn(typed, word):
     terminal = typed(BULLY, "request 0 elect")

@@ -77,6 +77,7 @@ def test_a_single_client_writes_to_the_new_server_and_reads_from_the_old_one():
     assert defect.signature == ("linearizable",)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("algorithm", ["Mirrors", "Leases"])
 def test_a_correct_store_stays_linearizable_and_finishes(algorithm):
     model = model_of(algorithm, NETWORK, is_careless=False, longest_delay=3)

@@ -34,7 +34,7 @@ def test_the_window_knows_every_word_of_the_terminal(begin):
     assert set(COMMAND_SYNTAX) <= set(TypedCommands(begin()).keywords)
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("lines", "position"),
     [

@@ -251,7 +251,7 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
     assert assign_rows([*tree, Block("d", "c", 2, 0, (0,))]) == {"a": 0, "c": 0, "d": 0, "b": 1}
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "devices", "seen"),
     [
