@@ -76,6 +76,7 @@ class Statistics(Observer):
         self.sent_by_class: defaultdict[type, int] = defaultdict(int)
         self.first_sends: list[RawEvent] = []
         """The events of the first messages, by which a repetition of the run is recognized."""
+        self._max_first_sends = _MAX_FIRST_SENDS
         self._waiting_for = [0] * number_of_devices  # messages in transit or in the inbox
         self._unsized: list[dict[str, Any]] = []  # the fields of messages yet to be measured
         self._sampled_bytes = 0  # the size of the sample taken from `_unsized`
@@ -89,7 +90,7 @@ class Statistics(Observer):
         self.sent += 1
         self.sent_by[envelope[SENDER]] += 1
         self.sent_by_class[envelope[CLASS]] += 1
-        if self.sent <= _MAX_FIRST_SENDS:
+        if self.sent <= self._max_first_sends:
             self.first_sends.append(event)
 
         # Measuring is slow, so messages are kept in a backlog and measured later. Only a sample is
@@ -100,6 +101,7 @@ class Statistics(Observer):
             self._sampled_bytes += _total_size(fields.values(), depth=0)
             if self._sampled_bytes * _SAMPLE_INTERVAL > _MAX_BACKLOG_BYTES:
                 self._measure_backlog()
+                self._max_first_sends = 0  # They would keep as much memory alive as the backlog.
 
         if type(destination) is not int:
             destination = int(destination)  # a message to 2.0 reaches device 2

@@ -80,4 +80,5 @@ def test_large_messages_do_not_stay_in_memory_until_their_size_is_asked_for():
 
     counted = run(SyncEmulator, floods, 1).simulation.statistics
     assert len(counted._unsized) < 40
+    assert len(counted.first_sends) < 40
     assert counted.bytes == 200 * total("x" * 100_000)
