@@ -61,7 +61,10 @@ def strip_incidentals(text: str) -> str:
 def take_fingerprint(run: _Run, is_over: bool = True) -> RunFingerprint:
     """Return the fingerprint of a run. `is_over` is False if a repetition may go on for longer."""
     statistics = run.statistics
-    first_sends = [crc32(encode_lines([event_to_line(send)])) for send in statistics.first_sends]
+    first_sends = []
+    for send in statistics.first_sends:
+        line = encode_lines([event_to_line(send)]).decode()
+        first_sends.append(crc32(strip_incidentals(line).encode()))
 
     first_failure = None
     if run.failures:

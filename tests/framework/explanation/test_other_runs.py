@@ -39,6 +39,13 @@ class NamesAnObject(Device):
         raise KeyError(object())
 
 
+class SendsAnAddress(Device):
+    def run(self):
+        self.medium.send(Note(self.index, self.index, f"from {{self}}"))
+        self.medium.wait_for_message()
+        self.medium.wait_for_message()
+
+
 class Recurses(Device):
     def run(self):
         self.medium.send(Note(self.index, self.index))
@@ -78,7 +85,8 @@ def test_a_run_has_no_steps_from_another_run(tmp_path, algorithm):
 
 
 @pytest.mark.parametrize(
-    "algorithm", ["NamesAnObject", pytest.param("Recurses", marks=pytest.mark.slow)]
+    "algorithm",
+    ["NamesAnObject", "SendsAnAddress", pytest.param("Recurses", marks=pytest.mark.slow)],
 )
 def test_an_address_or_the_depth_of_the_stack_is_no_difference(tmp_path, algorithm):
     assert "Step by step" in report_of(tmp_path, algorithm, "--type", "async", "--quiet")
