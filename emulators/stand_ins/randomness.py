@@ -134,6 +134,11 @@ def numpy_random_replacements() -> dict[str, Any]:
         is_seeded = seed is not None
         real.seed(seed)  # Libraries such as SciPy draw from this generator too.
 
+    def get_state(legacy: bool = True) -> Any:
+        if not is_seeded and active_scheduler() is not None:
+            seed(divmod(_draw_seed(), 2**32))  # The next draws must follow from this state.
+        return real.get_state(legacy)
+
     def set_state(state: Any) -> None:
         nonlocal is_seeded
         is_seeded = True
@@ -149,12 +154,11 @@ def numpy_random_replacements() -> dict[str, Any]:
         return real.default_rng(_draw_seed() if seed is None else seed)
 
     names = [name for name in real.__all__ if hasattr(real.RandomState, name)]
-    functions = {name: partial(draw, name) for name in names if name != "get_state"}
+    functions = {name: partial(draw, name) for name in names}
     functions |= {name: partial(draw, "random_sample") for name in ("ranf", "sample")}
     # Like NumPy's functions, a `partial` gets no `self` if it is an attribute of a class.
-    functions |= {
-        function.__name__: partial(function) for function in (seed, set_state, default_rng)
-    }
+    for function in (seed, get_state, set_state, default_rng):
+        functions[function.__name__] = partial(function)
     return {name: update_wrapper(own, getattr(real, name)) for name, own in functions.items()}
 
 

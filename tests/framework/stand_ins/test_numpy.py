@@ -45,3 +45,14 @@ def test_a_seed_of_the_program_gives_numpys_usual_numbers():
         return np.random.rand(), np.random.rand(), default_rng(7).random()
 
     assert of(draw) == draw()
+
+
+def test_set_state_repeats_the_draws_since_get_state():
+    def draw_twice():
+        state = np.random.get_state()
+        first = np.random.rand()
+        np.random.set_state(state)
+        return first, np.random.rand()
+
+    first, second = of(draw_twice, seed=1)
+    assert first == second == of(draw_twice, seed=1)[0]
