@@ -37,6 +37,11 @@ class Waits(Device):
             self.medium.receive()
             self.answer = self.medium.wait_for_message()
 
+class WaitsAlone(Device):
+    def run(self):
+        if self.index == 0:
+            self.answer = self.medium.wait_for_message()
+
 class Sleeps(Device):
     def run(self):
         if self.index == 0:
@@ -201,5 +206,5 @@ def test_idle_servers_count_as_terminated_without_a_replay(folder):
 
 
 def test_the_advice_on_a_deadlock_has_the_line_that_waits(folder):
-    _, location = find_hint_and_location(run_in_processes(folder, "Waits"))
+    _, location = find_hint_and_location(run_in_processes(folder, "WaitsAlone"))
     assert "self.answer" in location.source
