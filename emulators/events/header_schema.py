@@ -101,6 +101,7 @@ class _Options(msgspec.Struct):
     second_release: bool = False
     third_release: bool = False
     fifth_release: bool = False
+    unseeded_numpy: bool = False
     must_end: bool = False
     stands_for: str = ""
     operation_steps: bool = False

@@ -203,6 +203,8 @@ class Scheduler:
         """How many items were resumed, not counting the direct switches of `pause`."""
         self.input_count = 0
         """How often a task has read the clock or drawn a random number."""
+        self.seeds_numpy = True
+        """Whether a draw from `numpy.random` is one of the `choices`."""
         self.hash_counters: dict[Any, int] = {}
         """For each owner, how many of its objects were given a serial number as their hash."""
 

@@ -120,6 +120,8 @@ class RunConfig(ConfigOptions):
     """What an adversary did to the run."""
     third_release: bool = False
     fifth_release: bool = False
+    unseeded_numpy: bool = False
+    """Whether `numpy.random` ignores the seed, as it did in a recording that names no release."""
     finding: StoredViolation | None = None
     """The violation that a test case or a search found in exactly this run."""
     operation_steps: bool | None = None
@@ -348,7 +350,9 @@ class RunConfig(ConfigOptions):
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
-        return self.schedule.create_scheduler(choices)
+        scheduler = self.schedule.create_scheduler(choices)
+        scheduler.seeds_numpy = not self.unseeded_numpy
+        return scheduler
 
     def decision_source(self, drawn: DecisionSource) -> DecisionSource:
         """Return a source that yields `self.decisions` first, and then falls back on `drawn`."""

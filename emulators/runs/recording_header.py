@@ -81,6 +81,8 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
         options["attack"] = config.attack.to_json()
     options.update(_changed_options(config))
     # These two decide whether devices that all wait are in a deadlock.
+    if config.unseeded_numpy:
+        options["unseeded_numpy"] = True
     if config.must_end:
         options["must_end"] = True
     if config.stands_for:
@@ -261,6 +263,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         second_release=options.get("second_release", False),
         third_release=options.get("third_release", False),
         fifth_release=options.get("fifth_release", False),
+        unseeded_numpy=options.get("unseeded_numpy", False),
         operation_steps=options.get("operation_steps"),
         must_end=options.get("must_end", False),
         stands_for=options.get("stands_for", ""),

@@ -16,7 +16,7 @@ from emulators.simulation.timing.round_timing import LONG_SLEEP
 if TYPE_CHECKING:  # not imported at run time, so that an ordinary run starts faster
     from emulators.events.recording_reader import Recorded
 
-COMPATIBILITY_OPTIONS = (*RELEASE_OPTIONS, "must_end")
+COMPATIBILITY_OPTIONS = (*RELEASE_OPTIONS, "must_end", "unseeded_numpy")
 """The fields of `RunConfig` that a recording may need, although its header does not have them."""
 _OLD_BYZANTINE_MODULE = "emulators.check.lying"
 """The name by which old recordings refer to Byzantine classes. It must not follow a rename."""
@@ -33,6 +33,7 @@ def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | No
     # Each trial replay calls this function again, so filling in the defaults first also prevents an
     # endless recursion.
     is_decided = any(name in options for name in COMPATIBILITY_OPTIONS)
+    options.setdefault("unseeded_numpy", not recorded.header.release)  # All such releases had it.
     for name in COMPATIBILITY_OPTIONS:
         options.setdefault(name, False)
     if recorded.header.release or is_decided:

@@ -129,13 +129,17 @@ def numpy_random_replacements() -> dict[str, Any]:
     real = import_module("numpy.random")
     is_seeded = False
 
+    def follows_run() -> bool:
+        scheduler = active_scheduler()
+        return scheduler is not None and scheduler.seeds_numpy
+
     def seed(seed: Any = None) -> None:
         nonlocal is_seeded
         is_seeded = seed is not None
         real.seed(seed)  # Libraries such as SciPy draw from this generator too.
 
     def get_state(legacy: bool = True) -> Any:
-        if not is_seeded and active_scheduler() is not None:
+        if not is_seeded and follows_run():
             seed(divmod(_draw_seed(), 2**32))  # The next draws must follow from this state.
         return real.get_state(legacy)
 
@@ -146,12 +150,12 @@ def numpy_random_replacements() -> dict[str, Any]:
 
     def draw(name: str, /, *arguments: Any, **keywords: Any) -> Any:
         # Each call has a generator of its own, whose state a search need not save and restore.
-        is_ordinary = is_seeded or active_scheduler() is None
+        is_ordinary = is_seeded or not follows_run()
         generator = real if is_ordinary else real.RandomState(real.PCG64(_draw_seed()))
         return getattr(generator, name)(*arguments, **keywords)
 
     def default_rng(seed: Any = None) -> Any:
-        return real.default_rng(_draw_seed() if seed is None else seed)
+        return real.default_rng(_draw_seed() if seed is None and follows_run() else seed)
 
     names = [name for name in real.__all__ if hasattr(real.RandomState, name)]
     functions = {name: partial(draw, name) for name in names}

@@ -430,7 +430,7 @@ def test_a_header_of_a_later_release_is_not_called_damaged(tmp_path):
 
 
 def test_an_old_recording_that_is_saved_again_names_the_release_and_its_rules(tmp_path):
-    content = record_waiting_king(tmp_path, must_end=True)
+    content = record_waiting_king(tmp_path, must_end=True, unseeded_numpy=True)
     (tmp_path / "run").write_bytes(as_old_recording(content))
     command("--replay", tmp_path / "run", "--exercises", tmp_path, "--record", tmp_path / "again")
     assert replayed(tmp_path / "again", tmp_path, tmp_path / "third") == content

@@ -1,10 +1,15 @@
 """The functions of ``numpy.random`` follow the seed of the run."""
 
+import io
+import re
+from unittest import mock
+
 import numpy as np
 import pytest
 from numpy.random import default_rng, randint
 
 from emulators.AsyncEmulator import AsyncEmulator
+from tests.framework.command_line import command, write_exercise
 from tests.framework.device_runs import loaded, run
 from tests.framework.stand_ins.calls_in_a_run import of, program
 
@@ -56,3 +61,31 @@ def test_set_state_repeats_the_draws_since_get_state():
 
     first, second = of(draw_twice, seed=1)
     assert first == second == of(draw_twice, seed=1)[0]
+
+
+DICE = """
+import random
+from emulators.Device import Device
+IMPORT
+
+class Dice(Device):
+    def run(self):
+        DRAW
+        self.medium.log(random.random())
+"""
+
+
+@pytest.mark.parametrize("stepping", [(), ("--type", "stepping", "--no-gui")], ids=["run", "steps"])
+def test_an_earlier_releases_recording_replays_with_draws_that_it_lacks(tmp_path, stepping):
+    old, saved = tmp_path / "old.jsonl", tmp_path / "saved.jsonl"
+    without_numpy = DICE.replace("IMPORT", "").replace("DRAW", "pass")
+    command(*write_exercise(tmp_path, without_numpy), "--algorithm", "Dice", "--record", old)
+    old.write_bytes(re.sub(rb',"release":"[^"]*"', b"", old.read_bytes()))
+    draws = "numpy.random.rand(), numpy.random.default_rng()"
+    write_exercise(tmp_path, DICE.replace("IMPORT", "import numpy").replace("DRAW", draws))
+
+    assert command("--replay", old, "--exercises", tmp_path, "--record", saved).status == 0
+    with mock.patch("sys.stdin", io.StringIO("exit\n")):
+        for recording in (old, saved):
+            replay = command("--replay", recording, "--exercises", tmp_path, *stepping)
+            assert (replay.status, "something else" in replay.err) == (0, False)
