@@ -80,9 +80,9 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     if config.attack is not None:
         options["attack"] = config.attack.to_json()
     options.update(_changed_options(config))
-    # These two decide whether devices that all wait are in a deadlock.
     if config.unseeded_numpy:
         options["unseeded_numpy"] = True
+    # These two decide whether devices that all wait are in a deadlock.
     if config.must_end:
         options["must_end"] = True
     if config.stands_for:
