@@ -53,7 +53,8 @@ def restart_with_fixed_hashes() -> None:
         restart_script(sys.executable, environment)
     import signal
 
-    print(end="", flush=True)  # unlike sys.stdout.flush(), this works if sys.stdout is None
+    if sys.stdout is not None:
+        sys.stdout.flush()
     # Hold back Ctrl-C until `main` in the new process is ready to handle it.
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], environment)

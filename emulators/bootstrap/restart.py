@@ -45,7 +45,8 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
 
     `environment` is added to the current environment variables.
     """
-    print(end="", flush=True)  # unlike sys.stdout.flush(), this works if sys.stdout is None
+    if sys.stdout is not None:
+        sys.stdout.flush()
     full_environment = {**os.environ, **environment}
     with hide_status_line():
         if os.name != "nt":
