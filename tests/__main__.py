@@ -39,7 +39,7 @@ SETTINGS = [
 INTRODUCTION = """\
 This tests the framework, not your solutions. For your own work:
   python3 exercise_runner.py grade --lecture 1"""
-DURATION = "It takes 1 to 2 minutes on two cores. All of it: python3 tests --all"
+DURATION = "It takes about 2 minutes on two cores. All of it: python3 tests --all"
 
 
 def build_pytest_arguments(arguments: list[str]) -> list[str]:

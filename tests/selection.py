@@ -11,14 +11,12 @@ from zlib import crc32
 
 import pytest
 
-SHARES = 10
+SHARES = 15
 RECENT_COMMITS = 30
-MAX_TESTS_FOR_CHANGES = 200
+MAX_TESTS_FOR_CHANGES = 150
 """Without this limit, a change to every package would make the usual check as long as `all`."""
-ALWAYS = re.compile(
-    r"tests/contract/(?!.*test_a_suite_passes_the_solution)|test_house\.py|test_combinations\.py"
-)
-"""The two promises, the types and the laws. Only the many suites of earlier releases take turns."""
+ALWAYS = re.compile(r"tests/contract/(?!test_releases)|test_house\.py|test_combinations\.py")
+"""The two promises, the types and the laws. Only the archives of the releases take turns."""
 
 
 def pytest_addoption(parser):
