@@ -155,7 +155,7 @@ class ZeroMQTransport:
             if self._keys is None and not is_loopback(address):
                 raise UsageError(f"{address} is not a loopback address, and there are no keys")
             if index in self._outgoing:
-                self._gatekeeper.forget(index)
+                self._gatekeeper.forget(index, self._outgoing[index])
                 self._outgoing.pop(index).close()
             self._addresses[index] = address
             self._open_outgoing(index, address)
@@ -268,7 +268,7 @@ class ZeroMQTransport:
         """Close the outgoing sockets, and give their queued frames `timeout` seconds to leave."""
         deadline = running_time() + timeout
         for index, socket in list(self._outgoing.items()):
-            self._gatekeeper.forget(index)
+            self._gatekeeper.forget(index, socket)
             milliseconds_left = int((deadline - running_time()) * 1000)
             socket.close(linger=max(0, milliseconds_left))
         self._outgoing.clear()
@@ -332,8 +332,10 @@ class _Gatekeeper:
         self._control.send_multipart([b"watch", str(index).encode(), address.encode()])
         self._control.recv()  # wait for the thread to confirm
 
-    def forget(self, index: int) -> None:
-        """Stop watching the connection to a device."""
+    def forget(self, index: int, socket: zmq.Socket[bytes]) -> None:
+        """Stop watching the socket that sends to device `index`."""
+        # A report that nobody reads would block ZeroMQ's own thread, and so all connections.
+        socket.disable_monitor()
         self._control.send_multipart([b"forget", str(index).encode()])
         self._control.recv()  # wait for the thread to confirm
 

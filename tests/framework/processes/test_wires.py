@@ -203,6 +203,17 @@ def test_without_keys_an_address_that_others_reach_is_refused(monkeypatch):
         ZeroMQTransport(0, "tcp://127.0.0.1:*")
 
 
+def test_flushed_frames_reach_a_device_that_starts_to_listen_afterward(made):
+    with closing(ZeroMQTransport(1, "tcp://127.0.0.1:*")) as earlier:
+        address = earlier.address
+    sender = made(ZeroMQTransport(0, "tcp://127.0.0.1:*"))
+    sender.connect({1: address})
+    sender.send(1, b"last words")
+    sender.flush(LONG)
+    arrived = made(ZeroMQTransport(1, address)).wait(LONG)
+    assert [(index, bytes(data)) for index, data in arrived] == [(0, b"last words")]
+
+
 @pytest.mark.slow
 def test_a_device_that_restarts_at_a_new_address_is_reached_there(made):
     sender = made(ZeroMQTransport(0, "tcp://127.0.0.1:*"))
