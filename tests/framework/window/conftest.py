@@ -16,7 +16,7 @@ from PyQt6.QtCore import QEvent, QtMsgType, qInstallMessageHandler
 from emulators.window.app import get_application
 from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
-from tests.framework.window.window_helpers import TALK, config, started, window
+from tests.framework.window.window_helpers import OPEN_WINDOWS, TALK, config, started, window
 
 _OF_THE_PLATFORM = (
     *("propagateSizeHints", "does not support raise()", "Populating font family"),
@@ -53,6 +53,9 @@ def quiet_qt(app, tmp_path, monkeypatch):
 
     before = qInstallMessageHandler(hear)
     yield
+    # `Session.close` has a longer timeout here than when `closeEvent` calls it.
+    have_ended = [shown.session.close() for shown in OPEN_WINDOWS]
+    OPEN_WINDOWS.clear()
     for widget in app.topLevelWidgets():
         widget.close()
         widget.deleteLater()
@@ -60,6 +63,7 @@ def quiet_qt(app, tmp_path, monkeypatch):
     app.processEvents()
     qInstallMessageHandler(before)
     assert said == []
+    assert all(have_ended)
 
 
 @pytest.fixture

@@ -10,7 +10,16 @@ from emulators.runs.run import in_steps
 from emulators.runs.stepping.breakpoints import parse_annotation_name
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
-from tests.framework.window.window_helpers import TALK, Heard, config, go_to, press, settled, wait
+from tests.framework.window.window_helpers import (
+    OPEN_WINDOWS,
+    TALK,
+    Heard,
+    config,
+    go_to,
+    press,
+    settled,
+    wait,
+)
 
 ROLES = f"""{TALK}
     def appearance(self):
@@ -138,6 +147,7 @@ def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, t
     request(failed, "finish")
     request(failed, "save", str(path))
     shown = MainWindow(Session(failed.session.config, path, step=2))
+    OPEN_WINDOWS.append(shown)
     seen = Heard(shown.session.moved)
     shown.show()
     shown.session.start()

@@ -15,6 +15,8 @@ from emulators.window.model.session import Session
 
 PATIENCE = 20_000
 SOLUTIONS = Path(__file__).parents[2] / "solutions"
+OPEN_WINDOWS: list[MainWindow] = []
+"""Kept until the test's teardown: a window that is collected as garbage never ends its run."""
 
 TALK = """
 from emulators.Device import Device
@@ -161,6 +163,7 @@ def started(made: RunConfig, path: Path | None = None) -> Session:
 def window(made: Any) -> MainWindow:
     """Return a window that shows the beginning of a run, or of a story."""
     shown = MainWindow(Session(made))
+    OPEN_WINDOWS.append(shown)
     shown.show()
     shown.session.start()
     settled(shown.session)
