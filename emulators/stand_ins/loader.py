@@ -312,6 +312,10 @@ class Loader:
             if not is_library_file(importer) and importer not in self._lecture_files:
                 remember_missing_module(error)
             raise
+        if name.partition(".")[0] in sys.stdlib_module_names and not is_library_file(importer):
+            for child in imported_names:
+                if child != "*" and not hasattr(module, child):  # A newer Python may have it.
+                    remember_missing_module(ModuleNotFoundError(name=f"{name}.{child}"))
         if on_import is not None and not is_library_file(importer):
             on_import(name, imported_names)
         return module

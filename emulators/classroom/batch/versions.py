@@ -78,7 +78,7 @@ def _find_doubt(best: _GradedVersion, started_versions: list[_GradedVersion]) ->
         # A rival that does not load is of no interest if it could not have done better anyway.
         is_outdone = record is not best.record and _has_full_points(best.record)
         if record.needs_a_look and record is not best.record and not is_outdone:
-            obstacle = "lacks a module" if record.missing_modules else "was stopped or blocked"
+            obstacle = "lacks a module" if record.missing_modules else "could not be graded fully"
             problem = f"{entry.file} may be the submission, but {obstacle}"
             return join_remarks(problem, record.problem, *record.offences[:1])
         if entry.is_extract and not is_outdone and (cause := _find_load_failure(record)):

@@ -106,7 +106,7 @@ def compose_note(record: GradingRecord) -> str:
     if status is Status.NEEDS_A_LOOK:
         if record.missing_modules:  # A common error would repeat this, with advice for the student.
             names = listed(repr(name) for name in record.missing_modules)
-            lack = f"it imports a module that is neither installed here nor handed in: {names}"
+            lack = f"it imports something that is neither installed here nor handed in: {names}"
             problem = _join_notes([record.problem, lack])
         reasons = [problem, *offences]
         if record.timed_out:

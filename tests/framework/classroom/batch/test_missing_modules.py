@@ -31,6 +31,9 @@ def grade(**lines):
         ({"at_load": "import tools.gone"}, "tools.gone"),
         ({"at_load": "from exercises.gone import name"}, "exercises.gone"),
         ({"at_load": "from . import gone"}, "exercises.gone"),
+        ({"at_load": "from typing import not_added_yet"}, "typing.not_added_yet"),
+        ({"at_load": "from itertools import not_added_yet"}, "itertools.not_added_yet"),
+        ({"at_load": "from random import not_added_yet"}, "random.not_added_yet"),
         ({"at_load": LIBRARY_CALL}, "nonesuch"),
         ({"in_run": LIBRARY_CALL}, "nonesuch"),
         ({"in_run": "if self.index == 20: import nonesuch"}, "nonesuch"),
@@ -70,7 +73,7 @@ def test_autograder_says_that_a_missing_module_needs_a_look(tmp_path):
     results = tmp_path / "results.json"
     command("grade", "--lecture", 1, "--exercises", tmp_path / "in", "--gradescope", results)
     text = results.read_text("utf-8")
-    assert "need a look, since the program imports a module" in json.loads(text)["output"]
+    assert "need a look, since the program imports something" in json.loads(text)["output"]
     assert "pip install" not in text
 
 

@@ -17,7 +17,7 @@ PROGRAMS = {
     "fine": FIRST_TASK,
     "silent": FIRST_TASK.replace("self.tell(other)", "return"),
     "syntax": f"def broken(:\n{FIRST_TASK}",
-    "imports": f"from math import no_such_name\n{FIRST_TASK}",
+    "raises": f"no_such_name\n{FIRST_TASK}",
     "renamed": FIRST_TASK + IDLE_RING,
     "debugs": f"import pdb; pdb.set_trace()\n{FIRST_TASK}",
 }
@@ -41,15 +41,15 @@ def graded(tmp_path_factory):
 
 def test_the_terminal_lists_them(graded):
     out, _, _ = graded
-    assert "No points (3): imports, silent and syntax\n" in out
-    assert "The file does not load (2): imports and syntax\n" in out
+    assert "No points (3): raises, silent and syntax\n" in out
+    assert "The file does not load (2): raises and syntax\n" in out
     assert "Classes that were not graded (1): renamed\n" in out
 
 
 def test_the_class_page_lists_them_with_their_reasons(graded):
     _, page, _ = graded
-    assert re.search("No points: 3 imports .* silent no device sends a message syntax", page)
-    assert re.search("does not load: 2 imports .*no_such_name.* syntax exercise1.py, line 1", page)
+    assert re.search("No points: 3 raises .* silent no device sends a message syntax", page)
+    assert re.search("does not load: 2 raises .*no_such_name.* syntax exercise1.py, line 1", page)
     assert re.search("not graded: 1 renamed not graded: Circle; missing: .*RingGossip", page)
 
 
