@@ -31,7 +31,7 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import CHILD_PREAMBLE, child_main_code
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.classroom.batch import suite_time_file, worker
-from emulators.classroom.batch.newer_syntax import describe_newer_syntax
+from emulators.classroom.batch.newer_python import find_error_of_older_python
 from emulators.classroom.batch.os_isolation import find_strongest_isolation, wrap_in_sandbox
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.batch.sandbox import (
@@ -161,8 +161,8 @@ def grade_in_isolation(job: GradingJob) -> GradingRecord:
     versions = (job.entry, *job.entry.rivals)
     records = [_grade_with_retry(replace(job, entry=version)) for version in versions]
     for version, record in zip(versions, records, strict=True):
-        if record.load_error and not record.problem and (doubt := describe_newer_syntax(version)):
-            record.problem = doubt
+        if not record.problem and (error := find_error_of_older_python(version, record)):
+            record.problem = error
             record.undecided = True
     record = choose_version(versions, records)
     return replace(record, digest=job.entry.digest)

@@ -58,7 +58,7 @@ from emulators.properties.subjects import Subject
 from emulators.simulation.faults.step_completion import is_in_receive_all
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.stand_ins.loader import ProgramCode, RewrittenProgram
+from emulators.stand_ins.loader import ProgramCode, RewrittenProgram, compile_program_file
 
 MAX_EXECUTIONS = 150_000
 """How many statements are traced in one run."""
@@ -119,6 +119,7 @@ class Tracer(TraceHistory, Observer):
             if file is None:  # the source is gone, so this file runs untraced
                 return self.original_code[path]
         else:
+            compile_program_file(path, tree)  # A syntax error must arise as in an untraced run.
             file = instrument(read_source(path), str(path), tree, counts_ticks=self.counts_ticks)
         self.functions[str(path)] = file.functions
         return file.code
