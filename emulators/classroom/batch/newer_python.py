@@ -16,10 +16,10 @@ from emulators.classroom.batch.submitted_files import Entry
 from emulators.inspection.source import parse_source
 
 _NEW_SYNTAX = {
-    (3, 11): rb"except\s*\*|\w\[\*|\*\w+: ?\*",  # `except*`, `*` in a subscript or an annotation
+    (3, 11): rb"except\s*\*|\w\[([^]]*, ?)?\*|\*\w+: ?\*",  # `except*`, `*` in a subscript
     (3, 12): rb"^\s*(type\s+\w|(async def|def|class)\s+\w+\[)|\bf['\"].*\{[^}]*$",  # generics
     (3, 13): rb"^\s*(type|async def|def|class)\s+\w+\[[^]]*=",  # defaults of type parameters
-    (3, 14): rb"(?<!['\"\\])\b(t|tr|rt)['\"]|^\s*except\b[^(]*,",  # t-strings, `except A, B`
+    (3, 14): rb"^[^'\"]*\b(t|tr|rt)['\"]|^\s*except\b[^(]*,",  # t-strings, `except A, B`
     (3, 15): rb"^\s*lazy\s+(import|from)\b|[\[({]\*.*\bfor\b",  # `*` in a comprehension
 }
 """For each version of Python, a pattern for the lines that use what it has added to the grammar."""
@@ -38,7 +38,9 @@ def find_error_of_older_python(entry: Entry, record: GradingRecord) -> str | Non
         except SyntaxError as error:
             may_work_elsewhere = _may_be_new_syntax(error, source)
         else:
-            may_work_elsewhere = bool(record.load_error) and _needs_lazy_annotations(tree)
+            _, _, name_error = named_errors[0].partition("NameError:")
+            names = _list_lazy_annotations(tree)
+            may_work_elsewhere = any(repr(name) in name_error for name in names)
         if may_work_elsewhere:
             first_line, _, _ = named_errors[0].partition("\n")
             major, minor = sys.version_info[:2]
@@ -58,15 +60,14 @@ def _may_be_new_syntax(error: SyntaxError, source: bytes) -> bool:
     return any(re.search(pattern, line) for pattern in patterns)
 
 
-def _needs_lazy_annotations(tree: ast.Module) -> bool:
-    """Return whether an annotation names a class before its end, as Python 3.14 allows."""
+def _list_lazy_annotations(tree: ast.Module) -> set[str]:
+    """Return the classes and imports in annotations, which Python 3.14 looks up only on demand."""
     imports = [node for node in tree.body if isinstance(node, ast.ImportFrom)]
     if sys.version_info >= (3, 14) or any(node.module == "__future__" for node in imports):
-        return False
-    ends = {node.name: node.end_lineno or 0 for node in tree.body if isinstance(node, ast.ClassDef)}
+        return set()
+    defined = {node.name for node in ast.walk(tree) if isinstance(node, (ast.ClassDef, ast.alias))}
+    annotated: set[str] = set()
     for node in ast.walk(tree):
-        annotation = getattr(node, "annotation", None) or getattr(node, "returns", None)
-        for part in ast.walk(annotation) if annotation else ():
-            if isinstance(part, ast.Name) and part.lineno <= ends.get(part.id, 0):
-                return True
-    return False
+        if annotation := getattr(node, "annotation", None) or getattr(node, "returns", None):
+            annotated.update(part.id for part in ast.walk(annotation) if isinstance(part, ast.Name))
+    return annotated & defined

@@ -119,8 +119,9 @@ class Tracer(TraceHistory, Observer):
             if file is None:  # the source is gone, so this file runs untraced
                 return self.original_code[path]
         else:
+            source = read_source(path)
             compile_program_file(path, tree)  # A syntax error must arise as in an untraced run.
-            file = instrument(read_source(path), str(path), tree, counts_ticks=self.counts_ticks)
+            file = instrument(source, str(path), tree, counts_ticks=self.counts_ticks)
         self.functions[str(path)] = file.functions
         return file.code
 

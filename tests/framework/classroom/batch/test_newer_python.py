@@ -17,6 +17,7 @@ from tests.framework.command_line import command
 NEW_CODE = [
     ((3, 11), "try: pass\nexcept* OSError: pass"),
     ((3, 11), "x = table[*key]"),
+    ((3, 11), "x = table[1, *key]"),
     ((3, 12), 'print(f"{table["key"]}")'),
     ((3, 12), 'print(f"{", ".join(words)}")'),
     ((3, 12), "print(\n    f\"{'\\n'.join(lines)}\"\n)"),
@@ -29,6 +30,7 @@ NEW_CODE = [
     ((3, 14), "try: pass\nexcept KeyError, OSError: pass"),
     ((3, 14), "class Node:\n    def link(self, other: Node): pass"),
     ((3, 14), "def build() -> list[Node]: pass\nclass Node: pass"),
+    ((3, 14), "if TYPE_CHECKING: from ring import Node\ndef link(other: Node): pass"),
     ((3, 15), "lazy import json"),
     ((3, 15), "flat = [*row for row in rows]"),
 ]
@@ -40,13 +42,15 @@ MISTAKES = [
     "x = = 1  # type of x",
     "\0",
     "(" * 999,
-    "class Node: pass\ndef link(other: Node): no_such_name",
+    'print("at time t", t',
+    "def link(other: Node): pass",
+    "class Link:\n    def __init__(self):\n        self.next: Link = None\nNode",
     "from __future__ import annotations\nclass Node:\n    next: Node",
 ]
 needs_older_python = pytest.mark.skipif(sys.version_info >= (3, 15), reason="none newer is known")
 
 
-def find(source, load_error="helper.py: an error"):
+def find(source, load_error="helper.py: NameError: name 'Node' is not defined"):
     submission = Entry("somebody", (("helper.py", source.encode()),))
     record = GradingRecord("somebody", "", 1, "", load_error=load_error)
     return find_error_of_older_python(submission, record)
@@ -101,3 +105,12 @@ def test_autograder_says_that_new_syntax_needs_a_look(tmp_path):
     results = tmp_path / "results.json"
     command("grade", "--lecture", 1, "--exercises", tmp_path / "in", "--gradescope", results)
     assert "may need a newer Python" in json.loads(results.read_text("utf-8"))["output"]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.version_info >= (3, 14), reason="annotations are lazy here")
+def test_autograder_says_that_an_annotation_which_fails_in_a_run_needs_a_look(tmp_path):
+    entry(in_run="class Node:\n    def link(self, other: Node): pass").write(tmp_path / "in")
+    results = tmp_path / "results.json"
+    command("grade", "--lecture", 1, "--exercises", tmp_path / "in", "--gradescope", results)
+    assert "need a look" in json.loads(results.read_text("utf-8"))["output"]
