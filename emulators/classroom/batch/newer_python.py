@@ -19,7 +19,7 @@ _NEW_SYNTAX = {
     (3, 11): rb"except\s*\*|\w\[([^]]*, ?)?\*|\*\w+: ?\*",  # `except*`, `*` in a subscript
     (3, 12): rb"^\s*(type\s+\w|(async def|def|class)\s+\w+\[)|\bf['\"].*\{[^}]*$",  # generics
     (3, 13): rb"^\s*(type|async def|def|class)\s+\w+\[[^]]*=",  # defaults of type parameters
-    (3, 14): rb"^[^'\"]*\b(t|tr|rt)['\"]|^\s*except\b[^(]*,",  # t-strings, `except A, B`
+    (3, 14): rb"\b(t|tr|rt)['\"].*\{|^\s*except\b[^(]*,",  # t-strings, `except A, B`
     (3, 15): rb"^\s*lazy\s+(import|from)\b|[\[({]\*.*\bfor\b",  # `*` in a comprehension
 }
 """For each version of Python, a pattern for the lines that use what it has added to the grammar."""
@@ -36,13 +36,16 @@ def find_error_of_older_python(entry: Entry, record: GradingRecord) -> str | Non
         try:
             tree = parse_source(source)
         except SyntaxError as error:
-            may_work_elsewhere = _may_be_new_syntax(error, source)
+            doubtful_errors = named_errors if _may_be_new_syntax(error, source) else []
         else:
-            _, _, name_error = named_errors[0].partition("NameError:")
             names = _list_lazy_annotations(tree)
-            may_work_elsewhere = any(repr(name) in name_error for name in names)
-        if may_work_elsewhere:
-            first_line, _, _ = named_errors[0].partition("\n")
+            doubtful_errors = [
+                error
+                for error in named_errors
+                if "NameError" in error and any(repr(name) in error for name in names)
+            ]
+        if doubtful_errors:
+            first_line, _, _ = doubtful_errors[0].partition("\n")
             major, minor = sys.version_info[:2]
             return f"{first_line}; it may need a newer Python than {major}.{minor}"
     return None
@@ -65,9 +68,13 @@ def _list_lazy_annotations(tree: ast.Module) -> set[str]:
     imports = [node for node in tree.body if isinstance(node, ast.ImportFrom)]
     if sys.version_info >= (3, 14) or any(node.module == "__future__" for node in imports):
         return set()
-    defined = {node.name for node in ast.walk(tree) if isinstance(node, (ast.ClassDef, ast.alias))}
+    defined: set[str] = set()
     annotated: set[str] = set()
     for node in ast.walk(tree):
-        if annotation := getattr(node, "annotation", None) or getattr(node, "returns", None):
+        if isinstance(node, ast.ClassDef):
+            defined.add(node.name)
+        elif isinstance(node, ast.alias):
+            defined.add(node.asname or node.name)
+        elif annotation := getattr(node, "annotation", None) or getattr(node, "returns", None):
             annotated.update(part.id for part in ast.walk(annotation) if isinstance(part, ast.Name))
     return annotated & defined

@@ -26,11 +26,11 @@ NEW_CODE = [
     ((3, 12), "\f\ntype Clock = list[int]"),
     ((3, 12), "def first[T](items: list[T]): pass"),
     ((3, 13), "class Box[T = int]: pass"),
-    ((3, 14), "text = t'{name}'"),
+    ((3, 14), "print('got', t'{name}')"),
     ((3, 14), "try: pass\nexcept KeyError, OSError: pass"),
     ((3, 14), "class Node:\n    def link(self, other: Node): pass"),
     ((3, 14), "def build() -> list[Node]: pass\nclass Node: pass"),
-    ((3, 14), "if TYPE_CHECKING: from ring import Node\ndef link(other: Node): pass"),
+    ((3, 14), "if TYPE_CHECKING: from ring import Member as Node\ndef link(other: Node): pass"),
     ((3, 15), "lazy import json"),
     ((3, 15), "flat = [*row for row in rows]"),
 ]
@@ -70,6 +70,14 @@ def test_new_code_is_found_only_by_an_older_python(version, source):
 @pytest.mark.parametrize("source", MISTAKES, ids=range(len(MISTAKES)))
 def test_mistakes_are_not_taken_for_new_code(source):
     assert find(source) is None
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 14), reason="annotations are lazy here")
+def test_early_annotation_is_found_after_another_error():
+    submission = Entry("somebody", (("a.py", b"class Node:\n    next: Node"),))
+    errors = ["KeyError: 1, at a.py", "NameError: name 'Node' is not defined, at a.py"]
+    record = GradingRecord("somebody", "", 1, "", [{"happened": error} for error in errors])
+    assert find_error_of_older_python(submission, record).startswith(errors[1])
 
 
 def test_new_code_is_ignored_in_a_file_that_no_error_names():
