@@ -26,14 +26,20 @@ from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
 from emulators.explanation.tracing.positions import locate_event
 from emulators.properties import subjects
-from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
+from emulators.scenarios.fault_kinds import (
+    DEVICE_FAULT_EVENTS,
+    FAULT_BY_EVENT,
+    MESSAGE_FAULT_EVENTS,
+    REPAIR_EVENTS,
+)
 
 _MAX_FAULT_STEPS = 3
 _MAX_LISTED_LOSSES = 12
 """A diagram highlights this many of the losses that share a step."""
-_DEVICE_FAULTS = ("restart", "crash", "timeout", "switch", "pause")
+_RANKED_FAULTS = ("restart", "crash", "timeout", "switch")
+_DEVICE_FAULTS = (*_RANKED_FAULTS, *sorted(DEVICE_FAULT_EVENTS - REPAIR_EVENTS - {*_RANKED_FAULTS}))
 """The faults that hit a device, the most disruptive first."""
-_MESSAGE_FAULTS = ("duplicate", "delay", "corrupt")
+_MESSAGE_FAULTS = MESSAGE_FAULT_EVENTS - {"lose"}
 """The faults that hit a message, other than its loss."""
 
 

@@ -22,13 +22,14 @@ from emulators.export.event_table import (
     find_unreceived_sends,
     iter_events,
 )
+from emulators.scenarios.fault_kinds import MESSAGE_FAULT_EVENTS
 
 MAX_MERMAID_LENGTH = 50_000
 """The most characters that Mermaid draws, unless a site raises its `maxTextSize`."""
 SHIVIZ_PATTERN = r"(?<event>.*)\n(?<host>\S*) (?<clock>{.*})"
 """The regular expression with which ShiViz parses a log."""
 
-_KINDS_WITHOUT_STATEMENT = {"send", "duplicate", "delay"}
+_KINDS_WITHOUT_STATEMENT = (MESSAGE_FAULT_EVENTS - {"lose", "corrupt"}) | {"send"}
 """A sequence diagram has no line for these, because an arrow is drawn where its message ends."""
 _CSV_COLUMNS = ("step", "seconds", "kind", "device", "message", "from", "to", "text", "line")
 _NO_MESSAGE = TableMessage(number=ABSENT, sender=ABSENT, destination=ABSENT, text="")

@@ -12,9 +12,9 @@ from typing import Any, NamedTuple
 
 from emulators.runs.config import RunConfig
 from emulators.scenarios.attack import Attack, MessageName
-from emulators.scenarios.network import Network
+from emulators.scenarios.network import FAULT_BY_TABLE, Network
 
-_NETWORK_TABLES = ("crashes", "partitions", "pauses")
+_NETWORK_TABLES = sorted(name for name, kind in FAULT_BY_TABLE.items() if not kind.affects_message)
 """The attributes of a `Network` that list scheduled faults."""
 _NETWORK_GROUP, _ATTACK_GROUP, _DRAW_GROUP, _ACTION_GROUP, _CUE_GROUP = range(5)
 """The groups of similar causes, as values of `Cause.device`."""

@@ -10,9 +10,11 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from emulators.explanation.answer import Why
+from emulators.scenarios.fault_kinds import INTERVENTION_EVENTS, MESSAGE_FAULT_EVENTS
 from emulators.visualization.description import EventRow, Step
 
-_FAULT_KINDS = ("lose", "duplicate", "corrupt", "crash", "restart")
+_TIMING_KINDS = {"delay", "pause", "resume", "timeout"}
+_FAULT_KINDS = (MESSAGE_FAULT_EVENTS | INTERVENTION_EVENTS) - _TIMING_KINDS
 
 
 def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:

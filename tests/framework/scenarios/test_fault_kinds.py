@@ -1,0 +1,103 @@
+"""What a new fault needs beside its row in the table. Each failure here names what is missing.
+
+`events/test_wording.py` and `export/test_frozen_text.py` check the sentences of its events.
+"""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from emulators.base.errors import UsageError
+from emulators.events.model import Trace
+from emulators.events.text_output import ConsolePrinter
+from emulators.explore.fault_model import FaultModel, Faults, fault_model_of
+from emulators.runs.config import RunConfig
+from emulators.runs.run import prepared
+from emulators.runs.untolerated_faults import describe_untolerated_faults
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT, FAULT_KINDS
+from emulators.scenarios.network import FAULT_BY_TABLE, Network
+from tests.framework.command_line import ROOT
+
+CHAOS = Network.load("chaos")
+OUTAGE_TABLES = [table for table, kind in FAULT_BY_TABLE.items() if not kind.affects_message]
+
+
+def part_of_chaos(table):
+    return Network(**{table: getattr(CHAOS, table)})
+
+
+def run_in_rounds(network):
+    """Return the result and the kinds of events of a run that outlasts the faults of `CHAOS`."""
+    trace = Trace()
+    slow_network = replace(network, latency=Network.parse({"latency": "30r"}).latency)
+    config = RunConfig(0, "PingPong", "sync", 4, 1, network=slow_network)
+    with prepared(config, quiet=True, observers=[trace]) as run:
+        return run.go(), {event.kind for event in trace}
+
+
+@pytest.mark.parametrize("name", FAULT_KINDS)
+def test_fault_has_a_cause(name):
+    kind = FAULT_KINDS[name]
+    assert kind in FAULT_BY_TABLE.values() or kind.attacks or kind.actions, (
+        "give it a table in scenarios/network.py, an attack or an action"
+    )
+
+
+@pytest.mark.parametrize("event", FAULT_BY_EVENT)
+def test_fault_event_is_printed(event):
+    assert hasattr(ConsolePrinter(), f"on_{event}")
+
+
+@pytest.mark.parametrize("table", FAULT_BY_TABLE)
+def test_fault_table_is_in_chaos(table):
+    assert getattr(CHAOS, table), "add it to emulators/network/scenarios/chaos.toml"
+
+
+@pytest.mark.parametrize("key", CHAOS.plain())
+def test_scenario_key_is_documented(key):
+    page = (ROOT / "docs/reference/scenarios.md").read_text("utf-8")
+    assert re.search(rf"^(\[\[{key}\]\]|{key} =)", page, re.MULTILINE)
+
+
+@pytest.mark.parametrize("table", OUTAGE_TABLES)
+def test_fault_table_causes_its_events(table):
+    _, events = run_in_rounds(part_of_chaos(table))
+    assert set(FAULT_BY_TABLE[table].events) <= events, "inject it in simulation/faults/"
+
+
+@pytest.mark.parametrize("table", OUTAGE_TABLES)
+def test_fault_table_is_named_in_the_verdict(table):
+    network = part_of_chaos(table)
+    result, _ = run_in_rounds(network)
+    config = replace(result.config, network=network)  # without the latency, which is a delay too
+    kind = FAULT_BY_TABLE[table]
+    note = describe_untolerated_faults(config, result.statistics, liars=())
+    assert FAULT_KINDS[kind.implied_by or kind.name].label in note
+
+
+@pytest.mark.parametrize("table", FAULT_BY_TABLE)
+def test_fault_table_is_not_ignored_by_a_search(table):
+    model = fault_model_of(part_of_chaos(table), Faults(), devices=4, seed=1)
+    is_delay = FAULT_BY_TABLE[table].implied_by == "delay"  # A search tries all delays anyway.
+    assert is_delay or model != FaultModel(Faults()), "model it or describe it in fault_model.py"
+
+
+@pytest.mark.parametrize(
+    ("key", "table"),
+    [
+        ("link", {"to": [0, 7], "loss": 0.5}),
+        ("corrupt", {"from": 7, "probability": 0.5}),
+        ("partition", {"groups": [[0], [1, 7]]}),
+        ("partition", {"link": [0, 7]}),
+        ("crash", {"device": 7, "at": 9}),
+        ("pause", {"device": 7, "to": 9}),
+        ("byzantine", {"device": 7, "behaviour": "equivocate"}),
+        ("clock", {"device": 7, "offset": 9}),
+    ],
+)
+def test_table_with_a_missing_device_is_refused(key, table):
+    network = Network.parse({key: [table]})
+    network.validate(devices=8)
+    with pytest.raises(UsageError, match=re.escape(f"[[{key}]] names device 7")):
+        network.validate(devices=7)
