@@ -1,6 +1,6 @@
 """How long a student waits, and how much is downloaded, on the first visit to the course's website.
 
-This needs Chromium, and `npm ci` in site/. support/site.mjs serves the website on the loopback
+This needs Chromium, and `npm ci` in web/site/. support/site.mjs serves the website on the loopback
 interface and visits it. Times are wall-clock times from the request for the page, and each figure
 is the median of several visits.
 """
@@ -61,8 +61,8 @@ def main(arguments: Sequence[str] = ()) -> None:
         "--visits", type=parse_positive_integer, default=3, help="visits over each network (3)"
     )
     options = parser.parse_args(arguments)
-    if not (ROOT / "site" / "node_modules").is_dir():
-        print("\nThe benchmark of the website needs its packages: run `npm ci` in site/.")
+    if not (ROOT / "web" / "site" / "node_modules").is_dir():
+        print("\nThe benchmark of the website needs its packages: run `npm ci` in web/site/.")
         return
     with temporary_folder() as scratch:
         folder = options.folder

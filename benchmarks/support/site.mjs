@@ -12,7 +12,7 @@ import { createRequire } from "node:module";
 import { delimiter, extname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const requireFromSite = createRequire(new URL("../../site/", import.meta.url));
+const requireFromSite = createRequire(new URL("../../web/site/", import.meta.url));
 const { chromium } = requireFromSite("playwright-core");
 
 const NETWORKS = {

@@ -2,7 +2,7 @@
 
 Runs, searches, sweeps and grading each have their own type of result, but take their words from
 here, and so do the windows, the player and the site. The few words that the TypeScript code needs
-for itself are repeated in `player/src/names.ts`, and a test keeps them equal.
+for itself are repeated in `web/player/src/names.ts`, and a test keeps them equal.
 
 An outcome has a value and a name. The value is what JSON and stored results contain, so it never
 changes. The name, from `outcome_name`, is what people read.

@@ -1,6 +1,6 @@
 """The results that a checklist reports.
 
-The site receives them as JSON, so the names of the fields must match site/src/python/messages.ts.
+The site receives them as JSON, so the field names must match web/site/src/python/messages.ts.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ from emulators.visualization.packing import pack_description
 from emulators.visualization.story import Story, illustrate_story
 
 PLAYER_PATH = Path(__file__).with_name("player.html")
-"""The page without a run, built from `player/`."""
+"""The page without a run, built from `web/player/`."""
 
 _PLAYER_KEYS = ("story", "why", "playing")
 _JSON_ESCAPES = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026"}

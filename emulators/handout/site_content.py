@@ -2,7 +2,7 @@
 
 Each lecture becomes a JSON file with its text, template and tasks, and a page with an example run.
 The pages of the manual and the pictures that the texts refer to are included too. The browser's
-side is in site/src/course.
+side is in web/site/src/course.
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ class _LectureControls(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class _SiteLecture(msgspec.Struct):
-    """A lecture for the browser. `Lecture` in site/src/course/course.ts explains the fields."""
+    """A lecture for the browser. `Lecture` in web/site/src/course/course.ts explains the fields."""
 
     number: int
     title: str
@@ -249,7 +249,7 @@ def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> li
 
 
 def _build_entry(lecture: _SiteLecture, picture: str | None) -> dict[str, Any]:
-    """Return a `LectureEntry` of site/src/course/course.ts."""
+    """Return a `LectureEntry` of web/site/src/course/course.ts."""
     cases = [case for task in lecture.tasks for case in task.cases]
     return {
         "number": lecture.number,

@@ -2,7 +2,7 @@
 
 An edition is one consistent set of files. Its page lists a digest for each file. The browser puts
 that digest into the file's URL, and rejects content that does not match it, so no cache can mix two
-editions. The browser's side is in site/src/offline.
+editions. The browser's side is in web/site/src/offline.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Fetches Pyodide, which is Python for browsers, and packs it with the course for a web site.
 
 The large files are compressed with xz and unpacked by the page, so the web server needs no setup.
-The browser's side is site/src/python/loading.ts.
+The browser's side is web/site/src/python/loading.ts.
 """
 
 from __future__ import annotations

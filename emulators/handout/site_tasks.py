@@ -39,7 +39,7 @@ class SiteCase(msgspec.Struct):
 
 
 class SiteTask(msgspec.Struct):
-    """A task as students see it. `Task` in site/src/course/course.ts explains the fields."""
+    """A task as students see it. `Task` in web/site/src/course/course.ts explains the fields."""
 
     label: str
     title: str

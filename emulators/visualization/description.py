@@ -8,7 +8,7 @@ it enters the critical section. As an exception, what changes between two sends 
 second. If a device receives several messages in a row, each step shows it after handling that one.
 
 The names of these classes and fields are written to stored stories and read by
-player/src/description.ts, so they must not change.
+web/player/src/description.ts, so they must not change.
 """
 
 from __future__ import annotations

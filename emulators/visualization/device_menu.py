@@ -20,7 +20,7 @@ _NO_PARTITION = "there is no partition"
 
 
 class Offer(Struct, frozen=True):
-    """An entry in the menu of a device. player/src/offers.ts reads these fields."""
+    """An entry in the menu of a device. web/player/src/offers.ts reads these fields."""
 
     title: str
     line: str

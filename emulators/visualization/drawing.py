@@ -1,8 +1,8 @@
 """The primitive shapes that all diagrams consist of, and an estimate of the width of a text.
 
 The window, the HTML player and the SVG export each paint these shapes in their own way.
-player/src/drawing.ts declares the same fields. Lengths are in em, the usual font size, and y grows
-downward.
+web/player/src/drawing.ts declares the same fields. Lengths are in em, the usual font size, and y
+grows downward.
 """
 
 from __future__ import annotations

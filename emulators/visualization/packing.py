@@ -9,7 +9,7 @@ Consecutive steps are nearly equal, so this saves most of the space. The result 
   items of a tuple. Fields at the end are left out if they have their defaults.
 
 Within a list, numbers, Booleans and null stand for themselves. A string is a reference: the index
-of an earlier entry of the pool, in base 36. player/src/packing.ts reads the same format.
+of an earlier entry of the pool, in base 36. web/player/src/packing.ts reads the same format.
 """
 
 from __future__ import annotations

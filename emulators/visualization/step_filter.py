@@ -1,6 +1,6 @@
 """Decides at which steps the playback of a run stops.
 
-player/src/step_filter.ts does the same for the HTML page.
+web/player/src/step_filter.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

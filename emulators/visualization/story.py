@@ -3,7 +3,7 @@
 `build_narrated_story` takes the steps from a narrator, `assemble_story` adds what follows from
 them, and `illustrate_story` adds what only the HTML page needs.
 
-The fields of these classes are read by player/src/description.ts, so their names must not change.
+web/player/src/description.ts reads the fields of these classes, so their names must not change.
 """
 
 from __future__ import annotations

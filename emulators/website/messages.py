@@ -1,7 +1,7 @@
 """The messages between the page and Python, which travel as JSON.
 
 The page sends a request. While Python works on it, it sends updates, and in the end an `Outcome`.
-site/src/python/messages.ts is the other side, and defines the same messages.
+web/site/src/python/messages.ts is the other side, and defines the same messages.
 """
 
 from __future__ import annotations

@@ -21,7 +21,7 @@ _MenuCache = dict[tuple[int, tuple[str, ...], tuple[Refusal, ...]], _Menu]
 
 
 class Playing(Struct, frozen=True):
-    """What a student can do in a story. player/src/offers.ts reads these fields by their names."""
+    """What a student can do in a story. web/player/src/offers.ts reads these fields by name."""
 
     menus: tuple[tuple[_Menu, ...], ...]
     """For each step, the menu of each device."""

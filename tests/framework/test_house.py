@@ -137,7 +137,7 @@ def test_the_engine_names_no_lecture():
     names |= {*(lecture.file for lecture in BUILTIN_COURSE.values() if lecture.file), "ex9data"}
     names -= {"Device", "WorkerDevice", "Server", "Store", "Election"}  # plain words
     numbered = re.compile(r"lecture[ =!<>\"_]{0,5}(?!42\b)\d")
-    files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").rglob("*.py")]
+    files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "web" / "site" / "src").rglob("*.py")]
     found = []
     for file in files:
         if file.name not in IMPORT_BY_TABLE:

@@ -17,7 +17,9 @@ def source_of(path: str) -> str:
 
 
 def typescript_table(name: str) -> dict[str, str]:
-    match = re.search(rf"const {name} = (\{{.*?\}});", source_of("player/src/names.ts"), re.DOTALL)
+    match = re.search(
+        rf"const {name} = (\{{.*?\}});", source_of("web/player/src/names.ts"), re.DOTALL
+    )
     assert match is not None
     return dict(json.loads(match[1]))
 
@@ -49,7 +51,7 @@ def test_the_start_window_has_a_button_with_the_name_of_each_command():
     ],
 )
 def test_a_button_of_the_site_has_the_name_of_its_command(button, command):
-    match = re.search(rf'<button id="{button}"[^>]*>([^<]+)', source_of("site/src/index.html"))
+    match = re.search(rf'<button id="{button}"[^>]*>([^<]+)', source_of("web/site/src/index.html"))
     assert match is not None
     assert match[1].strip() == typescript_table("COMMANDS")[command]
 
@@ -63,7 +65,7 @@ def test_an_unfinished_case_is_named_like_an_unfinished_run_and_keeps_its_value(
 def test_a_case_that_could_not_run_is_red_everywhere():
     assert Outcome.COULD_NOT_RUN.tone == outcomes.BAD
     assert '"could not run": BAD' in source_of("emulators/window/start/case_summary.py")
-    assert '"could not run": SIGNS.bad' in source_of("site/src/screen/task_card.ts")
+    assert '"could not run": SIGNS.bad' in source_of("web/site/src/screen/task_card.ts")
     assert re.search(
         r"could-not-run[^{]*\{[^}]*--error", source_of("emulators/grading/reports/page.css")
     )

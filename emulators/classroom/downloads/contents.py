@@ -36,9 +36,10 @@ _ENVIRONMENT_NAMES = _ENVIRONMENT_MARKERS.union(
     ["include", "share", "etc", "tools"],
 )
 _PROJECT_FOLDERS = frozenset(
-    {"tests", "lectures", "docs", "benchmarks", "site", "player", "grading"}
+    {"tests", "lectures", "docs", "benchmarks", "web", "site", "player", "grading"}
 )
-"""The folders that come with the project, or that its commands write. They may hold solutions."""
+"""The folders that come with the project, or that its commands write. They may hold solutions.
+Earlier releases had `site` and `player` in place of `web`."""
 
 
 class SubmissionContents:

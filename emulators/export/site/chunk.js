@@ -1,3 +1,3 @@
-/* Generated from site/src by `npm run build`. Do not edit. */
+/* Generated from web/site/src by `npm run build`. Do not edit. */
 function a(t){return document.getElementById(t)}function s(t,n={},...i){let e=Object.assign(document.createElement(t),n);return e.append(...i),e}function l(t,n){return s("button",{type:"button",onclick:()=>n()},t)}function c(t){return t.offsetParent!==null}var o=class extends Error{};function m(t){return t.replace(/\r\n?/g,`
 `)}function g(t){let n=2166136261;for(let e=0;e<t.length;e++)n=Math.imul(n^t.charCodeAt(e),16777619);return(n>>>0).toString(36)}function h(t){return`${t.length.toString(36)}-${g(t)}`}function T(t,n){let i=Math.min(t.length,n.length),e=0;for(;e<i&&t[e]===n[e];)e++;let r=0;for(;e+r<i&&t.at(-1-r)===n.at(-1-r);)r++;return{start:e,removed:t.slice(e,t.length-r),inserted:n.slice(e,n.length-r)}}export{a,s as b,l as c,c as d,o as e,m as f,g,h,T as i};

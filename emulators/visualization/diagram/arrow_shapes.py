@@ -1,6 +1,6 @@
 """Draws the arrows that `arrows` has laid out, and tells the label placer where they are.
 
-player/src/diagram_arrow_shapes.ts does the same for the HTML page.
+web/player/src/diagram_arrow_shapes.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Lays out the arrows of the space-time diagram: where each runs, and how much it stands out.
 
-`arrow_shapes` draws them. player/src/diagram_arrows.ts does the same for the HTML page.
+`arrow_shapes` draws them. web/player/src/diagram_arrows.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

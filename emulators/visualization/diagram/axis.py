@@ -1,7 +1,7 @@
 """The horizontal axis of the space-time diagram, which turns the positions of events into x.
 
 A `ScrollingAxis` shows a window onto a run. A `FittedAxis` shows selected events, for a failure or
-an SVG export. player/src/diagram_axis.ts does the same for the HTML page.
+an SVG export. web/player/src/diagram_axis.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

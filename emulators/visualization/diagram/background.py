@@ -1,6 +1,6 @@
 """Draws what surrounds the events of the space-time diagram: headings, lanes, names and the strip.
 
-player/src/diagram_background.ts does the same for the HTML page.
+web/player/src/diagram_background.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Chooses the texts of the space-time diagram, what they are near, and in which order they come.
 
 The order matters, because an earlier text gets a better place. The labels of arrows are chosen by
-`message_labels`. player/src/diagram_event_labels.ts does the same for the HTML page.
+`message_labels`. web/player/src/diagram_event_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Summarizes the messages of a dense diagram: a fan for each broadcast, a count for each column.
 
-player/src/diagram_fans.ts does the same for the HTML page.
+web/player/src/diagram_fans.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

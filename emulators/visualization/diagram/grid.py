@@ -1,6 +1,6 @@
 """The grid of the space-time diagram: which lanes it has, where they are, and its time axis.
 
-player/src/diagram_grid.ts does the same for the HTML page.
+web/player/src/diagram_grid.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

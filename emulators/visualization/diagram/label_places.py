@@ -2,7 +2,7 @@
 
 A place depends on the size of the label, which is not known until its text is broken into lines.
 Each function here therefore returns a `PlaceFinder`, which `labels` calls with each size in turn.
-player/src/diagram_label_positions.ts does the same for the HTML page.
+web/player/src/diagram_label_positions.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

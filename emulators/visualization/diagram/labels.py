@@ -2,7 +2,7 @@
 
 A label never covers another one, an arrowhead or the marker of an event. It may cover lines at a
 cost, which is about 1 for one fresh arrow. `label_places` proposes the places, and `line_breaking`
-the ways to write the text. player/src/diagram_labels.ts does the same for the HTML page.
+the ways to write the text. web/player/src/diagram_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

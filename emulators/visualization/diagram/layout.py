@@ -1,6 +1,6 @@
 """Turns one step of a run into the shapes of its space-time diagram, and resolves clicks on them.
 
-player/src/diagram.ts does the same for the HTML page, and must produce the same shapes.
+web/player/src/diagram.ts does the same for the HTML page, and must produce the same shapes.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Breaks the text of a label into lines, and rates each way of doing so by a cost.
 
 The costs are on the scale of `labels`, where covering one fresh arrow costs about 1.
-player/src/diagram_labels.ts does the same for the HTML page.
+web/player/src/diagram_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 The messages that stand out are labeled first. Broadcasts and single messages follow as far as there
 is room. The arrows that leave the same point are called a *fan*, and often share one label.
-player/src/diagram_message_labels.ts does the same for the HTML page.
+web/player/src/diagram_message_labels.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

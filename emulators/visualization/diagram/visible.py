@@ -1,6 +1,6 @@
 """Selects what the space-time diagram has in view at a step, and locates events on their lanes.
 
-player/src/diagram_visible.ts does the same for the HTML page.
+web/player/src/diagram_visible.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Adds the messages and the faults of a failure's report to what its diagram highlights.
 
-player/src/chain_focus.ts does the same for the HTML page.
+web/player/src/chain_focus.ts does the same for the HTML page.
 """
 
 from __future__ import annotations

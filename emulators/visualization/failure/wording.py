@@ -1,6 +1,6 @@
 """Words a failure for the views, so that its headline, aside and indicator say nothing twice.
 
-The HTML player repeats some of these functions in player/src/headline.ts.
+The HTML player repeats some of these functions in web/player/src/headline.ts.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """The board of a step holds every part of the network view that does not depend on the view's size.
 
-`layout.py` fits a board into a frame, and player/src/network_layout.ts does so in a page.
+`layout.py` fits a board into a frame, and web/player/src/network_layout.ts does so in a page.
 """
 
 from __future__ import annotations

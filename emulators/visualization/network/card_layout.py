@@ -1,6 +1,6 @@
 """Places the card of each device beside its disc, in the most complete variant that fits.
 
-`placement` ranks the sides of each disc. player/src/network_cards.ts does the same for a page.
+`placement` ranks the sides of each disc. web/player/src/network_cards.ts does the same for a page.
 """
 
 from __future__ import annotations

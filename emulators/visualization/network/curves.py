@@ -2,7 +2,7 @@
 
 Among freely placed devices, a link is straight unless something is in its way. In a table, all
 discs stand in one line, so a link is an arc on the side that faces away from the table.
-player/src/link_routing.ts does the same for a page.
+web/player/src/link_routing.ts does the same for a page.
 """
 
 from __future__ import annotations

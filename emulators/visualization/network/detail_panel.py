@@ -1,7 +1,7 @@
 """A panel beside or below the network, for annotations that have no space next to their device.
 
 It repeats the discs of the most important devices, with the annotations that a crowd or a table has
-left out. `fillPanel` in player/src/network_cards.ts does the same for a page.
+left out. `fillPanel` in web/player/src/network_cards.ts does the same for a page.
 """
 
 from __future__ import annotations

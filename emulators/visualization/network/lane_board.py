@@ -1,7 +1,7 @@
 """The board for the lecture view's table, in which each device's row continues as its lane.
 
 Like the board of the network, it holds everything that does not depend on the size of the view.
-`lane_table.py` fits it into a frame, and player/src/lane_table.ts does so in a page.
+`lane_table.py` fits it into a frame, and web/player/src/lane_table.ts does so in a page.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Lays out the lecture view's table: a row for each device, which continues as its lane.
 
 The table shares a card with the space-time diagram, and leaves the messages to it.
-player/src/lane_table.ts does the same for a page.
+web/player/src/lane_table.ts does the same for a page.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 The parts take their space in the order of their importance: the score, the tree of blocks and the
 notes, then the devices with their cards or their table, and finally the links and messages.
-player/src/network_layout.ts does the same for a page, and a test compares the two.
+web/player/src/network_layout.ts does the same for a page, and a test compares the two.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Finds free places for the texts that belong to links: their labels, and the pills of messages.
 
 A text stands on or beside its curve if it can. A pill that has no space there moves further away,
-and a thin *leader line* connects it to its message. player/src/link_labels.ts does the same for a
-page.
+and a thin *leader line* connects it to its message. web/player/src/link_labels.ts does the same for
+a page.
 """
 
 from __future__ import annotations

@@ -2,7 +2,7 @@
 
 The *current* messages, those of the step on display, are arrows. Any other message in transit is a
 *flight*, and has only a small sign near its sender. `curves` finds the paths, and `link_labels`
-places the texts. player/src/link_layout.ts does the same for a page.
+places the texts. web/player/src/link_layout.ts does the same for a page.
 """
 
 from __future__ import annotations

@@ -3,7 +3,7 @@
 Both depend only on the stage and the frame, so nothing jumps from step to step. Several spreads of
 the devices are tried, and each scores its area times the quality of the sides that it leaves for
 the cards. With one fixed spread, a small window would fold values and hide arrows behind cards.
-player/src/placement.ts does the same for a page.
+web/player/src/placement.ts does the same for a page.
 """
 
 from __future__ import annotations

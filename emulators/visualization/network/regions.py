@@ -1,7 +1,7 @@
 """Shows a partition as regions: a tinted background for each group, with borders between them.
 
 Each point belongs to the device that is nearest to it (a Voronoi diagram), so the borders are right
-wherever the devices stand. player/src/regions.ts does the same for a page.
+wherever the devices stand. web/player/src/regions.ts does the same for a page.
 """
 
 from __future__ import annotations

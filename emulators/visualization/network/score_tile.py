@@ -1,4 +1,4 @@
-"""Draws the score of a lecture that is a game. player/src/network_layout.ts puts it in a page."""
+"""Draws the score of a game lecture. web/player/src/network_layout.ts puts it in a page."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """Places a table of annotations in the network view, and the discs of its devices along it.
 
 In a row table the discs stand above the table, and in a column table to its left. The space beyond
-the discs is kept free for the arcs of messages. player/src/network_layout.ts does the same for a
-page.
+the discs is kept free for the arcs of messages. web/player/src/network_layout.ts does the same for
+a page.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Draws a ring around a device's disc that shrinks as its timer runs out.
 
-player/src/timer_rings.ts does the same for a page.
+web/player/src/timer_rings.ts does the same for a page.
 """
 
 from __future__ import annotations

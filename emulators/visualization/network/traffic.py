@@ -1,6 +1,6 @@
 """Animates messages while a run plays in simulated time: each is as far on its way as it is then.
 
-player/src/traffic.ts does the same for a page.
+web/player/src/traffic.ts does the same for a page.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The color themes, and how they are applied to Qt's widgets.
 
-The colors match those of the player (player/src/style.css). A theme sets every color and ignores
-the desktop's preferences, so that a picture looks the same on every computer.
+The colors match those of the player (web/player/src/style.css). A theme sets every color and
+ignores the desktop's preferences, so that a picture looks the same on every computer.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The command `site`, as far as it needs no network; site/tests uses a site in a browser."""
+"""The command `site`, as far as it needs no network; web/site/tests uses a site in a browser."""
 
 import json
 import shutil

@@ -103,7 +103,7 @@ def test_a_byzantine_device_is_labeled():
 
 
 def test_the_player_labels_the_actions_of_a_user_as_the_table_does():
-    source = (ROOT / "player/src/diagram_event_labels.ts").read_text("utf-8")
+    source = (ROOT / "web/player/src/diagram_event_labels.ts").read_text("utf-8")
     declaration = source.partition("const ACTION_LABELS")[2].partition(";")[0]
     in_player = dict(re.findall(r'(\w+): "([\w ]+)"', declaration))
     rows = [EventRow(0, kind, 0, 0, by_person=True) for kind in EVENT_KINDS if kind != "request"]

@@ -76,10 +76,10 @@ def hostile(tmp_path_factory):
 
 def test_the_built_player_is_that_of_its_sources():
     digest = hashlib.sha256()
-    for file in sorted((ROOT / "player" / "src").iterdir(), key=lambda path: path.name):
+    for file in sorted((ROOT / "web" / "player" / "src").iterdir(), key=lambda path: path.name):
         digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
     built = (ROOT / "emulators/export/player.html").read_text(encoding="utf-8")
-    assert digest.hexdigest()[:16] in built, "type: cd player && npm install && npm run build"
+    assert digest.hexdigest()[:16] in built, "type: cd web/player && npm install && npm run build"
 
 
 def test_the_player_has_less_than_150_kb():

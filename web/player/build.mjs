@@ -14,7 +14,7 @@ import { findInternalProperties } from "./internal_properties.mjs";
 const ROOT = fileURLToPath(new URL(".", import.meta.url));
 const SOURCE_FOLDER = join(ROOT, "src");
 const TEST_FOLDER = join(ROOT, "tests");
-const TARGET = join(ROOT, "..", "emulators", "export", "player.html");
+const TARGET = join(ROOT, "..", "..", "emulators", "export", "player.html");
 
 const STYLE_SHEETS = ["style.css", "controls.css", "site.css", "site_pictures.css"];
 /**
@@ -78,7 +78,7 @@ async function buildPage() {
     .trimEnd();
   // The replacements are functions, because `$` would have a special meaning in a string.
   const page = template.replace("STYLE", () => style).replace("SCRIPT", () => script);
-  const contents = `${page}\n<!-- built from player/src: ${computeSourceDigest()} -->\n`;
+  const contents = `${page}\n<!-- built from web/player/src: ${computeSourceDigest()} -->\n`;
   writeFileSync(TARGET, contents);
   console.log(`${TARGET}: ${(Buffer.byteLength(contents) / 1000).toFixed(1)} kB`);
 }

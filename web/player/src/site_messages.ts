@@ -1,5 +1,5 @@
 /**
- * The messages between the course's website and the player in its frame. The other side is `site/src/screen/stage.ts`.
+ * The messages between the course's website and the player in its frame. The other side is `web/site/src/screen/stage.ts`.
  */
 
 import type { Why } from "./why";

@@ -65,7 +65,7 @@ export async function readStory(): Promise<Story> {
 
 /** Run Python in the project's root folder, with the virtual environment of the Python tests if there is one. */
 export function runPython(...args: string[]): void {
-  const venvPython = resolve("../.venv/bin/python");
+  const venvPython = resolve("../../.venv/bin/python");
   const command = existsSync(venvPython) ? venvPython : "python3";
-  execFileSync(command, args, { cwd: "..", env: { ...process.env, PYTHONHASHSEED: "0" } });
+  execFileSync(command, args, { cwd: "../..", env: { ...process.env, PYTHONHASHSEED: "0" } });
 }

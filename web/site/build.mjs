@@ -9,9 +9,9 @@ import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
 const ROOT = fileURLToPath(new URL(".", import.meta.url));
-const OUTPUT_FOLDER = join(ROOT, "../emulators/export/site");
+const OUTPUT_FOLDER = join(ROOT, "../../emulators/export/site");
 
-const BANNER = "/* Generated from site/src by `npm run build`. Do not edit. */\n";
+const BANNER = "/* Generated from web/site/src by `npm run build`. Do not edit. */\n";
 
 /** Matches the name of an output file, and leaves out the hash that esbuild gives to a chunk. */
 const OUTPUT_NAME = /^(?<stem>.*?)(?:-[A-Z0-9]{8})?(?<extension>\.\w+)$/;

@@ -12,7 +12,7 @@ import type { AddressInfo } from "node:net";
 import { delimiter, join } from "node:path";
 import { chromium, firefox, type Browser } from "playwright-core";
 
-export const PROJECT = join(process.cwd(), "..");
+export const PROJECT = join(process.cwd(), "..", "..");
 export const SITE = process.env.SITE ?? "";
 export const OWN_SITE = process.env.OWN_SITE ?? "";
 export const isFirefox = process.env.BROWSER === "firefox";
