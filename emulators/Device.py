@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import Failure, NotInitialised, make_warning
 from emulators.base.source_locations import is_method_code, location_of_function
 from emulators.base.usage_error import closest_match
-from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
+from emulators.inspection.call_spelling import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
 
 _OPTIONAL_METHODS = ("print_result", "before_round", "after_round", "appearance")
@@ -49,7 +49,7 @@ class Device:
         "__dict__": "Attributes that a subclass adds.",
         "__weakref__": "",
     }
-    _calls = False  # whether the class uses the legacy syntax, as in `self.index()`
+    _calls = False  # whether the class writes `self.index()`, which means `self.index`
     stable: Sequence[str] = ()
     """The names of the attributes that survive a crash, as if they were stored on a disk.
 
@@ -83,22 +83,21 @@ class Device:
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         self._id = index
         self._number_of_devices = number_of_devices
-        # `_calls` marks a class in the legacy syntax. It writes `self.medium()`, so its medium must
-        # be callable.
+        # A class that writes `self.medium()` needs a medium that can be called.
         self._medium = callable_medium(medium) if self._calls else medium
         self._finished = False
         if type(self).time_unit == "seconds":
             medium._in_seconds = True
 
     def __init_subclass__(cls, **options: Any) -> None:
-        """Make `index` and `number_of_devices` callable if the class uses the legacy syntax."""
+        """Make `index` and `number_of_devices` callable if the class writes `self.index()`."""
         super().__init_subclass__(**options)
-        cls._calls = class_uses_calls(cls)  # whether it writes `self.index()` for `self.index`
+        cls._calls = class_uses_calls(cls)
         if cls._calls:
-            for name, legacy_property in _LEGACY_PROPERTIES.items():
+            for name, callable_property in _CALLABLE_PROPERTIES.items():
                 is_overridden = getattr(cls, name) is not getattr(Device, name)
                 if not is_overridden:
-                    setattr(cls, name, legacy_property)
+                    setattr(cls, name, callable_property)
 
     def run(self) -> None:
         """Override this with the device's program. It is called once, and the device terminates
@@ -182,11 +181,11 @@ for _name, _slot in _SLOT_BY_PUBLIC_NAME.items():
 _SET_BY_INIT = {*_SLOT_BY_PUBLIC_NAME, *_SLOT_BY_PUBLIC_NAME.values(), "_finished", "_has_work"}
 """The attributes that a device lacks if its class does not call ``super().__init__``."""
 
-_LEGACY_PROPERTIES = {
+_CALLABLE_PROPERTIES = {
     "index": property(lambda self: CallableInt(self._id)),
     "number_of_devices": property(lambda self: CallableInt(self._number_of_devices)),
 }
-"""For classes in the legacy syntax: numbers that can also be called, as in ``self.index()``."""
+"""Numbers that can also be called, for the classes that write ``self.index()``."""
 
 
 def serves(device: object) -> bool:
@@ -308,7 +307,7 @@ class WorkerDevice(Device):
         """
         if not self._has_work and self._medium._emulator.finds_work():
             self.ask_to_work()
-        if self._calls:  # the class uses the legacy syntax, so it writes `self.has_work()`
+        if self._calls:  # the class writes `self.has_work()`
             return CallableFlag(self._has_work)  # type: ignore[return-value]
         return self._has_work
 

@@ -10,7 +10,7 @@ from emulators.base.errors import StudentError
 from emulators.base.phrases import describe_type
 from emulators.base.time_units import ROUND, TICKS_PER_SECOND
 from emulators.EmulatorStub import EmulatorStub
-from emulators.inspection.legacy_syntax import CallableList
+from emulators.inspection.call_spelling import CallableList
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 
@@ -232,7 +232,7 @@ class Medium:
 
 
 class CallMedium(Medium):
-    """A medium that also supports the legacy syntax ``self.medium()`` and ``medium.ids()``."""
+    """A medium that also supports the spellings ``self.medium()`` and ``medium.ids()``."""
 
     _returns_itself = True
 
@@ -247,7 +247,7 @@ class CallMedium(Medium):
 
 
 def callable_medium(medium: Any) -> Any:
-    """Return a view of a `Medium` that supports the legacy syntax.
+    """Return a view of a `Medium` that also supports the spelling ``self.medium()``.
 
     The view shares all attributes with `medium`, so both are connected and disconnected together.
     An object of any other class is returned as it is.

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from emulators.events.causality import happened_before
     from emulators.events.envelopes import Envelope
     from emulators.events.model import Event
-    from emulators.inspection.legacy_syntax import index_for
+    from emulators.inspection.call_spelling import index_for
     from emulators.inspection.tolerant_readers import attribute, index_of, parts, required, table
     from emulators.properties.factories import Declared, PropertyFactory, configured
     from emulators.properties.property import Property, frozen, when_quiet

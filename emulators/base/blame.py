@@ -45,7 +45,7 @@ _VALIDATING_PATHS = (
     "grading/isolation/access_rules.py",
     "grading/isolation/confinement.py",
     "grading/locating/scratch_folder.py",
-    "inspection/legacy_syntax.py",
+    "inspection/call_spelling.py",
     "stand_ins/",
 )
 """Parts that deliberately raise Python's own exceptions when a program does something wrong."""

@@ -23,12 +23,12 @@ from emulators.inspection.attributes import (
     set_attributes,
     slots_of,
 )
+from emulators.inspection.call_spelling import BUILTIN_BY_CALLABLE
 from emulators.inspection.generated_messages import (
     is_pydantic_model,
     pydantic_model_fields,
     restore_pydantic_model,
 )
-from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.MessageStub import MessageStub
 
 all_immutable = IMMUTABLE_TYPES.issuperset
@@ -195,10 +195,10 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
                 copied_set = value.copy()
                 copied[name] = copied_set
                 memo[id(value)] = copied_set
-            elif cls in BUILTIN_BY_LEGACY_TYPE:
-                # Old exercises write `self.index()`, so such values are callable subclasses of int
+            elif cls in BUILTIN_BY_CALLABLE:
+                # A program may write `self.index()`, so such values are callable subclasses of int
                 # or list. They are sent as the built-in type.
-                copied[name] = BUILTIN_BY_LEGACY_TYPE[cls](value)
+                copied[name] = BUILTIN_BY_CALLABLE[cls](value)
             else:
                 copied[name] = deep_copy(value, memo)
     except StudentError:

@@ -35,7 +35,7 @@ from emulators.inspection.attributes import (
     is_written_in_python,
     variables_of,
 )
-from emulators.inspection.legacy_syntax import CallableFlag
+from emulators.inspection.call_spelling import CallableFlag
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.Medium import Medium, Timer
 from emulators.MessageStub import MessageStub

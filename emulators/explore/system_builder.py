@@ -22,7 +22,7 @@ from emulators.explore.search.round_based import RoundBasedSystem
 from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
 from emulators.explore.transition import Abstraction, SearchInconclusive
 from emulators.explore.work_limit import WorkLimit
-from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
+from emulators.inspection.call_spelling import factory_uses_calls
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.Medium import CallMedium, Medium
@@ -142,7 +142,7 @@ class SystemBuilder:
 
         A batch medium receives several messages in one step, which makes the search smaller. It is
         used unless something depends on the individual receives. Each of the two kinds has a
-        ``Call`` variant for programs in the legacy syntax.
+        ``Call`` variant for programs in the call spelling.
         """
         needs_single_receives = (
             options.in_rounds
@@ -151,10 +151,10 @@ class SystemBuilder:
             or self.fault_model.faults.restarts > 0
             or options.situation is not None  # Its devices have an ordinary medium already.
         )
-        uses_legacy_syntax = factory_uses_legacy_syntax(device_class)
+        uses_calls = factory_uses_calls(device_class)
         if self._may_join_steps(options) and not needs_single_receives:
-            return BatchCallMedium if uses_legacy_syntax else BatchMedium
-        return CallMedium if uses_legacy_syntax else Medium
+            return BatchCallMedium if uses_calls else BatchMedium
+        return CallMedium if uses_calls else Medium
 
 
 class _LoadedProgram(NamedTuple):

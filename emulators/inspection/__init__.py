@@ -16,5 +16,5 @@ executes it. So the rest of the framework inspects programs through this package
   that of a template: `file_parts` and `fingerprints`.
 - Classes that are defined in a script or notebook: `script_extraction`, `copy_differences` and
   `referenced_classes`.
-- Other styles of writing a program: `legacy_syntax` and `generated_messages`.
+- Other styles of writing a program: `call_spelling` and `generated_messages`.
 """

@@ -25,7 +25,7 @@ from emulators.inspection.attributes import (
     mangle_private_name,
     variables_of,
 )
-from emulators.inspection.legacy_syntax import is_legacy_callable
+from emulators.inspection.call_spelling import is_callable_value
 from emulators.inspection.syntax_trees import definition_of_code, parse_file
 
 Variables = Mapping[str, Any]
@@ -275,7 +275,7 @@ def _call(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
         return issubclass(type(arguments[0]), *arguments[1:])
     if function is min or function is max or function is sum:
         return _aggregate(function, arguments)
-    if is_legacy_callable(function):  # as in `self.index()`, which only returns the value
+    if is_callable_value(function):  # as in `self.index()`, which only returns the value
         return function(*arguments)
     if type(function) is MethodType:
         arguments = [function.__self__, *arguments]

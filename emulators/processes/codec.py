@@ -22,7 +22,7 @@ from emulators.base.errors import StudentError
 from emulators.Device import Device
 from emulators.events.copies import all_immutable
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, set_attributes, slots_of
-from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
+from emulators.inspection.call_spelling import BUILTIN_BY_CALLABLE
 from emulators.MessageStub import MessageStub
 
 # The codes of our MessagePack extension types.
@@ -214,8 +214,8 @@ class Codec:
         if depth > _MAX_DEPTH:
             raise NotSerializable(f"a {cls.__name__} that contains itself or is nested too deeply")
         depth += 1
-        if cls in BUILTIN_BY_LEGACY_TYPE:
-            builtin_type = BUILTIN_BY_LEGACY_TYPE[cls]
+        if cls in BUILTIN_BY_CALLABLE:
+            builtin_type = BUILTIN_BY_CALLABLE[cls]
             return self._pack(builtin_type(value), depth)
         if cls is list:
             return [self._pack(item, depth) for item in value]

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from emulators.base.blame import calls_program, is_framework_fault
 from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
-from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
+from emulators.inspection.call_spelling import factory_uses_calls
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
 from emulators.Medium import CallMedium, Medium
@@ -101,7 +101,7 @@ class IsolatedDeviceFactory:
         """
         seed = derive_seed(self._seed, index)
         emulator = _PlaceholderEmulator(number_of_devices, seed, self.graph)
-        medium_class = CallMedium if factory_uses_legacy_syntax(device_factory) else Medium
+        medium_class = CallMedium if factory_uses_calls(device_factory) else Medium
         scheduler = active_scheduler()
         assert scheduler is not None
         existing_tasks = set(scheduler.tasks)

@@ -48,7 +48,7 @@ class _ReadOnlyMedium:
         self._medium = medium
 
     def __call__(self) -> _ReadOnlyMedium:
-        """Return this object, to support the legacy syntax ``self.medium()``."""
+        """Return this object, to support the spelling ``self.medium()``."""
         return self
 
     def __getattr__(self, name: str) -> object:

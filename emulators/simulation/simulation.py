@@ -20,7 +20,7 @@ from emulators.events.log_files import make_log_line, make_value_line
 from emulators.events.model import CALL
 from emulators.events.statistics import Statistics
 from emulators.events.text_output import ConsolePrinter
-from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
+from emulators.inspection.call_spelling import factory_uses_calls
 from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
 from emulators.kernel.drifting_clock import DriftingClock
@@ -206,7 +206,7 @@ class Simulation(EmulatorStub):
         self.timing = timing(self)
         self._code = DeviceCode(kind, within, self.in_steps)
         with self.active_run(), rare_garbage_collection():
-            self._create_ports(CallMedium if factory_uses_legacy_syntax(kind) else Medium)
+            self._create_ports(CallMedium if factory_uses_calls(kind) else Medium)
             self._create_devices()
 
     def _create_core_parts(

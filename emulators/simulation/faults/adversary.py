@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.time_units import ticks
 from emulators.events.envelopes import FIELDS, as_envelope
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
-from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
+from emulators.inspection.call_spelling import BUILTIN_BY_CALLABLE
 from emulators.scenarios.actions import Scalar, is_recordable, partition_sides
 from emulators.scenarios.attack import Cue, Fault, MessageName, PartPath
 from emulators.simulation.faults.cues import cued_method
@@ -238,11 +238,11 @@ def _optional_ticks(seconds: float | None) -> int | None:
 
 
 def _to_builtin_types(value: Any) -> Any:
-    """Replace the callable values of the legacy syntax by builtin ones, also inside tuples.
+    """Replace the callable values of the call spelling by builtin ones, also inside tuples.
 
     For example, ``self.index`` may be a subclass of `int` that also allows ``self.index()``.
     """
     if type(value) is tuple:
         return tuple(map(_to_builtin_types, value))
-    builtin_type = BUILTIN_BY_LEGACY_TYPE.get(type(value))
+    builtin_type = BUILTIN_BY_CALLABLE.get(type(value))
     return value if builtin_type is None else builtin_type(value)

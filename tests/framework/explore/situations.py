@@ -58,7 +58,7 @@ class Program(Player):
     def read_indices(self):
         self.got.append(tuple(self.indices))
 
-    def listen_in_legacy_syntax(self):
+    def listen_in_call_spelling(self):
         self.keep(self.medium.wait_for_message())
 
     def use_kept_methods(self):
@@ -123,7 +123,7 @@ def written(folder: Path, plans: list[str], constructor: str = "", **options: An
             statement = f"self.{step.replace(' ', '_')}()" if step else "pass"
             lines.append(f"            {statement}")
     source = _PROGRAM.format(constructor=constructor, steps="\n".join(lines))
-    if "legacy" in "".join(plans):
+    if "call spelling" in "".join(plans):
         source = source.replace("self.medium.wait_for_message", "self.medium().wait_for_message")
     (folder / "demo.py").write_text(source, encoding="utf-8")
     return replace(RunConfig(0, "Program", "async", len(plans), 1, folder), **options)

@@ -28,7 +28,7 @@ STYLES = {
     "polling": POLLING,
     "timeouts": ["send, listen for a time", "listen for a time, wait, send"],
     "chosen senders": ["send, receive from itself", "send to itself, listen from the other"],
-    "legacy syntax": ["send, listen in legacy syntax", "listen in legacy syntax, send"],
+    "call spelling": ["send, listen in call spelling", "listen in call spelling, send"],
     "methods in variables": ["use kept methods", "send, listen"],
     "a wrapped medium": ["wrap send, send, wait, send", "listen"],
     "threads": ["thread, locked, join", "listen"],

@@ -8,7 +8,7 @@ from enum import Enum
 import pytest
 
 from emulators.inspection.attributes import UNKNOWN
-from emulators.inspection.legacy_syntax import CallableInt
+from emulators.inspection.call_spelling import CallableInt
 from emulators.inspection.safe_evaluation import EvaluationScope
 from emulators.inspection.source import parse_expression
 from emulators.inspection.syntax_trees import parse_file

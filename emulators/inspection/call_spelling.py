@@ -1,6 +1,6 @@
-"""Supports the legacy syntax of student files: ``self.index()`` instead of ``self.index``.
+"""Supports the *call spelling*: ``self.index()`` means the same as ``self.index``.
 
-The source of a file shows which syntax it uses. Files in the legacy syntax get numbers that can
+The source of a file shows which spelling it uses. Files in the call spelling get numbers that can
 also be called, because they mix both forms. All others get plain numbers, because some of them
 compare indices with ``is``.
 """
@@ -19,9 +19,9 @@ from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.inspection.source import read_source, syntax_tree_or_empty
 
 _ACCESSORS = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
-"""The attributes that the legacy syntax calls on `self`."""
+"""The attributes of `self` that a program may call."""
 _DISTINCTIVE_ACCESSORS = frozenset({"number_of_devices", "medium", "ids"})
-"""The accessors whose call on any other object also shows the legacy syntax."""
+"""The accessors whose call on any other object also shows the call spelling."""
 _MAY_CALL = re.compile(
     rf"\b({'|'.join(sorted(_ACCESSORS))})[\s\\]*\(([\s\\]|#[^\n]*\n)*\)".encode()
 )
@@ -75,37 +75,37 @@ class CallableList(list[int]):
         return list(self)
 
 
-BUILTIN_BY_LEGACY_TYPE: dict[type, Any] = {CallableInt: int, CallableFlag: bool, CallableList: list}
+BUILTIN_BY_CALLABLE: dict[type, Any] = {CallableInt: int, CallableFlag: bool, CallableList: list}
 """The built-in types to which these values are converted in a message."""
 
 
-def is_legacy_callable(value: object) -> bool:
-    """Return whether a value can be called only for the sake of the legacy syntax.
+def is_callable_value(value: object) -> bool:
+    """Return whether a value can be called only for the sake of the call spelling.
 
     Calling it just returns the value, as in ``self.index()``. This holds for the types of this
     module, and for a class that sets the marker `_returns_itself`, as `CallMedium` does.
     """
-    return type(value) in BUILTIN_BY_LEGACY_TYPE or "_returns_itself" in vars(type(value))
+    return type(value) in BUILTIN_BY_CALLABLE or "_returns_itself" in vars(type(value))
 
 
 def class_uses_calls(cls: type) -> bool:
-    """Return whether a class or one of its bases is written in the legacy syntax.
+    """Return whether a class or one of its bases is written in the call spelling.
 
     This is called while the class is created. Device classes cache the answer in `_calls`.
     """
     if any(vars(base).get("_calls") for base in cls.__mro__):
         return True
     modules = dict.fromkeys([base.__module__ for base in cls.__mro__])
-    return any(map(module_uses_legacy_syntax, modules))
+    return any(map(module_uses_calls, modules))
 
 
-def factory_uses_legacy_syntax(kind: Any) -> bool:
-    """Return whether `kind`, a class or function that makes devices, uses the legacy syntax."""
+def factory_uses_calls(kind: Any) -> bool:
+    """Return whether `kind`, a class or function that makes devices, uses the call spelling."""
     factory = kind.func if isinstance(kind, partial) else kind
     factory = getattr(factory, "__wrapped__", factory)
     if not isinstance(factory, type):
-        return _file_uses_legacy_syntax(_file_of_function(factory))
-    # A device class stores in `_calls` whether it uses the legacy syntax.
+        return _file_uses_calls(_file_of_function(factory))
+    # A device class stores in `_calls` whether it uses the call spelling.
     cached_answer = getattr(factory, "_calls", None)
     if cached_answer is not None:
         return bool(cached_answer)
@@ -116,7 +116,7 @@ def factory_uses_legacy_syntax(kind: Any) -> bool:
         return True
     functions = [getattr(member, "__func__", member) for member in members]
     files = {_file_of_function(function) for function in functions}
-    return any(_file_uses_legacy_syntax(file) for file in files)
+    return any(_file_uses_calls(file) for file in files)
 
 
 def _file_of_function(function: object) -> str | None:
@@ -124,15 +124,15 @@ def _file_of_function(function: object) -> str | None:
     return module_globals.get("__file__")
 
 
-def module_uses_legacy_syntax(name: str) -> bool:
-    """Return whether the file of a module is written in the legacy syntax."""
+def module_uses_calls(name: str) -> bool:
+    """Return whether the file of a module is written in the call spelling."""
     if name.startswith("emulators.") or name == "builtins":
         return False
-    return _file_uses_legacy_syntax(getattr(sys.modules.get(name), "__file__", None))
+    return _file_uses_calls(getattr(sys.modules.get(name), "__file__", None))
 
 
 @cached_while_files_unchanged
-def _file_uses_legacy_syntax(file: str | None) -> bool:
+def _file_uses_calls(file: str | None) -> bool:
     if not file:
         return False
     try:
@@ -144,13 +144,13 @@ def _file_uses_legacy_syntax(file: str | None) -> bool:
 
 @lru_cache(maxsize=64)
 def _check_file_cached(file: str, mtime_ns: int, size: int) -> bool:
-    """Check a file for the legacy syntax. `mtime_ns` and `size` only invalidate the cache."""
-    return source_uses_legacy_syntax(read_source(file))
+    """Check a file for the call spelling. `mtime_ns` and `size` only invalidate the cache."""
+    return source_uses_calls(read_source(file))
 
 
 @lru_cache(maxsize=64)
-def source_uses_legacy_syntax(source: bytes) -> bool:
-    """Return whether source code uses the legacy syntax, such as ``self.index()``."""
+def source_uses_calls(source: bytes) -> bool:
+    """Return whether source code uses the call spelling, such as ``self.index()``."""
     if not _MAY_CALL.search(source):
         return False
     tree = syntax_tree_or_empty(source)
@@ -211,7 +211,7 @@ def _methods_with_inherited(
 def index_for(kind: type, index: int) -> int:
     """Return `index` in the form that the code of the class `kind` expects.
 
-    If the class uses the legacy syntax, the result is also callable, so that both `self.index` and
-    `self.index()` work. This is for provided classes that are not devices, such as an application.
+    Both `self.index` and `self.index()` are supported: if the class writes the latter, the result
+    is also callable. This is for provided classes that are not devices, such as an application.
     """
     return CallableInt(index) if class_uses_calls(kind) else index
