@@ -19,9 +19,7 @@ from emulators.inspection.source import cached_syntax_tree, read_source
 if TYPE_CHECKING:
     from pathlib import Path
 
-# These are only compared with a student's imports, and never imported. They are put together
-# because tests/framework/test_house.py takes the full name of a higher layer for a hidden import.
-_MODULES_WITH_DEVICES = tuple(f"emulators.{name}" for name in ("Device", "api.students"))
+_MODULES_WITH_DEVICES = ("emulators.Device", "emulators.api.students")
 _FRAMEWORK_LINEAGES = {"WorkerDevice": ["WorkerDevice", "Device"]}
 
 
