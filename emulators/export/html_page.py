@@ -8,12 +8,31 @@ from typing import Any
 
 import msgspec
 
+from emulators.events.wording import wording_of
 from emulators.explanation.answer import Why
+from emulators.scenarios.fault_kinds import NETWORK_FAULT_EVENTS
+from emulators.visualization.causes import DEVICE_ACTION_KINDS
+from emulators.visualization.diagram.events import ERROR_KINDS, KINDS_WITHOUT_MARKER, ON_ARROW_KINDS
+from emulators.visualization.failure.chain_focus import HIGHLIGHTED_FAULTS
+from emulators.visualization.landmarks import LANDMARK_KIND_BY_EVENT, UNREMARKABLE_ACTIONS
 from emulators.visualization.packing import pack_description
+from emulators.visualization.sentences import LABELED_ACTIONS
 from emulators.visualization.story import Story, illustrate_story
 
 PLAYER_PATH = Path(__file__).with_name("player.html")
-"""The page without a run, built from `web/player/`."""
+"""The page as it is built from `web/player/`, with placeholders for its data."""
+PLAYER_EVENT_KINDS = {
+    "on_arrow": sorted(ON_ARROW_KINDS),
+    "network_changes": sorted(NETWORK_FAULT_EVENTS),
+    "without_marker": sorted(KINDS_WITHOUT_MARKER),
+    "errors": sorted(ERROR_KINDS),
+    "device_actions": sorted(DEVICE_ACTION_KINDS),
+    "highlighted_faults": sorted(HIGHLIGHTED_FAULTS),
+    "action_labels": {kind: wording_of(kind).label for kind in sorted(LABELED_ACTIONS)},
+    "landmarks": dict(sorted(LANDMARK_KIND_BY_EVENT.items())),
+    "unremarkable_actions": UNREMARKABLE_ACTIONS,
+}
+"""The `EventKinds` of web/player/src/description.ts, so that the page keeps no list of faults."""
 
 _PLAYER_KEYS = ("story", "why", "playing")
 _JSON_ESCAPES = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026"}
@@ -38,11 +57,16 @@ def render_story_page(story: Story, why: Why | None = None, playing: object = No
 
 def render_page(data: dict[str, Any]) -> str:
     """Return the HTML page for the data of a run. All texts from the program are escaped."""
-    template = PLAYER_PATH.read_text(encoding="utf-8")
-    before_data, _, after_data = template.partition(">DATA<")
+    before_data, _, after_data = render_player().partition(">DATA<")
     title = html.escape(f"{data['title']}: {data['about']}")
     before_data = before_data.replace("<title>A run</title>", f"<title>{title}</title>")
     return f"{before_data}>{encode_player_data(data)}<{after_data}"
+
+
+def render_player() -> str:
+    """Return the page without a run. Its data takes the place of ``DATA`` in ``>DATA<``."""
+    template = PLAYER_PATH.read_text(encoding="utf-8")
+    return template.replace(">KINDS<", f">{encode_json_for_html(PLAYER_EVENT_KINDS)}<")
 
 
 def encode_player_data(data: dict[str, Any]) -> str:

@@ -165,8 +165,8 @@ runs in a sandboxed frame, so that it cannot reach the page around it."""
 
 def _render_player() -> Iterator[str]:
     # This module is slow to import, and seldom needed.
-    from emulators.export.html_page import PLAYER_PATH, encode_json_for_html
+    from emulators.export.html_page import encode_json_for_html, render_player
 
-    player = encode_json_for_html(PLAYER_PATH.read_text(encoding="utf-8"))
+    player = encode_json_for_html(render_player())
     yield f'<script type="application/json" id="player">{player}</script>'
     yield f"<script>{_PLAYER_SCRIPT}</script>"

@@ -14,7 +14,7 @@ from emulators.scenarios.fault_kinds import INTERVENTION_EVENTS, MESSAGE_FAULT_E
 from emulators.visualization.description import EventRow, Step
 
 _TIMING_KINDS = {"delay", "pause", "resume", "timeout"}
-_FAULT_KINDS = (MESSAGE_FAULT_EVENTS | INTERVENTION_EVENTS) - _TIMING_KINDS
+HIGHLIGHTED_FAULTS = (MESSAGE_FAULT_EVENTS | INTERVENTION_EVENTS) - _TIMING_KINDS
 
 
 def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
@@ -23,7 +23,7 @@ def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
     if failure is None or failure.focus is None:
         return step
     fault_steps = {part.step for part in why.steps if part.is_fault}
-    faults = [row for row in rows if row.step in fault_steps and row.kind in _FAULT_KINDS]
+    faults = [row for row in rows if row.step in fault_steps and row.kind in HIGHLIGHTED_FAULTS]
     messages = {fault.message for fault in faults}
     for part in why.steps:
         messages.update([part.message, *part.messages])

@@ -1,7 +1,7 @@
 """Decides what the timeline shows of a run's bookmarks and landmarks, and which get a label.
 
-A landmark is a notable step: a fault, a repair, an action of the user, or an entry into a critical
-section. Each bookmark and landmark is a *pin*, which has a tick on the slider.
+A landmark is a notable step: a fault, a repair, an action of the user, or a milestone such as a
+snapshot. Each bookmark and landmark is a *pin*, which has a tick on the slider.
 """
 
 from __future__ import annotations
@@ -10,13 +10,13 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from emulators.base.device_names import Names, with_names
-from emulators.visualization.landmarks import ACTION, FAULT, INSIDE, REPAIR
+from emulators.visualization.landmarks import ACTION, FAULT, MILESTONE, REPAIR
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR
 from emulators.window.views.open_questions import has_open_question, list_later_captions
 
-_LANDMARK_SYMBOLS = {FAULT: "✗", REPAIR: "✓", ACTION: "●", INSIDE: ""}
-_LANDMARK_COLOR_NAMES = {FAULT: "bad", REPAIR: "good", ACTION: "muted", INSIDE: "inside"}
+_LANDMARK_SYMBOLS = {FAULT: "✗", REPAIR: "✓", ACTION: "●", MILESTONE: ""}
+_LANDMARK_COLOR_NAMES = {FAULT: "bad", REPAIR: "good", ACTION: "muted", MILESTONE: "inside"}
 _BOOKMARK_COLOR_NAME = "inside"
 
 _MAX_LABEL_LENGTH = 50

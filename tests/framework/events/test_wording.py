@@ -1,6 +1,5 @@
 """One table has the words for every kind of event, and each sentence can be filled in."""
 
-import re
 from string import Formatter
 
 import pytest
@@ -12,9 +11,6 @@ from emulators.events.model import CALL, CHANGE, EVENT_KINDS, QUIET
 from emulators.events.wording import WORDINGS
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
-from emulators.visualization.description import EventRow
-from emulators.visualization.sentences import format_user_action
-from tests.framework.command_line import ROOT
 
 NAMES = {0: "server 0", 1: "server 1", 2: "server 2", 3: "client 3"}
 
@@ -100,16 +96,3 @@ def test_a_result_is_never_a_memory_address():
 
 def test_a_byzantine_device_is_labeled():
     assert describe_event(("crash", 0, 1, None), {1}, NAMES) == "server 1 (byzantine) crashes"
-
-
-def test_the_player_labels_the_actions_of_a_user_as_the_table_does():
-    source = (ROOT / "web/player/src/diagram_event_labels.ts").read_text("utf-8")
-    declaration = source.partition("const ACTION_LABELS")[2].partition(";")[0]
-    in_player = dict(re.findall(r'(\w+): "([\w ]+)"', declaration))
-    rows = [EventRow(0, kind, 0, 0, by_person=True) for kind in EVENT_KINDS if kind != "request"]
-    labels = {
-        row.kind: format_user_action(row).removeprefix("you: ")
-        for row in rows
-        if format_user_action(row)
-    }
-    assert in_player == labels

@@ -14,6 +14,8 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
+from emulators.visualization.landmarks import LANDMARK_KIND_BY_EVENT
 from tests.framework.command_line import PING, ROOT, command, refusal, write_exercise
 from tests.framework.export.window_and_page_texts import RUN, story_in, words
 
@@ -80,6 +82,20 @@ def test_the_built_player_is_that_of_its_sources():
         digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
     built = (ROOT / "emulators/export/player.html").read_text(encoding="utf-8")
     assert digest.hexdigest()[:16] in built, "type: cd web/player && npm install && npm run build"
+
+
+def test_typescript_has_no_list_of_faults():
+    for file in ROOT.glob("web/*/src/**/*.ts"):
+        for listing in re.findall(r'\[\s*"[\w",\s]+\]', file.read_text("utf-8")):
+            words = re.findall(r"\w+", listing)
+            faults = {FAULT_BY_EVENT[word].name for word in words if word in FAULT_BY_EVENT}
+            assert len(faults) < 2, f"{file.name} should take {listing} from PLAYER_EVENT_KINDS"
+
+
+@pytest.mark.slow
+def test_a_page_carries_the_kinds_of_events(hostile):
+    kinds = json.loads(hostile["html"].partition('id="kinds">')[2].partition("</script>")[0])
+    assert kinds["landmarks"] == LANDMARK_KIND_BY_EVENT
 
 
 def test_the_player_has_less_than_150_kb():

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
+from emulators.export.html_page import PLAYER_EVENT_KINDS
 from emulators.visualization.causes import build_relation_lookup
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Step
 from emulators.visualization.diagram.grid import Viewport, build_grid
@@ -170,5 +171,8 @@ if __name__ == "__main__":
     lectures = [load_captioned_run(current_course()[number]) for number in range(21)]
     stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED
     stories += STORM, DISTANT, NEARBY, *lectures
-    found = [(told, list(cases(told))) for told in stories]
+    found = [
+        ({**msgspec.to_builtins(told), "kinds": PLAYER_EVENT_KINDS}, list(cases(told)))
+        for told in stories
+    ]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

@@ -4,17 +4,15 @@
  */
 
 import { sortNumbers } from "./collections";
-import type { EventRow, Step } from "./description";
+import type { Step, Story } from "./description";
 import type { Why } from "./why";
 
-const FAULT_KINDS = ["lose", "duplicate", "corrupt", "crash", "restart"];
-
 /** Return a step whose failure also highlights the events that its explanation uses. */
-export function focusOnChain(step: Step, rows: EventRow[], why: Why | null): Step {
+export function focusOnChain(step: Step, { rows, kinds }: Story, why: Why | null): Step {
   const { failure } = step;
   if (!why || !step.is_focused || !failure?.focus) return step;
   const faultSteps = why.steps.filter((part) => part.is_fault).map((part) => part.step);
-  const faults = rows.filter((row) => faultSteps.includes(row.step) && FAULT_KINDS.includes(row.kind));
+  const faults = rows.filter((row) => faultSteps.includes(row.step) && kinds.highlighted_faults.includes(row.kind));
   const messages = new Set([
     ...faults.map((fault) => fault.message),
     ...why.steps.flatMap((part) => [part.message, ...(part.messages ?? [])]),

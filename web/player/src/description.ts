@@ -303,6 +303,29 @@ export interface Story {
   others: string[];
   sources: Excerpt[];
   captions: Caption[];
+  /** These are not stored with a story. The page has them once, and main.ts adds them. */
+  kinds: EventKinds;
+}
+
+/** How the window shows each kind of event. `emulators/export/html_page.py` takes this from the window's own tables. */
+export interface EventKinds {
+  /** Events that happen to a message in transit. */
+  on_arrow: string[];
+  /** Events that happen to links, such as a partition. */
+  network_changes: string[];
+  /** Events that an arrow, a bar or the background already shows. */
+  without_marker: string[];
+  errors: string[];
+  /** What the user can do to a device, apart from crashing it. */
+  device_actions: string[];
+  /** The faults that the diagram of a failure highlights if its explanation names them. */
+  highlighted_faults: string[];
+  /** What the user's actions are called. A request has its own text. */
+  action_labels: Record<string, string>;
+  /** The events that the slider marks, whoever has caused them. */
+  landmarks: Record<string, "fault" | "repair" | "milestone">;
+  /** The actions of the user that the slider does not mark. */
+  unremarkable_actions: string[];
 }
 
 /** Return whether a device has ended, crashed or raised an exception. */

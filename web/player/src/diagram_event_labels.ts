@@ -15,22 +15,6 @@ import type { VisibleEvents } from "./diagram_visible";
 import type { Point } from "./geometry";
 import { BOLD, measureText } from "./text_layout";
 
-/**
- * What the user's actions are called, by the kind of event. A request has its own text.
- * `tests/framework/events/test_wording.py` checks that these are the labels of `emulators/events/wording.py`.
- */
-const ACTION_LABELS: Record<string, string> = {
-  timeout: "time out",
-  corrupt: "change",
-  crash: "crash",
-  restart: "restart",
-  pause: "pause",
-  resume: "resume",
-  heal: "heal",
-  lose: "lose",
-  delay: "delay",
-  duplicate: "duplicate",
-};
 const CAUSALITY_LEGEND = "◄ past · ► future · ○ concurrent";
 const UNFINISHED_NOTE = "not finished";
 
@@ -234,7 +218,7 @@ export class EventLabeler {
     const labeledKeys = new Set<string>();
     for (const [row, point] of [...this.content.eventPoints].reverse()) {
       const event = this.visible.eventIndex.getEvent(row);
-      const action = event.kind === "request" ? event.text : ACTION_LABELS[event.kind];
+      const action = event.kind === "request" ? event.text : this.visible.kinds.action_labels[event.kind];
       const text = event.message ? `you: ${action} ${event.text}` : `you: ${action}`;
       const key = `${event.step} ${text}`;
       if (!event.by_person || action === undefined || labeledKeys.has(key)) continue;

@@ -15,13 +15,6 @@ import {
   type Box, createBoxAround, createSquareAround, findPointAtX, moveTowards, type Point, type Segment,
 } from "./geometry";
 
-/** Events that happen to a message in transit. They lie on its arrow. */
-const IN_TRANSIT_KINDS = ["pick", "delay", "duplicate", "corrupt"];
-/** Events that need no marker, because an arrow, a bar or the background shows them. */
-const UNMARKED_KINDS = ["lose", "pick", "partition", "heal", "invoke", "respond", "cut"];
-/** What the user can do to a device, apart from crashing it. */
-const USER_ACTION_KINDS = ["request", "timeout", "restart", "pause", "resume"];
-const ERROR_KINDS = ["fail", "undeliverable", "corrupt"];
 /** Events whose marker is a short stroke across the lane. */
 const TICK_KINDS = ["ask", "enter", "leave", "end"];
 const OPERATION_KINDS = ["invoke", "respond"];
@@ -80,10 +73,10 @@ function locateEvent(visible: VisibleEvents, event: EventRow, arrow: PlacedArrow
   const { grid } = visible;
   const { row, kind, device, source, destination } = event;
   if (kind === "lose") return arrow?.tip ?? null;
-  if (IN_TRANSIT_KINDS.includes(kind)) {
+  if (visible.kinds.on_arrow.includes(kind)) {
     return arrow ? moveTowards(arrow.tail, arrow.tip, 1) : visible.locateOnLane(row, source, destination);
   }
-  if (kind === "partition" || kind === "heal") {
+  if (visible.kinds.network_changes.includes(kind)) {
     const span = visible.partitions.find(({ start, end }) => row === start || row === end);
     return [grid.getEventX(row), span ? grid.getPartitionLabelY(span.partition) : LANELESS_EVENT_Y];
   }
@@ -129,8 +122,8 @@ function drawFailureMarker(point: Point): Marker {
 
 /** Draw the marker of the most significant event at a point. */
 function drawMarker(visible: VisibleEvents, { point, rows }: EventCluster): Marker {
-  const { markerRadius, eventIndex } = visible;
-  const events = rows.map((row) => eventIndex.getEvent(row)).filter(({ kind }) => !UNMARKED_KINDS.includes(kind));
+  const { markerRadius, eventIndex, kinds } = visible;
+  const events = rows.map((row) => eventIndex.getEvent(row)).filter(({ kind }) => !kinds.without_marker.includes(kind));
   if (events.length === 0) return NO_MARKER;
   if (events.some(({ kind }) => kind === "crash")) {
     const radius = 1.4 * markerRadius;
@@ -141,7 +134,8 @@ function drawMarker(visible: VisibleEvents, { point, rows }: EventCluster): Mark
     return rows.includes(visible.currentRow) ? drawPauseMarker(point) : NO_MARKER;
   }
   // The ring of a user's action would read as "concurrent" while causality is shown.
-  if (!visible.options.getRelation && events.some((event) => event.by_person && USER_ACTION_KINDS.includes(event.kind))) {
+  const isUserAction = (event: EventRow) => event.by_person && kinds.device_actions.includes(event.kind);
+  if (!visible.options.getRelation && events.some(isUserAction)) {
     const disc: Shape = { kind: "disc", at: [...point, markerRadius + 0.1], ink: "text", fill: "lit", width: 0.15 };
     return { shapes: [disc], radius: markerRadius + 0.18 };
   }
@@ -155,14 +149,14 @@ function drawPauseMarker([x, y]: Point): Marker {
   return { shapes: [drawStroke(x - 0.14), drawStroke(x + 0.14)], radius: 0.35 };
 }
 
-function areAllInTransit(events: EventRow[]): boolean {
-  return events.every(({ kind }) => IN_TRANSIT_KINDS.includes(kind));
+function areAllInTransit({ kinds }: VisibleEvents, events: EventRow[]): boolean {
+  return events.every(({ kind }) => kinds.on_arrow.includes(kind));
 }
 
-function chooseMarkerColor(events: EventRow[]): string {
-  if (events.some(({ kind }) => ERROR_KINDS.includes(kind))) return "bad";
+function chooseMarkerColor(visible: VisibleEvents, events: EventRow[]): string {
+  if (events.some(({ kind }) => visible.kinds.errors.includes(kind))) return "bad";
   const { source, device } = events[0]!;
-  return getDeviceColor(areAllInTransit(events) ? source : device);
+  return getDeviceColor(areAllInTransit(visible, events) ? source : device);
 }
 
 /**
@@ -172,7 +166,7 @@ function chooseMarkerColor(events: EventRow[]): string {
 function drawRelationMarker(visible: VisibleEvents, [x, y]: Point, events: EventRow[]): Marker | null {
   const relations = new Set(events.map(({ row }) => visible.getRelation(row)));
   if (relations.has("selected")) return null;
-  const color = chooseMarkerColor(events);
+  const color = chooseMarkerColor(visible, events);
   if (relations.has("past") || relations.has("future")) {
     const radius = 1.4 * visible.markerRadius;
     const offset = relations.has("past") ? -radius : radius;
@@ -188,8 +182,8 @@ function drawRelationMarker(visible: VisibleEvents, [x, y]: Point, events: Event
 
 /** Draw a diamond for events on an arrow, a tick for a change of phase, and a dot for anything else. */
 function drawKindMarker(visible: VisibleEvents, [x, y]: Point, events: EventRow[]): Marker {
-  const color = chooseMarkerColor(events);
-  if (areAllInTransit(events)) {
+  const color = chooseMarkerColor(visible, events);
+  if (areAllInTransit(visible, events)) {
     const radius = visible.markerRadius;
     const corners = [x, y - radius, x + radius, y, x, y + radius, x - radius, y];
     return { shapes: [{ kind: "polygon", at: corners, ink: color, fill: color }], radius };

@@ -4,7 +4,7 @@
  */
 
 import { clamp, sortNumbers } from "./collections";
-import type { Focus, Span, Step } from "./description";
+import type { EventKinds, Focus, Span, Step } from "./description";
 import { MIN_LABELED_COLUMN_WIDTH } from "./diagram_axis";
 import type { EventIndex } from "./diagram_event_index";
 import type { Grid } from "./diagram_grid";
@@ -30,6 +30,7 @@ export interface DiagramOptions {
 
 export class VisibleEvents {
   readonly eventIndex: EventIndex;
+  readonly kinds: EventKinds;
   readonly focus: Focus;
   /** The rows of the focus, at the steps that concentrate on the failure. */
   readonly causes: number[];
@@ -46,6 +47,7 @@ export class VisibleEvents {
   constructor(readonly step: Step, readonly grid: Grid, readonly options: DiagramOptions) {
     const { axis, eventIndex } = grid;
     this.eventIndex = eventIndex;
+    this.kinds = eventIndex.story.kinds;
     this.focus = step.failure?.focus ?? NO_FOCUS;
     this.causes = step.is_focused ? this.focus.rows : [];
     this.currentRow = grid.isFitted ? this.focus.decisive : step.event;

@@ -7,7 +7,7 @@
  */
 
 import { connectControls, followLinks } from "./controls";
-import type { Story } from "./description";
+import type { EventKinds, Story } from "./description";
 import { getElement } from "./elements";
 import { type InteractionData, NO_INTERACTION } from "./offers";
 import { type Packed, unpack } from "./packing";
@@ -25,15 +25,20 @@ interface PageData {
   playing?: Packed;
 }
 
+function readStory(data: PageData): Story {
+  const kinds: EventKinds = JSON.parse(getElement("#kinds").textContent!);
+  return { ...unpack<Story>(data.story), kinds };
+}
+
 function startStandalonePlayer(data: PageData): void {
-  const player = new Player(unpack<Story>(data.story), data.why ?? null);
+  const player = new Player(readStory(data), data.why ?? null);
   connectControls(player);
   followLinks(player);
 }
 
 function startSitePlayer(data: PageData, opening: Opening): void {
   const interaction = data.playing ? unpack<InteractionData>(data.playing) : NO_INTERACTION;
-  const player = new SitePlayer(unpack<Story>(data.story), data.why ?? null, opening, interaction);
+  const player = new SitePlayer(readStory(data), data.why ?? null, opening, interaction);
   connectControls(player);
   player.start();
 }

@@ -1,11 +1,12 @@
-/** The markers on the slider: notable events, captions, and the failure. */
+/**
+ * The markers on the slider: notable events, captions, and the failure.
+ * `emulators/visualization/landmarks.py` says which events are notable.
+ */
 
 import type { EventRow } from "./description";
 import { createElement } from "./elements";
 import type { Run } from "./run";
 
-const HARMFUL_KINDS = ["crash", "fail", "lose", "partition"];
-const NOTABLE_KINDS = [...HARMFUL_KINDS, "enter", "restart", "heal", "cut"];
 const MAX_EVENT_MARKERS = 300;
 /** If there are more harmless events than this, none of them is notable. */
 const MAX_HARMLESS_EVENTS = 60;
@@ -27,7 +28,7 @@ export function createSliderMarkers(run: Run): SliderMarker[] {
     return { element, stepNumber, isQuestion: false };
   };
   const events = run.hasCaptions ? [] : selectNotableEvents(run);
-  const markers = events.map((event) => createMarker(event.step, isHarmful(event) ? "harm" : ""));
+  const markers = events.map((event) => createMarker(event.step, isHarmful(run, event) ? "harm" : ""));
   for (const { step, answer } of captions) {
     if (answer) markers.push({ ...createMarker(step, "sign", "?"), isQuestion: true });
     else markers.push(createMarker(step));
@@ -37,21 +38,22 @@ export function createSliderMarkers(run: Run): SliderMarker[] {
   return markers;
 }
 
-function isHarmful({ kind }: EventRow): boolean {
-  return HARMFUL_KINDS.includes(kind);
+function isHarmful(run: Run, { kind }: EventRow): boolean {
+  return run.story.kinds.landmarks[kind] === "fault";
 }
 
 function isNotable(run: Run, event: EventRow): boolean {
-  if (event.by_person) return true;
+  const { kinds } = run.story;
+  if (event.by_person) return !kinds.unremarkable_actions.includes(event.kind);
   // A partition has its own marker, so the messages that are lost during it need none.
   if (event.kind === "lose") return run.findStep(event.step).network.splits.length === 0;
-  return NOTABLE_KINDS.includes(event.kind);
+  return event.kind in kinds.landmarks;
 }
 
 /** Return the events that get a marker. If there are too many, return an evenly spaced sample. */
 function selectNotableEvents(run: Run): EventRow[] {
   const notableEvents = run.story.rows.filter((event) => isNotable(run, event));
-  const harmfulEvents = notableEvents.filter(isHarmful);
+  const harmfulEvents = notableEvents.filter((event) => isHarmful(run, event));
   const harmlessCount = notableEvents.length - harmfulEvents.length;
   const events = harmlessCount > MAX_HARMLESS_EVENTS ? harmfulEvents : notableEvents;
   const stride = Math.ceil(events.length / MAX_EVENT_MARKERS);

@@ -58,7 +58,7 @@ export class SpaceTimeView {
     const { width, height } = svg.getBoundingClientRect();
     if (width === 0 || height === 0) return;
     const { selectedDevice, showsCauses, mergesBroadcasts, tableRowYs } = scene;
-    const step = focusOnChain(scene.step, run.story.rows, this.failureExplanation);
+    const step = focusOnChain(scene.step, run.story, this.failureExplanation);
     if (!findFocus(step)) this.isUnfolded = false;
 
     const em = chooseFontSize(width, height, parseFloat(getComputedStyle(svg).fontSize));

@@ -1,7 +1,7 @@
 /** The controls of the page, in a real browser. */
 
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { test } from "node:test";
 import type { AxeResults } from "axe-core";
@@ -189,6 +189,16 @@ test("after the last question, the slider and the table have the rest of the run
   await press("m");
   assert.ok(Math.max(...await readListedSteps()) > current);
   assert.equal(await page.locator("#marks i:visible").count(), (await readStory()).captions.length);
+});
+
+test("the slider marks a pause as a fault, and its end as harmless", { skip }, async () => {
+  const [scenario, recording, pausedPage] = ["toml", "jsonl", "html"].map((suffix) => `${tempFolder}/paused.${suffix}`);
+  writeFileSync(scenario!, "[[pause]]\ndevice = 1\nfrom = 1\nto = 3\n");
+  const example = ["--lecture", "0", "--algorithm", "PingPong", "--type", "sync", "--devices", "3", "--seed", "1"];
+  runPython("exercise_runner.py", ...example, "--network", scenario!, "--record", recording!);
+  runPython("exercise_runner.py", "export", recording!, "--to", pausedPage!);
+  await open(pausedPage!);
+  assert.deepEqual(await page.$$eval("#marks i", (marks) => marks.map((mark) => mark.className)), ["harm", ""]);
 });
 
 test("neither the search nor Page Down leads past a question", { skip }, async () => {

@@ -10,10 +10,10 @@ from unittest.mock import ANY
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.export.html_page import encode_json_for_html
+from emulators.export.html_page import encode_json_for_html, render_player
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import REPORT_FORMATS, write_report
-from tests.framework.command_line import ROOT, command
+from tests.framework.command_line import command
 from tests.framework.grading.small_submissions import handed_in, report
 
 
@@ -57,7 +57,6 @@ class Page(HTMLParser):
         self.text += data
 
 
-PLAYER = ROOT / "emulators/export/player.html"
 UNUSUAL = {
     "emoji": "'😀' + str(self.index)",
     "half a character": "'\\ud800' + str(self.index)",
@@ -71,7 +70,7 @@ UNUSUAL = {
 @pytest.mark.parametrize("says", UNUSUAL.values(), ids=UNUSUAL)
 def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tmp_path):
     made = report(handed_in(tmp_path, says=says))
-    embedded_player = encode_json_for_html(PLAYER.read_text(encoding="utf-8"))
+    embedded_player = encode_json_for_html(render_player())
     for form in REPORT_FORMATS:
         write_report(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")
