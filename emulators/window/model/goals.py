@@ -10,6 +10,7 @@ from emulators.events.model import Event
 from emulators.runs.stepping.breakpoints import BreakCondition
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.step_filter import StepFilter
+from emulators.window.model.stop_search import DeviceStep
 
 
 @dataclass
@@ -21,11 +22,13 @@ class RunGoal:
     condition: BreakCondition | None = None
     """Stop after the first step at which this holds."""
     note_if_never_met: str = ""
-    """What to tell the user if the run ends on the way to `condition`."""
+    """What to tell the user if the run ends on the way to `condition` or `awaited_step`."""
     awaited_message: int = 0
     """Stop when the message with this number has been received. There is no message 0."""
     awaited_timeout: int | None = None
     """Stop when the device with this index times out. Each step up to there is shown."""
+    awaited_step: DeviceStep | None = None
+    """Stop at the next step of a device."""
     is_end_of_run: bool = False
     """Go on even where a live run is idle, until the run is over."""
 
@@ -58,7 +61,8 @@ class RunGoal:
     @property
     def is_unconditional(self) -> bool:
         """Whether nothing that happens on the way can stop the run before its target."""
-        return self.condition is None and not self.is_awaiting_event and not self.is_play
+        has_condition = self.condition is not None or self.awaited_step is not None
+        return not has_condition and not self.is_awaiting_event and not self.is_play
 
 
 class BreakpointList:

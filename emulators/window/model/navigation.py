@@ -30,6 +30,7 @@ from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.goals import BreakpointList, RunGoal
 from emulators.window.model.run_state import WindowRunState
 from emulators.window.model.stop_search import (
+    DeviceStep,
     StopTest,
     describe_failed_search,
     search_backward,
@@ -178,8 +179,8 @@ class RunNavigator(WindowRunState):
 
     def run_to_device_event(self, index: int) -> None:
         """Run to the next message that the device with this index sends or receives."""
-        condition = parse_condition(f"device {index}")
-        self._run_to_condition(condition, f"device {index} did nothing more")
+        step = DeviceStep(index)
+        self._set_goal(RunGoal(awaited_step=step, note_if_never_met=step.describe_absence()))
 
     def run_until(self, text: str) -> None:
         """Run until a typed condition holds, or until the annotation named in the text changes."""
@@ -429,6 +430,8 @@ class RunNavigator(WindowRunState):
         emulator = self.stepper.emulator
         if goal.condition is not None and goal.condition(emulator, event):
             return True
+        if goal.awaited_step is not None:
+            return goal.awaited_step.begins_with(event)
         # A message stays picked until it is received.
         if goal.awaited_message and emulator.picked_serial != goal.awaited_message:
             return True
@@ -455,10 +458,10 @@ class RunNavigator(WindowRunState):
         return True
 
     def _report_unmet_condition(self, goal: RunGoal) -> None:
-        if goal.condition is None or not goal.note_if_never_met:
-            return
         note = goal.note_if_never_met
-        if error := goal.condition.describe_error(self.stepper.emulator):
+        if not note:
+            return
+        if goal.condition and (error := goal.condition.describe_error(self.stepper.emulator)):
             note += f" ({error})"
         self.show_note(note)
 

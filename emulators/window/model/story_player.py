@@ -29,7 +29,7 @@ from emulators.window.model.snapshot import (
     MessageInTransit,
     Snapshot,
 )
-from emulators.window.model.stop_search import describe_failed_search
+from emulators.window.model.stop_search import DeviceStep, describe_failed_search
 from emulators.window.widgets.qt_helpers import signal
 
 _ONLY_BRANCH = 1
@@ -197,7 +197,14 @@ class StoryPlayer(QObject):
 
     def run_to_device_event(self, index: int) -> None:
         """Go to the next message that the device with this index sends or receives."""
-        self._go_to_nearest_stop(StepFilter(device=index), forwards=True)
+        awaited = DeviceStep(index)
+        rows = self._story.rows
+        steps = (row.step for row in rows if row.begins_step and awaited.begins_with(row))
+        stop = next((step for step in steps if self._position.step < step <= self._last_step), None)
+        if stop is not None:
+            self._move_toward(stop, forwards=True)
+        elif self._move_toward(self._last_step, forwards=True):
+            self.reported.emit("noted", awaited.describe_absence())
 
     def go_to(self, position: int) -> None:
         """Go to the step with this number, or to the closest one that the story has."""
@@ -253,7 +260,19 @@ class StoryPlayer(QObject):
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
         """Go to the next or the previous step that passes a filter, but not past a caption."""
         origin = self._position.step
-        stop = StoryPosition(self._find_nearest_stop(step_filter, forwards))
+        stop = self._find_nearest_stop(step_filter, forwards)
+        is_reached = self._move_toward(stop, forwards)
+        step = self._steps[stop]
+        is_start_or_end = step.event == NO_ROW
+        is_adjacent = abs(stop - origin) == 1
+        if is_reached and is_start_or_end and not is_adjacent:
+            device_names = collect_device_names(step.devices)
+            note = describe_failed_search(step_filter, device_names, origin, forwards)
+            self.reported.emit("noted", note)
+
+    def _move_toward(self, step: int, forwards: bool) -> bool:
+        """Go to a step and return True, or stop at a caption on the way and return False."""
+        stop = StoryPosition(step)
         if forwards:
             # The last step may have pages of its own, through which this must not go back.
             stop = max(self._position, stop)
@@ -262,16 +281,9 @@ class StoryPlayer(QObject):
             is_on_the_way = caption_position < stop if forwards else caption_position >= stop
             if is_on_the_way:
                 self._move_to(caption_position)
-                return
-
+                return False
         self._move_to(stop)
-        step = self._steps[stop.step]
-        is_start_or_end = step.event == NO_ROW
-        is_adjacent = abs(stop.step - origin) == 1
-        if is_start_or_end and not is_adjacent:
-            device_names = collect_device_names(step.devices)
-            note = describe_failed_search(step_filter, device_names, origin, forwards)
-            self.reported.emit("noted", note)
+        return True
 
     def _move_to(self, position: StoryPosition) -> None:
         self.pause()

@@ -6,8 +6,9 @@ from PyQt6.QtCore import Qt
 
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
+from emulators.export.saved_run import load_story
 from emulators.visualization.story import Caption
-from tests.framework.window.window_helpers import press, settled, wait, window
+from tests.framework.window.window_helpers import Heard, config, go_to, press, settled, wait, window
 
 pytestmark = pytest.mark.slow
 Key = Qt.Key
@@ -63,6 +64,35 @@ def test_a_story_is_exported_as_a_page_with_its_captions(shown, tmp_path):
 def test_the_end_of_a_run_is_not_counted_as_a_step(shown):
     steps = sum(step.event >= 0 for step in shown.session.story.steps)
     assert shown.footer.label.text() == f"step 0 of {steps}"
+
+
+def list_stops_of_next_message(shown):
+    """Return where N stops for device 1, from the start to the end, and the last note."""
+    go_to(shown, 0)
+    shown.session.select_device(1)
+    notes = Heard(shown.session.noted)
+    stops = []
+    for _ in range(100):
+        press(shown, Key.Key_N)
+        stops.append(shown.session.snapshot.position)
+        if shown.session.snapshot.step.is_end:
+            break
+    return stops, notes.values[-1:]
+
+
+def test_next_message_stops_in_a_story_where_it_does_in_its_run(tmp_path):
+    run = window(config(tmp_path))
+    in_run = list_stops_of_next_message(run)
+    run.session.request("save", str(tmp_path / "run.jsonl"))
+    settled(run.session)
+    story = window(load_story(tmp_path / "run.jsonl", tmp_path))
+    assert in_run[0][:5] == [2, 6, 7, 12, 13]
+    assert list_stops_of_next_message(story) == in_run
+
+
+def test_next_message_goes_past_no_caption(shown):
+    stops, _ = list_stops_of_next_message(shown)
+    assert stops.count(5) == 2  # the question and its answer
 
 
 def test_next_change_goes_past_no_question(shown):
