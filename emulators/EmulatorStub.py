@@ -34,33 +34,6 @@ class EmulatorStub:
     group of methods. The `Medium` of a device calls the others, passing the device's `index`.
     """
 
-    first_release = False
-    """Whether a recording is being replayed that needs the rules of the first release:
-
-    - The text of a message shows no fields.
-    - Byzantine devices change only the field `value`.
-    - No round passes while a device sleeps.
-    - A stepped run rounds timeouts down, and a device keeps its way of waiting across a swap.
-    - Two bugs are reproduced: a false polling error after a swap, and a message that two threads
-      receive under a schedule.
-    """
-    second_release = False
-    """Whether a recording is being replayed that contains a bug of the second release: a KeyError
-    when a device requests the critical section, enters it and sends, all at the same time."""
-    third_release = False
-    """Whether a recording is being replayed that needs the rules of the first three releases:
-
-    - A device that the user crashes loses no messages.
-    - Servers linger equally long on every network.
-    - In a stepped run, a timeout on a fast clock lasts until the next round.
-    """
-    fifth_release = False
-    """Whether a recording is being replayed that needs the rules of the first five releases:
-
-    - A swap converts nothing, so a latency, a limit or a clock may then be read in the wrong unit.
-    - In a scenario with FIFO channels, a link with ``fifo = false`` keeps the order all the same.
-    - A live run ignores `Workload.run`, so its devices end after one election.
-    """
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""
 

@@ -15,7 +15,7 @@ from emulators.inspection.generated_messages import (
 from emulators.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
-from emulators.kernel.thread_state import is_replaying_first_release
+from emulators.kernel.thread_state import active_old_rules
 
 _MAX_VALUE_LENGTH = 60
 _ANGLE_BRACKET_REPR = r"<(?:\w+\.)*(\w+)(?: object at 0x\w+|: .*?)>"
@@ -109,8 +109,7 @@ class MessageStub(_Addressed):
         """Return a text such as ``Vote 1 -> 0: candidate='Ada'``."""
         fields = _format_fields(self)
         route = f"{type(self).__name__} {self._source} -> {self._destination}"
-        # The first release of the framework showed no fields, and its recordings replay unchanged.
-        if not fields or is_replaying_first_release():
+        if not fields or active_old_rules().message_text_has_no_fields:
             return route
         return f"{route}: {', '.join(fields)}"
 

@@ -99,7 +99,7 @@ def _copy_with_bookmarks(
             stepper.branch,
             stepper.bookmarks,
             compressed_story,
-            stepper.emulator.fifth_release,
+            stepper.emulator.old_rules,
         )
         target.file.write(header)
         shutil.copyfileobj(source, target.file)

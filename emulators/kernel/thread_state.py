@@ -5,6 +5,8 @@ from __future__ import annotations
 import threading
 from typing import Any
 
+from emulators.base.old_rules import NO_OLD_RULES, OldRules
+
 
 class _ThreadState(threading.local):
     """The state of the framework in one operating-system thread."""
@@ -21,10 +23,7 @@ class _ThreadState(threading.local):
 thread_state = _ThreadState()
 
 
-def is_replaying_first_release() -> bool:
-    """Return whether this thread replays a recording made by the framework's first release.
-
-    Such a replay needs that release's behavior: for example, the text of a message shows no fields.
-    """
+def active_old_rules() -> OldRules:
+    """Return the old rules that the simulation in this thread follows, if there is one."""
     _scheduler, emulator, _devices = thread_state.active
-    return emulator is not None and emulator.first_release
+    return getattr(emulator, "old_rules", NO_OLD_RULES)

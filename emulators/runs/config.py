@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base import input_limits
 from emulators.base.errors import UsageError
 from emulators.base.file_cache import cached_while_files_unchanged
+from emulators.base.old_rules import NO_OLD_RULES, OldRules
 from emulators.base.positional_fields import allow_positional_fields
 from emulators.base.source_locations import display_path
 from emulators.base.time_units import ROUND, Limits, seconds
@@ -60,8 +61,6 @@ DEFAULT_CHECKS = "(promises)"
 """As the only item of `RunConfig.checks`: the user chose nothing, so check the promises."""
 OWN_CLOCKS_LABEL = "each with its own clock"
 """Replaces the type of network in the heading of a run in which clocks are independent."""
-RELEASE_OPTIONS = ("first_release", "second_release", "third_release", "fifth_release")
-"""The options that select the rules of an earlier release, so that its recordings still replay."""
 _DIGEST_LENGTH = 16
 
 
@@ -97,8 +96,6 @@ class RunConfig(ConfigOptions):
     """Whether a run of the type `"stepping"` starts in rounds."""
     steps: int | None = None
     """The number of steps after which a run of the type `"stepping"` stops."""
-    first_release: bool = False
-    """See `RELEASE_OPTIONS`, also for the fields of the other releases."""
     checks: tuple[str, ...] = ()
     """The names of the properties to check. They do not affect the run."""
     network: Network | None = None
@@ -109,19 +106,14 @@ class RunConfig(ConfigOptions):
     """With a plan, a run of the type `"stepping"` is untimed."""
     decisions: tuple[Decision, ...] = ()
     """Decisions that are made before any is drawn from the seed."""
-    second_release: bool = False
-    must_end: bool = False
-    """Whether it is a deadlock if all devices wait, whatever the algorithm promises."""
     stands_for: str = ""
     """The published class whose promises and properties apply to the algorithm."""
     template: str = ""
     """The template of the file, `"ours"` or `"original"`. Default: declared or else detected."""
     attack: Attack | None = None
     """What an adversary did to the run."""
-    third_release: bool = False
-    fifth_release: bool = False
-    unseeded_numpy: bool = False
-    """Whether `numpy.random` ignores the seed, as it did in a recording that names no release."""
+    old_rules: OldRules = NO_OLD_RULES
+    """The rules of an earlier release, if the run comes from one of its recordings."""
     finding: StoredViolation | None = None
     """The violation that a test case or a search found in exactly this run."""
     operation_steps: bool | None = None
@@ -149,7 +141,7 @@ class RunConfig(ConfigOptions):
     @property
     def promises_to_end(self) -> bool:
         """Whether the devices have to terminate, so that they cannot pass for idle servers."""
-        return self.must_end or "termination" in self.promises
+        return self.old_rules.devices_must_end or "termination" in self.promises
 
     @property
     def liveness_promises(self) -> tuple[str, ...]:
@@ -314,8 +306,6 @@ class RunConfig(ConfigOptions):
             options["latency"] = self.latency
         if self.type == "stepping":
             options |= {"synchronous": self.synchronous, "steps": self.steps}
-        # These flags restore the rules of an earlier release, to replay one of its recordings.
-        options |= {name: True for name in RELEASE_OPTIONS if getattr(self, name)}
         if self.real_run is not None:  # the replay of a run in real processes
             options |= {"lives": self.real_run.incarnations, "end": self.real_run.end}
         return options
@@ -329,7 +319,7 @@ class RunConfig(ConfigOptions):
             return UntimedSchedule(self.plan)
         if self.attack is not None and self.attack.steps is not None:
             return OwnClocksSchedule(self.attack.steps)
-        return TimedSchedule(self.attack)
+        return TimedSchedule()
 
     @property
     def has_own_clocks(self) -> bool:
@@ -351,7 +341,7 @@ class RunConfig(ConfigOptions):
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a new scheduler for this type of run."""
         scheduler = self.schedule.create_scheduler(choices)
-        scheduler.seeds_numpy = not self.unseeded_numpy
+        scheduler.seeds_numpy = not self.old_rules.numpy_ignores_seed
         return scheduler
 
     def decision_source(self, drawn: DecisionSource) -> DecisionSource:
@@ -361,10 +351,7 @@ class RunConfig(ConfigOptions):
 
 # Scripts written for earlier releases may pass these fields by position.
 allow_positional_fields(
-    RunConfig,
-    "max_rounds max_time max_messages latency fifo settings actions synchronous steps "
-    "first_release checks network real_run plan decisions second_release must_end stands_for "
-    "template attack load third_release finding",
+    RunConfig, "max_rounds max_time max_messages latency fifo settings actions synchronous steps"
 )
 
 

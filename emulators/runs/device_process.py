@@ -49,6 +49,7 @@ from emulators.scenarios.network import Network
 from emulators.simulation import watchdog
 from emulators.simulation.alarm import prepare_for_ctrl_z
 from emulators.simulation.call_stacks import frame_of_thread
+from emulators.simulation.internal_options import InternalOptions
 from emulators.stand_ins.output_capture import TextCapture
 
 _GRACE_SECONDS = 0.5
@@ -204,13 +205,16 @@ class DeviceProcess:
             on_end=self._report_end,
             before_waiting=lambda: self._before_waiting(history),
         )
+        internal = InternalOptions(
+            console=QuietConsole(messages=not job.quiet, reports=False, logs=not job.quiet),
+            is_provided=UnchangedCode(job.config["lecture"]).is_provided,
+        )
         return setup.build(
             job.devices,
             factory,
             observers=[SupervisorReporter(self._reports)],
-            console=QuietConsole(messages=not job.quiet, reports=False, logs=not job.quiet),
             limits=Limits(messages=job.max_messages),
-            is_given=UnchangedCode(job.config["lecture"]).is_provided,
+            internal=internal,
         )
 
     # -- running

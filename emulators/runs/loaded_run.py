@@ -31,12 +31,15 @@ from emulators.runs.default_checks import (
 from emulators.runs.load_hook import AttachHook, on_load
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
+from emulators.runs.schedule import TimedSchedule
 from emulators.scenarios.network import fixed_byzantine_devices
+from emulators.simulation.internal_options import InternalOptions
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import Loader, ProgramCode
 
 if TYPE_CHECKING:
     from emulators.runs.device_names import CurrentDescriber
+    from emulators.simulation.faults.adversary import Adversary
 
 
 class LoadedRun:
@@ -86,14 +89,15 @@ class LoadedRun:
         console: ConsolePrinter | None = None,
         source_lines: bool = True,
         scheduler: Scheduler | None = None,
-        **options: Any,
+        adversary: Adversary | None = None,
+        statistics: bool = True,
     ) -> Simulation:
         """Construct the devices and return their emulator. Call this only once.
 
         A search calls it repeatedly, each time with a new `scheduler`, after it has reset the
         variables of the program.
 
-        Without `source_lines`, a violation names no lines of code. `options` go to the emulator.
+        Without `source_lines`, a violation names no lines of code.
         """
         config = self._config
         is_provided = UnchangedCode(config.lecture).is_provided
@@ -108,6 +112,15 @@ class LoadedRun:
             if isinstance(observer, EventLocator):
                 observer.is_provided = is_provided
 
+        internal = InternalOptions(
+            run_options=config,
+            console=console,
+            within=self.loader.in_sys_modules,
+            is_provided=is_provided,
+            adversary=adversary,
+            attack=config.attack if isinstance(config.schedule, TimedSchedule) else None,
+            old_rules=config.old_rules,
+        )
         create_emulator = config.emulator_factory()
         emulator = create_emulator(
             config.devices,
@@ -117,14 +130,11 @@ class LoadedRun:
             reports=False,
             limits=config.limits,
             observers=all_observers,
-            is_given=is_provided,
             scheduler=scheduler or self._scheduler,
             properties=self._guards,
             network=self.network,
-            within=self.loader.in_sys_modules,
-            console=console,
-            run_options=config,
-            **options,
+            statistics=statistics,
+            internal=internal,
         )
         emulator.is_built_by_hand = False
         emulator.deadlock_detector.promises = config.liveness_promises

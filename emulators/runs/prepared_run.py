@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
+from emulators.base.old_rules import OldRules
 from emulators.base.output_checks import check_output_file
 from emulators.base.phrases import mentions_devices
 from emulators.course.declaration import NO_LECTURE, Picture
@@ -341,18 +342,17 @@ def _rehearse_attack(
 def _prepare_replay(config: RunConfig, recorded: Recorded) -> tuple[RunConfig, Replay]:
     """Return the configuration for replaying a recording, and the `Replay` that drives it.
 
-    The configuration gets the compatibility options that the recording needs, in case an earlier
-    release with other rules has made it.
+    The configuration gets the old rules that the recording needs.
     """
-    from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
+    from emulators.runs.release_rules import detect_release_rules
     from emulators.runs.replay import Replay, describe_possible_cause
 
-    # This stores the options in the recording's header.
+    # This stores its result in the recording's header.
     detect_release_rules(recorded, partial(replay_silently, recorded, config.exercises))
-    rules = {name: recorded.header.options[name] for name in COMPATIBILITY_OPTIONS}
+    old_rules = OldRules.of_recording(recorded.header.release, recorded.header.options)
     replay = Replay(recorded)
     replay.possible_cause = describe_possible_cause(config, recorded)
-    return replace(config, **rules), replay
+    return replace(config, old_rules=old_rules), replay
 
 
 def _stop_diverged_run(scheduler: Scheduler) -> None:

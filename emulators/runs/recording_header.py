@@ -13,6 +13,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.old_rules import OldRules
 from emulators.base.phrases import replace_unprintable
 from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import UsageError
@@ -80,12 +81,8 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     if config.attack is not None:
         options["attack"] = config.attack.to_json()
     options.update(_changed_options(config))
-    if config.unseeded_numpy:
-        options["unseeded_numpy"] = True
-    # These two decide whether devices that all wait are in a deadlock.
-    if config.must_end:
-        options["must_end"] = True
-    if config.stands_for:
+    options.update(config.old_rules.as_options())
+    if config.stands_for:  # It decides whether devices that all wait are in a deadlock.
         options["stands_for"] = config.stands_for
 
     refers_to_steps = bool(config.actions) or config.steps is not None
@@ -258,14 +255,8 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         actions=tuple(Action.parse(action) for action in header.actions),
         synchronous=options.get("synchronous", True),
         steps=options.get("steps"),
-        # These restore the rules of the earlier release that has made the recording.
-        first_release=options.get("first_release", False),
-        second_release=options.get("second_release", False),
-        third_release=options.get("third_release", False),
-        fifth_release=options.get("fifth_release", False),
-        unseeded_numpy=options.get("unseeded_numpy", False),
+        old_rules=OldRules.of_recording(header.release, options),
         operation_steps=options.get("operation_steps"),
-        must_end=options.get("must_end", False),
         stands_for=options.get("stands_for", ""),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,

@@ -19,7 +19,7 @@ from emulators.SyncEmulator import SyncEmulator
 
 if TYPE_CHECKING:
     from emulators.events.header_schema import StopReason
-    from emulators.scenarios.attack import Attack, AttackStep
+    from emulators.scenarios.attack import AttackStep
     from emulators.scenarios.schedule_options import ScheduleOptions
 
 EmulatorFactory = Callable[..., Simulation]
@@ -48,14 +48,11 @@ class RunSchedule(Protocol):
 
 
 class TimedSchedule:
-    """The ordinary schedule: one virtual clock, optionally with the faults of an `attack`."""
-
-    def __init__(self, attack: Attack | None) -> None:
-        self._attack = attack
+    """The ordinary schedule: one virtual clock. Only this one injects the faults of an attack."""
 
     def emulator_factory(self, network_type: str) -> EmulatorFactory:
         """Return the constructor of the ordinary emulator."""
-        return partial(emulator_class(network_type), attack=self._attack)
+        return emulator_class(network_type)
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler on virtual time."""

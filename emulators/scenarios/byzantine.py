@@ -13,7 +13,7 @@ from typing import Any
 
 from emulators.Device import Device
 from emulators.kernel.decisions import DecisionSource
-from emulators.kernel.thread_state import is_replaying_first_release
+from emulators.kernel.thread_state import active_old_rules
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.faults import corrupt_value
 
@@ -162,8 +162,7 @@ def _guess_payload_fields(fields: dict[str, Any]) -> list[str]:
     That is the field `value`, or else the only integer that is not metadata such as a round number.
     """
     names = [name for name in _PAYLOAD_NAMES if name in fields]
-    # The framework's first release never looked at other fields, and its recordings rely on that.
-    if names or is_replaying_first_release():
+    if names or active_old_rules().byzantine_changes_only_value:
         return names
     integer_fields = [
         name

@@ -3,6 +3,7 @@
 Start with `simulation`, whose `Simulation` puts a run together from its parts. Then read `port`,
 which is the path of a message, and `timing.interface`, which decides when a message arrives.
 
+- `internal_options` is what the commands pass to a simulation, beside its published keywords.
 - `transport` counts the messages and knows which are in transit.
 - `device_lifecycle` constructs, crashes and restarts the devices.
 - `observers` and `property_checkers` pass the events on, and `diagnostics` collects the failures.

@@ -184,11 +184,8 @@ class WaitForGraph(Observer):
         return f"device {device} (which has answered {whom})"
 
 
-def with_second_release_bug(section: CriticalSection, transmit: Transmit) -> Transmit:
-    """Wrap `transmit` so that it has a bug of the second release, to replay a recording of it.
-
-    That release raised a `KeyError` when a device asked, entered and sent at one and the same time.
-    """
+def fail_after_instant_entry(section: CriticalSection, transmit: Transmit) -> Transmit:
+    """Wrap `transmit` so that it follows the old rule `send_after_instant_entry_fails`."""
 
     def transmit_or_fail(target: Port, raw: RawEnvelope) -> None:
         envelope = Envelope(*raw)

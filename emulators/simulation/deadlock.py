@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.base import phrases
 from emulators.base.deadlock_rules import QUIET_PERIOD, are_requests_stuck, forbids_idling, is_stuck
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure
+from emulators.base.old_rules import OldRules
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.base.time_units import NEVER, ticks
 from emulators.Device import WorkerDevice, serves
@@ -45,7 +46,7 @@ if TYPE_CHECKING:
         fault_injector: FaultInjector | None
         ports: dict[Any, Port]
         detects_deadlock: bool
-        fifth_release: bool
+        old_rules: OldRules
 
         def running_ports(self) -> list[Port]: ...
         def describe_time(self) -> str: ...
@@ -196,7 +197,8 @@ class DeadlockDetector:
         else:
             serial, _state = first_snapshot
             if self._is_any_task_asleep_since(serial, self._first_snapshot_time):
-                self._first_snapshot = None if run.fifth_release else first_snapshot
+                if not run.old_rules.deadlock_check_is_coarse:
+                    self._first_snapshot = first_snapshot
             elif self.snapshot_state(serial) == first_snapshot:
                 self.next_check_time = NEVER
                 return True
@@ -212,7 +214,7 @@ class DeadlockDetector:
         run = self._run
         # Serial numbers only grow, so a task that has slept again since then has a higher one.
         older = [item for _, number, item in run.scheduler.timers if number <= serial]
-        if run.fifth_release:
+        if run.old_rules.deadlock_check_is_coarse:
             return bool(older)
         for port in run.running_ports():
             if port.timeout is not None:
@@ -224,7 +226,7 @@ class DeadlockDetector:
     def knows_timeout_of(self, task: Task) -> bool:
         """Return whether a task's timeout is waited out here, and so need not count as an input."""
         run = self._run
-        if run.fifth_release or not run.detects_deadlock:
+        if run.old_rules.deadlock_check_is_coarse or not run.detects_deadlock:
             return False
         return task is task.owner.main_task and task.owner.timeout is not None
 
@@ -243,7 +245,7 @@ class DeadlockDetector:
         if self._expects_change(is_live=is_live):
             return None
         run = self._run
-        if is_live or run.fifth_release:  # Stored runs depend on these exact rules.
+        if is_live or run.old_rules.deadlock_check_is_coarse:  # Stored runs depend on this.
             state = self._serialize_state(with_loops=False)
         elif self._has_long_wait():
             threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
@@ -272,7 +274,7 @@ class DeadlockDetector:
         timers = [item for _, _, item in run.scheduler.timers if type(item) is not Task]
         if is_live:
             return not all(timer.is_done for timer in timers)
-        if run.fifth_release:
+        if run.old_rules.deadlock_check_is_coarse:
             return bool(timers) or self._expects_message()
 
         # The timeout of a wait for a message changes no more than the end of a sleep does.

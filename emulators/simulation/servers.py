@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base.old_rules import OldRules
 from emulators.base.time_units import ROUND, ticks
 from emulators.Device import lingers, serves
 from emulators.events.envelopes import Envelope
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
         fault_injector: FaultInjector | None
         attack_injector: AttackInjector | None
         ports: dict[Any, Port]
-        third_release: bool
+        old_rules: OldRules
 
         def running_ports(self) -> list[Port]: ...
 
@@ -155,8 +156,7 @@ class ServerMonitor(Observer):
         The time that their class declares is meant for links that take at most a round. So while
         messages are in transit, it grows with the longest latency seen.
         """
-        # Releases up to the third never extended the time, so a replay of their recordings cannot.
-        if not in_transit or self._run.third_release:
+        if not in_transit or self._run.old_rules.servers_linger_ignores_latency:
             return self._declared_linger
         since_heartbeat = self._run.scheduler.now - self._last_heartbeat
         # Heartbeats count if the latest one is at most half of the declared time ago.

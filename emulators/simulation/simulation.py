@@ -5,9 +5,8 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping
-from contextlib import AbstractContextManager, nullcontext
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, StudentError, UsageError
 from emulators.base.source_locations import ProvidedCodeTest, SourceLocation, never_provided
@@ -27,17 +26,17 @@ from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.scheduler import Scheduler
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
-from emulators.options.run_options import ConfigOptions
 from emulators.scenarios.clocks import draw_clocks
 from emulators.scenarios.network import Network, fifo_mode
 from emulators.simulation import notebook_hook
-from emulators.simulation.critical_section import CriticalSection, with_second_release_bug
+from emulators.simulation.critical_section import CriticalSection, fail_after_instant_entry
 from emulators.simulation.deadlock import DeadlockDetector
 from emulators.simulation.device_code import DeviceCode, print_device_result
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.diagnostics import Diagnostics
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.garbage_collection import rare_garbage_collection
+from emulators.simulation.internal_options import InternalOptions
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import ControlledPort, Port, Serializer, Transmit
 from emulators.simulation.property_checkers import (
@@ -58,16 +57,6 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.scenarios.topology import TopologyGraph
     from emulators.scenarios.workload import StartedRequest, Workload
     from emulators.simulation.faults.attack_injector import AttackInjector
-
-    class _Attacker(Protocol):
-        """What a simulation needs of an adversary."""
-
-        def attach_to(self, run: Simulation, injector: AttackInjector) -> None:
-            """Connect the adversary to a run, before the devices are constructed."""
-
-        def begin(self) -> None:
-            """Prepare for the run, whose devices are constructed but have not started."""
-
 
 _MAX_SPARE_COROUTINES = 32
 
@@ -97,12 +86,7 @@ class Simulation(EmulatorStub):
     - `scheduler` brings its own source of choices, which then decides the run instead of `seed`.
     - `carrier` is the implementation of coroutines.
     - `statistics=False` turns off the counting.
-    - `console` replaces the printer that `quiet` and `reports` configure.
-    - `within()` returns a context manager in which all code of the devices runs.
-    - `is_given` recognizes provided code. Reports name the student's line that called it instead.
-    - `adversary` causes faults as it sees fit, and `attack` repeats those of an earlier run.
-    - `run_options` are the options of the command, which every part may read.
-    - `first_release` and the flags of the other releases are described in `EmulatorStub`.
+    - `internal` has what only the framework's own commands pass.
     """
 
     scheduler: Scheduler
@@ -154,30 +138,18 @@ class Simulation(EmulatorStub):
         statistics: bool = True,
         properties: Iterable[PropertyChecker[Simulation]] = (),
         network: Network | None = None,
-        console: ConsolePrinter | None = None,
-        within: Callable[[], AbstractContextManager[None]] = nullcontext,
-        first_release: bool = False,
-        second_release: bool = False,
-        third_release: bool = False,
-        fifth_release: bool = False,
-        is_given: ProvidedCodeTest = never_provided,
-        adversary: _Attacker | None = None,
-        attack: Attack | None = None,
-        run_options: ConfigOptions | None = None,
+        internal: InternalOptions | None = None,
     ) -> None:
-        self.run_options = run_options or ConfigOptions()
+        internal = internal or InternalOptions()
+        self.run_options = internal.run_options
+        self.old_rules = internal.old_rules
         self.seed = draw_seed() if seed is None else seed
         """The seed that reproduces the run."""
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.limits = limits or Limits()
-        # These flags bring back the rules of an earlier release, to replay one of its recordings.
-        self.first_release = first_release
-        self.second_release = second_release
-        # Replaying an older release also needs the rules that were dropped after the third.
-        self.third_release = third_release or first_release or second_release
-        self.fifth_release = fifth_release or self.third_release
-        ignores_link_rules = self.fifth_release and network is not None and network.fifo
-        self.fifo = fifo_mode(fifo or ignores_link_rules, network)
+        if self.old_rules.fifo_ignores_link_rules and network is not None:
+            fifo = fifo or network.fifo
+        self.fifo = fifo_mode(fifo, network)
         self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))
         self.number_of_rounds = 0
@@ -185,7 +157,7 @@ class Simulation(EmulatorStub):
         self.clocks = draw_clocks(network.clocks if network else (), number_of_devices, self.seed)
         self.statistics = Statistics(number_of_devices)
         """The `Statistics` of the run."""
-        self._create_core_parts(factory=kind, is_provided=is_given)
+        self._create_core_parts(factory=kind, is_provided=internal.is_provided)
 
         # Observers are notified in the order in which they are added.
         self.properties: list[Any] = list(properties)
@@ -194,17 +166,17 @@ class Simulation(EmulatorStub):
         if statistics:
             self.observe(self.statistics)
         self._attach_properties()
-        console = console or ConsolePrinter(messages=not quiet, reports=reports)
+        console = internal.console or ConsolePrinter(messages=not quiet, reports=reports)
         self.observe(console)
 
         self.scheduler.attach(carrier)
-        self._adversary = adversary
-        self._create_injectors(network, attack)
+        self._adversary = internal.adversary
+        self._create_injectors(network, internal.attack)
         console.byzantine_devices = self.liars
 
         self.serializer: Serializer | None = None  # the timing models of real processes set it
         self.timing = timing(self)
-        self._code = DeviceCode(kind, within, self.in_steps)
+        self._code = DeviceCode(kind, internal.within, self.in_steps)
         with self.active_run(), rare_garbage_collection():
             self._create_ports(CallMedium if factory_uses_calls(kind) else Medium)
             self._create_devices()
@@ -313,8 +285,8 @@ class Simulation(EmulatorStub):
             self.transmit = self.fault_injector.entry_point
 
         first_stage = self.transmit if self.serializer is None else self.serializer.transmit
-        if self.second_release:  # a recording of that release must fail again where it failed then
-            first_stage = with_second_release_bug(self.critical_section, first_stage)
+        if self.old_rules.send_after_instant_entry_fails:
+            first_stage = fail_after_instant_entry(self.critical_section, first_stage)
         self.transport.connect(first_stage, self.timing, self.serializer, self.fault_injector)
 
     def ensure_fault_injector(self) -> FaultInjector:
@@ -462,7 +434,7 @@ class Simulation(EmulatorStub):
     def live_main(self) -> Callable[[Any], object] | None:
         """What a device that starts now runs in place of its `run`, if anything."""
         has_been_live = self.critical_section.is_manual
-        if not has_been_live or self.fifth_release:
+        if not has_been_live or self.old_rules.live_run_ignores_workload:
             return None
         return self._declared_main
 

@@ -321,7 +321,7 @@ class SteppingEmulator(Simulation):
 
     def _awaits_requests(self) -> bool:
         """Return whether the devices lack work because the user has made the run live."""
-        if self._live_run is None or self.fifth_release:
+        if self._live_run is None or self.old_rules.live_run_ignores_workload:
             return False
         return self.workload().disables_automatic_work
 
@@ -473,7 +473,7 @@ class SteppingEmulator(Simulation):
         self.observers.emit(
             "swap", device=None, subject="async" if becomes_asynchronous else "sync"
         )
-        if not self.fifth_release:
+        if not self.old_rules.swap_converts_nothing:
             self._convert_times()
         previous = self.timing
         self.timing = self._event_timing if becomes_asynchronous else self._round_timing
@@ -617,8 +617,7 @@ class SteppingEmulator(Simulation):
         A device with a fast clock times out early. But if a message has arrived, the device was
         only held back in favor of a message that the user picked, and must go on waiting.
         """
-        # Releases up to the third had no such timeouts, so a replay of their recordings has none.
-        if self.in_rounds or self.third_release:
+        if self.in_rounds or self.old_rules.fast_clock_never_times_out_early:
             return False
         if not port.inbox:
             return True

@@ -136,6 +136,13 @@ def test_every_name_of_the_complete_record_is_there_unless_it_is_withdrawn():
     )
 
 
+def test_simulation_keeps_every_recorded_keyword_but_the_internal_ones():
+    module, name = "emulators.simulation.simulation", "Simulation.__init__"
+    arguments = COMPLETE_RECORD["defined"][module][name]
+    published_arguments, _internal_ones = arguments.split(", console=")
+    assert_unchanged([(module, name, f"{published_arguments})")])
+
+
 def test_nothing_that_a_release_has_shown_to_its_users_is_withdrawn():
     pytest.importorskip("PyQt6.QtWidgets")
     shown = COMPLETE_RECORD["shown"]

@@ -9,12 +9,12 @@ from unittest import mock
 
 import pytest
 
+from emulators.base.old_rules import OldRules
 from emulators.commands import branch_search
 from emulators.commands.explore_request import ExploreRequest
 from emulators.explore import run_search
 from emulators.runs.config import RunConfig
 from emulators.simulation.deadlock import DeadlockDetector
-from emulators.simulation.simulation import Simulation
 from tests.framework.command_line import command
 from tests.framework.recordings import as_old_recording
 
@@ -300,7 +300,7 @@ def test_a_plain_run_finds_a_deadlock_however_the_other_device_polls(waiting, ru
 @pytest.mark.slow
 def test_a_deadlock_that_a_release_has_noticed_later_still_replays(waiting, recording):
     program = (*waiting, "CancelsTimer", "--type", "async", "--max-time", 2000, "--quiet")
-    with mock.patch.object(Simulation, "fifth_release", property(lambda _: True, lambda *_: None)):
+    with mock.patch.object(OldRules, "deadlock_check_is_coarse", property(lambda _: True)):
         command(*program, "--record", recording)
     recording.write_bytes(as_old_recording(recording.read_bytes()))
     assert last_line(command("--replay", recording, *waiting[:2])).startswith("Deadlock")

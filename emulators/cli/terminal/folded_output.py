@@ -15,7 +15,7 @@ from emulators.events.copies import all_immutable
 from emulators.events.model import RawEvent
 from emulators.events.text_output import ConsolePrinter, add_device_color, supports_color
 from emulators.inspection.attributes import IMMUTABLE_TYPES
-from emulators.kernel.thread_state import is_replaying_first_release
+from emulators.kernel.thread_state import active_old_rules
 from emulators.MessageStub import MessageStub
 
 _ROUND_HEADING = re.compile(r"## ROUND (\d+) ##")
@@ -215,10 +215,11 @@ class FoldingConsole(ConsolePrinter):
 def _can_format_later(message_class: type[MessageStub]) -> bool:
     """Return whether the text of such a message depends on nothing but its fields.
 
-    The program's own `__str__` or property may read anything. And in a replay of the first release,
-    the default text leaves out the fields only while the run lasts.
+    The program's own `__str__` or property may read anything.
     """
-    if message_class.__str__ is not MessageStub.__str__ or is_replaying_first_release():
+    if active_old_rules().message_text_has_no_fields:  # That holds only while the run lasts.
+        return False
+    if message_class.__str__ is not MessageStub.__str__:
         return False
     names = set(dir(message_class)).difference(dir(MessageStub))
     return not any(isinstance(getattr(message_class, name, None), property) for name in names)

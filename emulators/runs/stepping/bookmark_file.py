@@ -18,6 +18,7 @@ from typing import Annotated, Any, NamedTuple
 import msgspec
 
 from emulators.base.file_copies import keep_copy, list_copies
+from emulators.base.old_rules import NO_OLD_RULES, UNTIL_1_3, OldRules
 from emulators.base.usage_error import UsageError
 from emulators.events.header_schema import StoredAction
 from emulators.events.recording_reader import Recorded, read_header_line
@@ -36,7 +37,7 @@ class _StoredBookmark(msgspec.Struct, omit_defaults=True):
     seed: _NonNegativeInt | None = None
     actions: list[Any] = []
     fifth_release: bool = True
-    """Whether its own branch follows that release's rules. No recorded event could tell."""
+    """Whether its own branch follows the rules of `UNTIL_1_3`. No recorded event could tell."""
 
 
 class _BookmarkKeys(msgspec.Struct):
@@ -53,8 +54,8 @@ class BookmarkedRecording(NamedTuple):
     actions: tuple[Action, ...]
     bookmarks: tuple[Bookmark, ...] = ()
     story: bytes = b""
-    fifth_release: bool = False
-    """Whether the other branches need the option of this name."""
+    old_rule_keys: frozenset[str] = frozenset()
+    """The keys of the old rules that the other branches need."""
 
 
 def add_bookmarks_to_header(
@@ -62,24 +63,24 @@ def add_bookmarks_to_header(
     branch: BranchLike,
     bookmarks: Iterable[Bookmark],
     story: bytes,
-    fifth_release: bool = False,
+    old_rules: OldRules = NO_OLD_RULES,
 ) -> bytes:
     """Return the header line of a recording of `branch`, with bookmarks and a story added."""
-    stored = [_encode_bookmark(bookmark, branch, fifth_release) for bookmark in bookmarks]
+    stored = [_encode_bookmark(bookmark, branch, old_rules) for bookmark in bookmarks]
     added_keys = msgspec.json.encode(_BookmarkKeys(stored, story))
     # Splice the two JSON objects, which leaves the existing keys exactly as they were written.
     return header.rstrip().removesuffix(b"}") + b"," + added_keys.removeprefix(b"{") + b"\n"
 
 
 def _encode_bookmark(
-    bookmark: Bookmark, recorded_branch: BranchLike, fifth_release: bool
+    bookmark: Bookmark, recorded_branch: BranchLike, old_rules: OldRules
 ) -> _StoredBookmark:
     """Convert a bookmark for storage, with its seed and actions if it is on another branch."""
     stored = _StoredBookmark(bookmark.step, bookmark.text, bookmark.answer)
     if not bookmark.is_on(recorded_branch):
         stored.seed = bookmark.seed
         stored.actions = [action.to_json() for action in bookmark.actions]
-        stored.fifth_release = fifth_release
+        stored.fifth_release = old_rules.includes(UNTIL_1_3)
     return stored
 
 
@@ -123,8 +124,9 @@ def read_bookmarks(path: Path) -> BookmarkedRecording:
     distinct_locations = {bookmark.without_caption for bookmark in bookmarks}
     if len(distinct_locations) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
-    is_old = any(stored.seed is not None and stored.fifth_release for stored in keys.bookmarks)
-    return recording._replace(bookmarks=bookmarks, story=keys.story, fifth_release=is_old)
+    if any(stored.seed is not None and stored.fifth_release for stored in keys.bookmarks):
+        recording = recording._replace(old_rule_keys=frozenset({UNTIL_1_3}))
+    return recording._replace(bookmarks=bookmarks, story=keys.story)
 
 
 def _format_as_clause(error: Exception) -> str:

@@ -13,9 +13,11 @@ from functools import partial
 from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
 
+from emulators.base.old_rules import OldRules
 from emulators.base.time_units import seconds, ticks
 from emulators.base.usage_error import UsageError
-from emulators.events.model import Observer, RawEvent
+from emulators.events.causality import CLOCKED_KINDS
+from emulators.events.model import OPERATION_KINDS, Observer, RawEvent
 from emulators.kernel.scheduler import Resumable, Scheduler
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.observers import Observers
@@ -31,6 +33,7 @@ if TYPE_CHECKING:
         observers: Observers
         timing: Timing
         fault_injector: FaultInjector | None
+        old_rules: OldRules
 
         def count_step(self, receiver: Port | None) -> None: ...
         def log(self, index: int, text: str) -> None: ...
@@ -41,18 +44,7 @@ MAX_CLOCK_ADVANCE = ticks(30)
 _NO_TIMER = "has no timer running, and waits without a timeout"
 _ADVERSARY = "an adversary"
 _MIN_CLOCK_ADVANCE = ticks(0.001)
-_REACTIONS = (
-    "send",
-    "undeliverable",
-    "log",
-    "ask",
-    "enter",
-    "leave",
-    "cut",
-    "end",
-    "fail",
-    "crash",
-)
+_REACTIONS = (CLOCKED_KINDS - {"receive"}) | {"crash"}
 """The kinds of events that show that a device has reacted, and so complete its early timeout."""
 
 
@@ -64,7 +56,10 @@ class EarlyTimeouts(Observer):
         """The devices whose early timeout was requested, and is not complete yet."""
         self._run = run
         self._max_ticks_ahead: dict[int, int] = {}  # for each device whose clock is advancing
-        for kind in _REACTIONS:  # an observer gets its events through methods such as `on_send`
+        reactions = _REACTIONS
+        if run.old_rules.early_timeout_ignores_operations:
+            reactions -= OPERATION_KINDS
+        for kind in reactions:  # an observer gets its events through methods such as `on_send`
             setattr(self, f"on_{kind}", self._on_reaction)
         run.observers.add(self)
 

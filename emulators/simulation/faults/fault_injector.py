@@ -104,7 +104,7 @@ class ChannelBehavior:
         if latency:
             if fault_injector.initial_unit:
                 latency = latency.with_unit(fault_injector.initial_unit)
-            # In a recording of an earlier release, a channel outlasts a swap, and so needs both.
+            # Under `swap_converts_nothing`, a channel outlasts a swap, and so needs both.
             choices = fault_injector.choices
             self.sample_latency = latency.make_sampler(choices, in_rounds=False)
             self.sample_round_latency = latency.make_sampler(choices, in_rounds=True)

@@ -262,8 +262,7 @@ class Interventions:
             restart_time = self._schedule_end(action, lambda: self._injector.recover(port))
             # `back` is a function that says when the device comes back.
             self._injector.crash(port, back=lambda: restart_time)
-        elif self._run.third_release:
-            # This replays a recording of the first three releases, where a crash lost no messages.
+        elif self._run.old_rules.user_crash_loses_no_messages:
             self._run.lifecycle.crash_and_continue(port)
         else:
             self._injector.crash(port, back=None)  # no restart is planned

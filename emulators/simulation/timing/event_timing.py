@@ -89,7 +89,7 @@ class EventTiming(Timing):
             now = self.scheduler.now
             if inbox and inbox[0][0] <= now:
                 return heappop(inbox)
-            self._reproduce_first_release_polling_bug(port)
+            self._miscount_polls_after_swap(port)
         port.polled_at = now
         return None
 
@@ -99,25 +99,21 @@ class EventTiming(Timing):
             self._check_after_empty_poll()
         if port.polled_at == self.scheduler.now and self.scheduler.current_task() is not None:
             self.pause_between_polls(port)
-            self._reproduce_first_release_polling_bug(port)
+            self._miscount_polls_after_swap(port)
         port.polled_at = self.scheduler.now
 
     def _check_after_empty_poll(self) -> None:
         """Look for a deadlock also among devices that never wait for a round."""
-        if not self.simulation.fifth_release:
+        if not self.old_rules.deadlock_check_is_coarse:
             self.deadlock_detector.schedule_check()
 
     def pause_between_polls(self, port: Port) -> None:
         """Suspend the running task for a short random time, between two empty polls."""
         self.scheduler.pause(self.poll_duration())
 
-    def _reproduce_first_release_polling_bug(self, port: Port) -> None:
-        """Reproduce a bug of the first release, so that its recordings replay exactly.
-
-        If the run switched to rounds while a device was between two polls, that release mistook
-        the current time for the device's number of empty polls.
-        """
-        if self.simulation.first_release and self.simulation.in_rounds:
+    def _miscount_polls_after_swap(self, port: Port) -> None:
+        """Reproduce a bug, for the old recordings that contain it."""
+        if self.old_rules.swap_causes_polling_error and self.simulation.in_rounds:
             port.empty_polls = self.scheduler.now
 
     def wait_for_round(self, port: Port, task: Task) -> None:
@@ -136,15 +132,14 @@ class EventTiming(Timing):
         if limits.time is None and limits.rounds is not None:
             # A limit on rounds would never be reached now, so it becomes a limit on time.
             time_limit = limits.rounds * ROUND
-            if not simulation.fifth_release:  # long rounds may have used up that time already
+            if not self.old_rules.swap_converts_nothing:  # long rounds may have used up that time
                 rounds_left = limits.rounds - simulation.number_of_rounds
                 time_limit = max(time_limit, now + rounds_left * ROUND)
             simulation.limits = limits._replace(time=seconds(time_limit))
             self.scheduler.deadline = max(time_limit, now)
 
-        # The framework's first release moved the message that the user had picked to the front of
-        # its inbox. Replays of its recordings depend on the resulting order.
-        front_serial = simulation.picked_serial if simulation.first_release else None
+        puts_pick_first = self.old_rules.swap_puts_picked_message_first
+        front_serial = simulation.picked_serial if puts_pick_first else None
         for port in simulation.ports.values():
             envelopes = port.inbox + port.arriving
             port.inbox.clear()
@@ -202,9 +197,8 @@ class EventTiming(Timing):
                 if envelope[SENDER] in sources:
                     arrivals.append(envelope[ARRIVES])  # noqa: PERF401
             self._park(port, task, min(arrivals, default=None))
-            # If another timing model has taken over, the wait continues there. The framework's
-            # first release stayed in this loop, so replays of its recordings do too.
-            if self.simulation.timing is not self and not self.simulation.first_release:
+            # If another timing model has taken over, the wait continues there.
+            if self.simulation.timing is not self and not self.old_rules.await_from_ignores_swap:
                 return self.simulation.timing.await_from(port, sources)
         return message
 

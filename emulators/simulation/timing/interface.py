@@ -12,6 +12,7 @@ from collections.abc import Callable, Collection
 from heapq import heapify
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base.old_rules import OldRules
 from emulators.base.time_units import seconds
 from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
         """What every timing model needs of its run."""
 
         scheduler: Scheduler
-        first_release: bool
+        old_rules: OldRules
         in_steps: bool
 
 
@@ -59,10 +60,10 @@ class Timing:
     def __init__(self, simulation: _TimedRun) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
-        self.rounds_timeouts_down = simulation.first_release and simulation.in_steps
-        """Whether timeouts are rounded down to whole rounds, and expire without a last look at the
-        inbox. The framework's first release did that while stepping, and its recordings rely on it.
-        """
+        self.old_rules = simulation.old_rules
+        self.rounds_timeouts_down = (
+            simulation.in_steps and self.old_rules.stepping_rounds_timeouts_down
+        )
 
     @property
     def has_common_clock(self) -> bool:

@@ -137,9 +137,8 @@ class RoundTiming(Timing):
             "in a synchronous network nothing new arrives within a round: "
             "call self.medium.wait_for_next_round() in the loop",
         )
-        if simulation.first_release and port.empty_polls == port.polled_at + 1:
-            # The device is not to blame. When the network turned synchronous, the framework's first
-            # release overwrote the count with the time of the last poll, and its replays do too.
+        if self.old_rules.swap_causes_polling_error and port.empty_polls == port.polled_at + 1:
+            # The device is not to blame: the count was overwritten with the time of its last poll.
             error.hint = OLD_RELEASE_BUG_HINT
         keeps_catching_error = port.empty_polls > 2 * MAX_POLLS_PER_ROUND
         if keeps_catching_error and self.scheduler.current_task() is not None:
@@ -312,8 +311,8 @@ class RoundTiming(Timing):
         """
         if not self.waiting_tasks:
             return 0  # no device is waiting to go on
-        if self.simulation.first_release:
-            return 0  # in recordings of the framework's first release, every sleep holds up a round
+        if self.old_rules.every_sleep_holds_up_round:
+            return 0
         long_sleeps = set()
         for due_time, serial, item in self.scheduler.timers:
             if not isinstance(item, Task) or item is not item.owner.main_task:
@@ -564,9 +563,8 @@ class RoundTiming(Timing):
             self._awaiting_senders.add(task)
             port.wait_for_next_round()
             self._awaiting_senders.discard(task)
-            # If another timing model has taken over, the wait continues there. The framework's
-            # first release stayed in this loop, so replays of its recordings do too.
-            if self.simulation.timing is not self and not self.simulation.first_release:
+            # If another timing model has taken over, the wait continues there.
+            if self.simulation.timing is not self and not self.old_rules.await_from_ignores_swap:
                 return self.simulation.timing.await_from(port, sources)
         return message
 

@@ -450,12 +450,8 @@ class UntimedTiming(EventTiming):
         return self._chosen_messages.get(receiver)
 
     def _receiver_key(self, port: Port, task: Task) -> Port | Task:
-        """Return the key under which the message that was chosen for a task is stored.
-
-        The key is the task. The framework's first release had one entry for all tasks of a device,
-        so a replay of its recordings uses the port instead.
-        """
-        return port if self.simulation.first_release else task
+        """Return the key under which the message that was chosen for a task is stored."""
+        return port if self.old_rules.threads_share_chosen_message else task
 
     def wait_for_round(self, port: Port, task: Task) -> None:
         """Suspend the running task until it is chosen to continue."""

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from emulators.base.old_rules import OldRules
 from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.usage_error import UsageError
 from emulators.export.saved_run import save_run
@@ -83,7 +84,8 @@ def test_a_crashed_leader_does_not_count_as_a_second_one():
 def test_a_recording_in_which_the_devices_ended_after_one_election_still_replays(tmp_path):
     path = tmp_path / "run.jsonl"
     actions = (Action(0, "live"), Action(0, "request", method="elect"), Action(20, "restart", 3))
-    config = RunConfig(7, "Bully", "stepping", 4, 1, SOLUTIONS, actions=actions, fifth_release=True)
+    rules = OldRules.of_recording("1.3", {})
+    config = RunConfig(7, "Bully", "stepping", 4, 1, SOLUTIONS, actions=actions, old_rules=rules)
     with prepared(config, quiet=True, record=path) as run:
         run.run_and_record()
     path.write_bytes(as_old_recording(path.read_bytes()))
@@ -133,7 +135,8 @@ def test_a_second_election_resets_a_default_of_the_class(tmp_path):
 @pytest.mark.parametrize("is_old", [True, False])
 def test_a_bookmark_on_another_branch_keeps_the_rules_under_which_it_was_made(is_old, tmp_path):
     path = tmp_path / "run.jsonl"
-    config, stepper = in_steps(replace(election(), fifth_release=is_old))
+    rules = OldRules.of_recording("1.3" if is_old else "1.4", {})
+    config, stepper = in_steps(replace(election(), old_rules=rules))
     with closing(stepper):
         stepper.do("live")
         stepper.do("request 0 elect")
@@ -144,4 +147,4 @@ def test_a_bookmark_on_another_branch_keeps_the_rules_under_which_it_was_made(is
     path.write_bytes(as_old_recording(path.read_bytes()))
     config, stepper = open_recording(path, SOLUTIONS)
     stepper.close()
-    assert config.fifth_release == is_old
+    assert config.old_rules.live_run_ignores_workload == is_old

@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from emulators import __version__
+from emulators.base.old_rules import OldRules
 from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import Recorded
 from emulators.runs.run import RunConfig, build_header, config_of, prepared
@@ -381,13 +382,18 @@ class MyKing(Device):
 """
 
 
+MUST_END = OldRules(frozenset({"must_end"}))
+
+
 def record_waiting_king(folder, **options):
     (folder / "exercise6.py").write_text(POLLING_KING)
     return record(RunConfig(6, "MyKing", seed=1, exercises=folder, **options), folder / "run")
 
 
 def test_a_deadlock_that_a_release_took_from_the_name_of_a_class_replays(tmp_path):
-    (tmp_path / "run").write_bytes(as_old_recording(record_waiting_king(tmp_path, must_end=True)))
+    (tmp_path / "run").write_bytes(
+        as_old_recording(record_waiting_king(tmp_path, old_rules=MUST_END))
+    )
     _, _, err = command("--replay", tmp_path / "run", "--exercises", tmp_path)
     assert "Stopped: all 3 devices wait" in err
     assert "Replay" not in err
@@ -404,7 +410,7 @@ def test_the_header_names_the_release(tmp_path):
 
 @pytest.mark.parametrize("release", [__version__, "99.0rc1"])
 def test_a_named_release_is_not_replayed_by_earlier_rules(tmp_path, release):
-    old = as_old_recording(record_waiting_king(tmp_path, must_end=True))
+    old = as_old_recording(record_waiting_king(tmp_path, old_rules=MUST_END))
     (tmp_path / "run").write_bytes(old.replace(b"{", b'{"release":"%s",' % release.encode(), 1))
     assert "Replay" in command("--replay", tmp_path / "run", "--exercises", tmp_path).err
 
@@ -415,7 +421,7 @@ def test_a_named_release_is_not_replayed_by_earlier_rules(tmp_path, release):
     ("release", "is_later"), [("1.1000", True), ("99rc1", True), (__version__, False), ("1", False)]
 )
 def test_a_departing_replay_names_a_later_release(tmp_path, mode, release, is_later):
-    old = as_old_recording(record_waiting_king(tmp_path, must_end=True))
+    old = as_old_recording(record_waiting_king(tmp_path, old_rules=MUST_END))
     (tmp_path / "run").write_bytes(old.replace(b"{", b'{"release":"%s",' % release.encode(), 1))
     err = command("--replay", tmp_path / "run", "--exercises", tmp_path, *mode).err
     assert (f"recorded by release {release}" in err) == is_later
@@ -430,7 +436,7 @@ def test_a_header_of_a_later_release_is_not_called_damaged(tmp_path):
 
 
 def test_an_old_recording_that_is_saved_again_names_the_release_and_its_rules(tmp_path):
-    content = record_waiting_king(tmp_path, must_end=True, unseeded_numpy=True)
+    content = record_waiting_king(tmp_path, old_rules=OldRules.of_recording("", {"must_end": True}))
     (tmp_path / "run").write_bytes(as_old_recording(content))
     command("--replay", tmp_path / "run", "--exercises", tmp_path, "--record", tmp_path / "again")
     assert replayed(tmp_path / "again", tmp_path, tmp_path / "third") == content

@@ -8,6 +8,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.scenarios.attack import Attack
 from emulators.simulation.faults.adversary import Adversary
+from emulators.simulation.internal_options import InternalOptions
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.device_runs import Note, both, run
@@ -39,7 +40,7 @@ def attacked(emulator, reactions, **options):
         def on_send(self, event):
             reactions.pop(event.message.text, lambda *ignored: None)(self, event)
 
-    return run(emulator, Counting, adversary=Scripted(), **options)
+    return run(emulator, Counting, internal=InternalOptions(adversary=Scripted()), **options)
 
 
 def heard(ran):
@@ -129,6 +130,7 @@ def test_the_attack_repeats_the_run_without_its_adversary_also_in_steps(reaction
     emulator = SyncEmulator if in_rounds else AsyncEmulator
     first = attacked(emulator, dict(reactions), fifo=fifo)
     attack = Attack.parse(first.simulation.attack_injector.attack.plain())
-    assert run(emulator, Counting, attack=attack, fifo=fifo).events == first.events
-    stepped = run(SteppingEmulator, Counting, attack=attack, fifo=fifo, synchronous=in_rounds)
+    internal = InternalOptions(attack=attack)
+    assert run(emulator, Counting, internal=internal, fifo=fifo).events == first.events
+    stepped = run(SteppingEmulator, Counting, internal=internal, fifo=fifo, synchronous=in_rounds)
     assert stepped.events == first.events

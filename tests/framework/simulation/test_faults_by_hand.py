@@ -17,6 +17,7 @@ from emulators.runs.stepping.stepper import Stepper
 from emulators.scenarios.actions import ACTION_KINDS, Action
 from emulators.scenarios.fault_kinds import FAULT_KINDS, MODEL_FAULTS
 from emulators.scenarios.network import Network
+from emulators.simulation.internal_options import InternalOptions
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
 
@@ -71,7 +72,8 @@ def told(story, in_rounds):
     trace = Trace()
     runner = StoryRunner(whole, Stage)
     kind = SyncEmulator if in_rounds else AsyncEmulator
-    emulator = kind(3, Ticker, seed=1, quiet=True, fifo=True, adversary=runner, observers=[trace])
+    internal = InternalOptions(adversary=runner)
+    emulator = kind(3, Ticker, seed=1, quiet=True, fifo=True, internal=internal, observers=[trace])
     emulator.run()
     runner.conclude()
     return effect(emulator, trace)

@@ -6,6 +6,7 @@ from math import ceil
 
 import pytest
 
+from emulators.base.old_rules import OldRules
 from emulators.base.time_units import ROUND, Limits, seconds
 from emulators.Device import Device
 from emulators.runs.prepared_run import replay_silently
@@ -143,8 +144,9 @@ def test_slow_rounds_do_not_use_up_the_rounds_that_are_left():
 def test_a_recording_in_which_a_swap_stalled_the_channels_still_replays(tmp_path):
     path = tmp_path / "run.jsonl"
     swaps = (Action(0, "swap"), Action(12, "swap"))
+    rules = OldRules.of_recording("1.3", {})
     config = RunConfig(
-        13, "Bank", "stepping", 4, 1, SOLUTIONS, actions=swaps, max_rounds=20, fifth_release=True
+        13, "Bank", "stepping", 4, 1, SOLUTIONS, actions=swaps, max_rounds=20, old_rules=rules
     )
     with prepared(config, quiet=True, record=path) as run:
         run.run_and_record()

@@ -1,0 +1,96 @@
+"""The header of a recording selects the rules of the release that made it."""
+
+import json
+from functools import cached_property
+
+import pytest
+
+from emulators.api.scripts import RunConfig, prepared
+from emulators.base.old_rules import NO_OLD_RULES, OLD_RULE_KEYS, OldRules
+from emulators.bootstrap.version import __version__
+from emulators.events.header_schema import SCHEMA_KEYS
+from emulators.scenarios.actions import Action
+from tests.framework.command_line import ROOT, command
+from tests.framework.recordings import as_old_recording, record
+
+READS = """
+import time
+from emulators.api.students import Device, invoke, respond
+
+class Reads(Device):
+    def run(self):
+        for _ in range(5):
+            time.sleep(2)
+            invoke(self, "read")
+            respond(self, None)
+"""
+
+
+def in_force(rules):
+    names = [name for name, rule in vars(OldRules).items() if isinstance(rule, cached_property)]
+    return {name for name in names if getattr(rules, name)}
+
+
+@pytest.mark.parametrize("release", [__version__, "99"])
+def test_old_rules_do_not_apply_to_this_release_or_a_later_one(release):
+    assert in_force(OldRules.of_recording(release, {})) == set()
+
+
+def test_old_rules_shrink_from_release_to_release():
+    releases = ["0", "1.1", "1.3", "1.4"]
+    first, third, fifth, sixth = (in_force(OldRules.of_recording(name, {})) for name in releases)
+    assert first > third > fifth > sixth > set()
+
+
+@pytest.mark.parametrize(
+    ("key", "rule"),
+    [
+        ("first_release", "message_text_has_no_fields"),
+        ("second_release", "send_after_instant_entry_fails"),
+        ("second_release", "swap_converts_nothing"),
+        ("third_release", "user_crash_loses_no_messages"),
+        ("fifth_release", "swap_converts_nothing"),
+        ("unseeded_numpy", "numpy_ignores_seed"),
+        ("must_end", "devices_must_end"),
+    ],
+)
+def test_a_stored_key_selects_its_rules_and_is_stored_again(key, rule):
+    rules = OldRules.of_recording(__version__, {key: True})
+    assert rule in in_force(rules)
+    assert rules.as_options() == {key: True}
+
+
+def test_the_header_schema_validates_every_key_of_old_rules():
+    assert SCHEMA_KEYS.issuperset(OLD_RULE_KEYS)
+
+
+@pytest.mark.parametrize("module", ["EmulatorStub", "MessageStub", "Device", "Medium"])
+def test_a_module_for_students_mentions_no_release(module):
+    assert "release" not in (ROOT / "emulators" / f"{module}.py").read_text("utf-8").lower()
+
+
+def reads_after_timeout(folder, rules):
+    file = folder / "reads.py"
+    file.write_text(READS)
+    actions = (Action(0, "timeout", 0),)
+    return RunConfig(-1, "Reads", "stepping", 2, 1, file, actions=actions, old_rules=rules)
+
+
+@pytest.mark.parametrize(
+    ("rules", "reads"), [(NO_OLD_RULES, 1), (OldRules.of_recording("", {}), 5)]
+)
+def test_an_early_timeout_ends_with_an_operation_except_under_old_rules(tmp_path, rules, reads):
+    with prepared(reads_after_timeout(tmp_path, rules), quiet=True, trace=True) as run:
+        run.go()
+    early_reads = [event for event in run.trace if event.kind == "invoke" and event.seconds < 1]
+    assert len(early_reads) == reads
+
+
+@pytest.mark.parametrize(("release", "departs"), [("", False), ("1.4", False), ("99", True)])
+def test_an_old_early_timeout_replays_if_the_header_is_of_its_release(tmp_path, release, departs):
+    config = reads_after_timeout(tmp_path, OldRules.of_recording("", {}))
+    path = tmp_path / "run.jsonl"
+    first_line, rest = as_old_recording(record(config, path)).split(b"\n", 1)
+    header = json.loads(first_line) | ({"release": release} if release else {})
+    path.write_bytes(json.dumps(header).encode() + b"\n" + rest)
+    assert (command("--replay", path, "--file", config.exercises).status != 0) == departs
