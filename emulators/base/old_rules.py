@@ -6,7 +6,7 @@ in the rows of all releases so far. The key also goes into `header_schema`.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -47,8 +47,12 @@ class OldRules:
 
         An old run that is saved again names the current release, and its rules as options.
         """
-        stored_keys = {key for key in OLD_RULE_KEYS if options.get(key)}
-        return cls(frozenset(stored_keys.union(_KEYS_BY_RELEASE.get(release, ()))))
+        rules = cls(frozenset(_KEYS_BY_RELEASE.get(release, ())))
+        return rules.with_keys(key for key in OLD_RULE_KEYS if options.get(key))
+
+    def with_keys(self, keys: Iterable[str]) -> OldRules:
+        """Return these rules, together with those that `keys` select."""
+        return OldRules(self.keys.union(keys))
 
     def as_options(self) -> dict[str, bool]:
         """Return the options of a header that select these rules."""

@@ -207,7 +207,7 @@ class DeviceProcess:
         )
         internal = InternalOptions(
             console=QuietConsole(messages=not job.quiet, reports=False, logs=not job.quiet),
-            is_provided=UnchangedCode(job.config["lecture"]).is_provided,
+            is_given=UnchangedCode(job.config["lecture"]).is_provided,
         )
         return setup.build(
             job.devices,

@@ -115,8 +115,9 @@ class LoadedRun:
         internal = InternalOptions(
             run_options=config,
             console=console,
+            statistics=statistics,
             within=self.loader.in_sys_modules,
-            is_provided=is_provided,
+            is_given=is_provided,
             adversary=adversary,
             attack=config.attack if isinstance(config.schedule, TimedSchedule) else None,
             old_rules=config.old_rules,
@@ -133,7 +134,6 @@ class LoadedRun:
             scheduler=scheduler or self._scheduler,
             properties=self._guards,
             network=self.network,
-            statistics=statistics,
             internal=internal,
         )
         emulator.is_built_by_hand = False

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError
-from emulators.base.old_rules import OldRules
 from emulators.base.source_locations import display_path
 from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import warn
@@ -196,8 +195,7 @@ def open_recording(
         config = with_recorded_checks(replace(header_config, checks=checks), recorded.header)
         config = with_recorded_decisions(config, recorded)
         config = with_recorded_violation(config, recorded.header)
-        old_rules = OldRules(config.old_rules.keys | bookmarked.old_rule_keys)
-        config = replace(config, old_rules=old_rules)
+        config = replace(config, old_rules=config.old_rules.with_keys(bookmarked.old_rule_keys))
         if operations:
             # Counting the operations of clients as steps must not renumber the recorded steps.
             might_renumber_steps = recorded.has_operations or _has_actions_after_stop(config)

@@ -85,7 +85,6 @@ class Simulation(EmulatorStub):
 
     - `scheduler` brings its own source of choices, which then decides the run instead of `seed`.
     - `carrier` is the implementation of coroutines.
-    - `statistics=False` turns off the counting.
     - `internal` has what only the framework's own commands pass.
     """
 
@@ -135,12 +134,14 @@ class Simulation(EmulatorStub):
         observers: Iterable[object] = (),
         scheduler: Scheduler | None = None,
         carrier: CoroutineBackend | None = None,
-        statistics: bool = True,
         properties: Iterable[PropertyChecker[Simulation]] = (),
         network: Network | None = None,
         internal: InternalOptions | None = None,
+        **former_keywords: Any,
     ) -> None:
         internal = internal or InternalOptions()
+        if former_keywords:
+            internal = internal.with_keywords(former_keywords)
         self.run_options = internal.run_options
         self.old_rules = internal.old_rules
         self.seed = draw_seed() if seed is None else seed
@@ -157,13 +158,13 @@ class Simulation(EmulatorStub):
         self.clocks = draw_clocks(network.clocks if network else (), number_of_devices, self.seed)
         self.statistics = Statistics(number_of_devices)
         """The `Statistics` of the run."""
-        self._create_core_parts(factory=kind, is_provided=internal.is_provided)
+        self._create_core_parts(factory=kind, is_provided=internal.is_given)
 
         # Observers are notified in the order in which they are added.
         self.properties: list[Any] = list(properties)
         for observer in observers:
             self.observe(observer)
-        if statistics:
+        if internal.statistics:
             self.observe(self.statistics)
         self._attach_properties()
         console = internal.console or ConsolePrinter(messages=not quiet, reports=reports)

@@ -16,6 +16,7 @@ from docs.tools.api_contents import COMMANDS
 from emulators.base.former_names import is_gone, read_successors
 from emulators.course import importing  # noqa: F401  (it finds the modules of lectures)
 from emulators.options.declaration import options_of
+from emulators.simulation.internal_options import FORMER_KEYWORDS
 from tests.contract.published import FOLDER, RELEASES, published
 from tests.contract.released_names import entries_in, imports_in
 from tests.contract.test_names import IN_ORDER, assert_takes, parameters
@@ -42,6 +43,8 @@ def difference(module, name, arguments):
             now = parameters(inspect.signature(value))
             if module == "emulators.api.scripts" and name in COMMANDS:
                 now += keywords_of(name)
+            if name == "Simulation.__init__":  # test_internal_options.py passes each of them
+                now += map(keyword_parameter, FORMER_KEYWORDS)
             named = [old for old in then if old.name not in ("self", "cls") and is_named(old)]
             assert_takes([new for new in now if new.name != "cls"], named, defaults=False)
     except (AssertionError, AttributeError, ImportError) as error:
@@ -49,11 +52,15 @@ def difference(module, name, arguments):
     return ""
 
 
+def keyword_parameter(name):
+    return inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=None)
+
+
 def keywords_of(command):
     """Return the keywords that a command function accepts, even if it takes them as `**options`."""
     requests = COMMANDS[command].option_classes
     return [
-        inspect.Parameter(option.name, inspect.Parameter.KEYWORD_ONLY, default=None)
+        keyword_parameter(option.name)
         for request in requests
         for option in options_of(request).values()
         if command not in option.not_for
@@ -134,13 +141,6 @@ def test_every_name_of_the_complete_record_is_there_unless_it_is_withdrawn():
         for name, arguments in names.items()
         if not is_withdrawn(module, name)
     )
-
-
-def test_simulation_keeps_every_recorded_keyword_but_the_internal_ones():
-    module, name = "emulators.simulation.simulation", "Simulation.__init__"
-    arguments = COMPLETE_RECORD["defined"][module][name]
-    published_arguments, _internal_ones = arguments.split(", console=")
-    assert_unchanged([(module, name, f"{published_arguments})")])
 
 
 def test_nothing_that_a_release_has_shown_to_its_users_is_withdrawn():

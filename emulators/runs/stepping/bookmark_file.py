@@ -54,7 +54,7 @@ class BookmarkedRecording(NamedTuple):
     actions: tuple[Action, ...]
     bookmarks: tuple[Bookmark, ...] = ()
     story: bytes = b""
-    old_rule_keys: frozenset[str] = frozenset()
+    old_rule_keys: tuple[str, ...] = ()
     """The keys of the old rules that the other branches need."""
 
 
@@ -125,7 +125,7 @@ def read_bookmarks(path: Path) -> BookmarkedRecording:
     if len(distinct_locations) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
     if any(stored.seed is not None and stored.fifth_release for stored in keys.bookmarks):
-        recording = recording._replace(old_rule_keys=frozenset({UNTIL_1_3}))
+        recording = recording._replace(old_rule_keys=(UNTIL_1_3,))
     return recording._replace(bookmarks=bookmarks, story=keys.story)
 
 

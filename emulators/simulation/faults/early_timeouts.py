@@ -13,7 +13,6 @@ from functools import partial
 from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
 
-from emulators.base.old_rules import OldRules
 from emulators.base.time_units import seconds, ticks
 from emulators.base.usage_error import UsageError
 from emulators.events.causality import CLOCKED_KINDS
@@ -33,7 +32,6 @@ if TYPE_CHECKING:
         observers: Observers
         timing: Timing
         fault_injector: FaultInjector | None
-        old_rules: OldRules
 
         def count_step(self, receiver: Port | None) -> None: ...
         def log(self, index: int, text: str) -> None: ...
@@ -57,7 +55,7 @@ class EarlyTimeouts(Observer):
         self._run = run
         self._max_ticks_ahead: dict[int, int] = {}  # for each device whose clock is advancing
         reactions = _REACTIONS
-        if run.old_rules.early_timeout_ignores_operations:
+        if run.timing.old_rules.early_timeout_ignores_operations:
             reactions -= OPERATION_KINDS
         for kind in reactions:  # an observer gets its events through methods such as `on_send`
             setattr(self, f"on_{kind}", self._on_reaction)

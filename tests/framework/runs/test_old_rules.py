@@ -5,14 +5,16 @@ from functools import cached_property
 
 import pytest
 
-from emulators.api.scripts import RunConfig, prepared
+from emulators.api.scripts import RunConfig
 from emulators.base.old_rules import NO_OLD_RULES, OLD_RULE_KEYS, OldRules
 from emulators.bootstrap.version import __version__
 from emulators.events.header_schema import SCHEMA_KEYS
+from emulators.runs.prepared_run import prepared
 from emulators.scenarios.actions import Action
 from tests.framework.command_line import ROOT, command
 from tests.framework.recordings import as_old_recording, record
 
+UNNAMED_RELEASE = OldRules.of_recording("", {})
 READS = """
 import time
 from emulators.api.students import Device, invoke, respond
@@ -69,18 +71,16 @@ def test_a_module_for_students_mentions_no_release(module):
     assert "release" not in (ROOT / "emulators" / f"{module}.py").read_text("utf-8").lower()
 
 
-def reads_after_timeout(folder, rules):
+def config_with_timeout(folder, rules):
     file = folder / "reads.py"
     file.write_text(READS)
     actions = (Action(0, "timeout", 0),)
     return RunConfig(-1, "Reads", "stepping", 2, 1, file, actions=actions, old_rules=rules)
 
 
-@pytest.mark.parametrize(
-    ("rules", "reads"), [(NO_OLD_RULES, 1), (OldRules.of_recording("", {}), 5)]
-)
+@pytest.mark.parametrize(("rules", "reads"), [(NO_OLD_RULES, 1), (UNNAMED_RELEASE, 5)])
 def test_an_early_timeout_ends_with_an_operation_except_under_old_rules(tmp_path, rules, reads):
-    with prepared(reads_after_timeout(tmp_path, rules), quiet=True, trace=True) as run:
+    with prepared(config_with_timeout(tmp_path, rules), quiet=True, trace=True) as run:
         run.go()
     early_reads = [event for event in run.trace if event.kind == "invoke" and event.seconds < 1]
     assert len(early_reads) == reads
@@ -88,7 +88,7 @@ def test_an_early_timeout_ends_with_an_operation_except_under_old_rules(tmp_path
 
 @pytest.mark.parametrize(("release", "departs"), [("", False), ("1.4", False), ("99", True)])
 def test_an_old_early_timeout_replays_if_the_header_is_of_its_release(tmp_path, release, departs):
-    config = reads_after_timeout(tmp_path, OldRules.of_recording("", {}))
+    config = config_with_timeout(tmp_path, UNNAMED_RELEASE)
     path = tmp_path / "run.jsonl"
     first_line, rest = as_old_recording(record(config, path)).split(b"\n", 1)
     header = json.loads(first_line) | ({"release": release} if release else {})
