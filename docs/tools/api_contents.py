@@ -59,7 +59,7 @@ MEMBERS = {
         waiting state place bookmark close""",
     "Statistics": """sent received lost duplicated undeliverable corrupted in_flight by_type sent_by
         received_by bytes largest_inbox rounds time elapsed crashes restarts partitions as_dict""",
-    "Failure": "device when problem place last_message hint details fatal ours",
+    "Failure": "device when kind problem place last_message hint details fatal ours",
     "Why": "text sentence steps lines notes step message problem as_dict",
     "DriftingClock": "offset drift at",
     "Lecture": """__init__ title promises properties survives assumes devices limits reads

@@ -29,7 +29,6 @@ OLD_RELEASE_BUG_HINT = (
     "make a new run: the release that made this recording was at fault, not your program"
 )
 """The hint of an exception that a replay raises only because the recording contains it."""
-_OBSERVER_BUG = "a bug in the observer"
 
 # The following paths are relative to the folder `emulators`.
 _PROGRAM_PATHS = ("monitor/", "scenarios/byzantine.py")
@@ -70,8 +69,7 @@ class FrameworkFault(Exception):
     @property
     def is_in_observer(self) -> bool:
         """Whether the fault is in an observer from outside the framework."""
-        # `observer_failure` begins its report with these words.
-        return self.failure.problem.startswith(_OBSERVER_BUG)
+        return self.failure.error is not None
 
 
 def calls_program(function: _Function) -> _Function:
@@ -113,7 +111,7 @@ def observer_failure(
         return None
     if observer_class.__module__.startswith("emulators."):
         return framework_failure(error, when)
-    problem = f"{_OBSERVER_BUG} {observer_class.__name__}, not in a device: {describe(error)}"
+    problem = f"a bug in the observer {observer_class.__name__}, not in a device: {describe(error)}"
     return Failure(
         device=None,
         when=when,

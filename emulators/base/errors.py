@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import TracebackType
+from typing import Literal
 
 from emulators.base.phrases import devices
 from emulators.base.source_locations import (
@@ -36,9 +37,12 @@ _PORT_METHOD_PREFIX = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_rou
 """During a run, these methods of a medium are really those of a port, and Python's error messages
 say so. Students know only `Medium`."""
 
+FailureKind = Literal["deadlock", "endless_loop", "other"]
 
 DEADLOCK_PROBLEM = "all devices wait forever (deadlock)"
-"""The `problem` of a deadlocked run. Recordings store this exact text."""
+"""The `problem` of a deadlocked run, for people to read."""
+RECORDED_DEADLOCK = "all devices wait forever (deadlock)"
+"""What stands for a deadlock in a recording, which has no field for the kind. It never changes."""
 UNSEEDED_INPUTS = (
     "something that the seed does not control, such as os.urandom, id(), the order of a set of "
     "objects, a real clock or file, or a library's own random generator, like numpy.random.PCG64()"
@@ -102,6 +106,11 @@ class Unresponsive(BaseException):
         return "endless loop: it never sends, receives or waits"
 
 
+def kind_of_error(error: BaseException) -> FailureKind:
+    """Return the kind of the failure that an exception in a device causes."""
+    return "endless_loop" if isinstance(error, Unresponsive) else "other"
+
+
 def location_of_error(
     error: BaseException, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
@@ -163,6 +172,9 @@ class Failure:
     """What a recording stores in place of `problem`, unless it is empty."""
     last_received: str = field(default="", repr=False)
     """How the report shows `last_message`: by its fields or its label, and with its sender."""
+    kind: FailureKind = "other"
+    """`"deadlock"`, `"endless_loop"`, or `"other"` for anything else, such as an exception."""
+    is_in_print_result: bool = False
 
     @property
     def headline(self) -> str:

@@ -60,7 +60,7 @@ def find_nondeterminism(config: RunConfig) -> str:
 def _record_run(config: RunConfig, path: Path) -> None:
     with capture_output(), prepared(config, quiet=True, record=path) as simulation:
         result = run_with_progress(simulation)
-    if result.ended == "interrupted":
+    if result.outcome == "interrupted":
         raise KeyboardInterrupt
 
 

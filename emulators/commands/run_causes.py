@@ -14,7 +14,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from emulators.base.device_names import report_with_names, with_names
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive, format_grouped_failures
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
 from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
@@ -63,7 +63,7 @@ def _find_causes_of_aborted_run(
     because they merely follow from the early end.
     """
     failure = run.failures[0] if run.failures else None
-    if failure is None or failure.problem == DEADLOCK_PROBLEM:
+    if failure is None or failure.kind == "deadlock":
         fatal_violation: Violation | None = _get_deadlock_violation(violations)
     else:
         fatal_violation = _convert_to_violation(failure, run)
@@ -98,7 +98,7 @@ def _convert_to_violation(failure: Failure, run: Result) -> Violation | None:
     if failure.ours or failure.device is None:
         return None
     # Without its event, a repetition would not call `print_result`, nor know which loop is endless.
-    if failure.when.startswith("in print_result") or failure.problem == str(Unresponsive()):
+    if failure.is_in_print_result or failure.kind == "endless_loop":
         event = Event("fail", run.statistics.time, failure.device, failure)
         return Violation("no_failure", "", failure.problem, (event,))
     return Violation("no_failure", "", failure.problem)
@@ -149,7 +149,7 @@ class FailureCause:
         details = failure.details
         if not self.why.lines:
             return replace(failure, details=[*details, *explanation])
-        if failure.problem == DEADLOCK_PROBLEM and is_deadlock(run):
+        if failure.kind == "deadlock" and is_deadlock(run):
             requests = run.emulator.critical_section.requests
             details = list(requests.describe_waits()) if requests else []
         return replace(failure, details=[*details, "", *explanation, ""], last_message="")

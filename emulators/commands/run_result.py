@@ -102,7 +102,7 @@ class RunResult(CommandResult):
     def causes(self) -> list[FailureCause]:
         """What went wrong and why, with the most useful cause first. This repeats the run."""
         run = self.run
-        if self.explain is None or not self.failed or run.departure or run.ended == "interrupted":
+        if self.explain is None or not self.failed or run.departure or run.outcome == "interrupted":
             return []
         from emulators.commands.run_causes import find_causes
 
@@ -183,7 +183,7 @@ class RunResult(CommandResult):
         Either all devices are waiting, or some of them never stop sending.
         """
         run = self.run
-        if not run.ended.startswith("limit") or run.config.type in REAL_PROCESS_TYPES:
+        if run.outcome != "limit" or run.config.type in REAL_PROCESS_TYPES:
             return []
         if run.emulator.standstill:
             summary, _, _ = explain_standstill(run.emulator)
@@ -298,7 +298,7 @@ def compute_exit_status(run: Result) -> int:
 
     A violated property counts only if the user has asked for it, or if the recording stores it.
     """
-    if run.ended == "interrupted":
+    if run.outcome == "interrupted":
         return EXIT_INTERRUPTED
     has_failed = (run.failures or is_deadlock(run)) and not awaits_unfinished_part(run)
     if has_failed or run.departure:

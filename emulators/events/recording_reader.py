@@ -18,7 +18,7 @@ from zlib import crc32
 import msgspec
 
 from emulators.base import input_limits
-from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
+from emulators.base.errors import RECORDED_DEADLOCK, UsageError
 from emulators.events.header_schema import is_valid_header
 from emulators.events.model import EVENT_KINDS
 from emulators.events.recording import (
@@ -39,8 +39,8 @@ _DECODING_ERRORS = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, Me
 
 _BARE_MESSAGE = re.compile(rb"\w \w+ -> \w+\b(?!: \w+=)")
 """A message as text with its class and route but no fields, such as ``Ping 0 -> 1``."""
-_DEADLOCK_TEXTS = (DEADLOCK_PROBLEM, "all devices wait for ever (deadlock)")
-"""How this release and earlier ones describe a deadlock in a recording."""
+_DEADLOCK_TEXTS = (RECORDED_DEADLOCK, "all devices wait for ever (deadlock)")
+"""How this release and earlier ones record a deadlock. No other field of the line tells it."""
 _IN_TRANSIT_CHANGE = {"send": 1, "duplicate": 1, "receive": -1, "lose": -1}
 
 

@@ -58,7 +58,7 @@ class BuiltinMeasure(NamedTuple):
 BUILTIN_MEASURES = {
     "messages": BuiltinMeasure(lambda run: run.totals.sent, "messages"),
     MESSAGES_PER_ENTRY: BuiltinMeasure(
-        lambda run: run.entry_cost.messages_per_entry(run.result.ended == "done"),
+        lambda run: run.entry_cost.messages_per_entry(run.result.outcome == "done"),
         "messages per entry",
         "several entries into the critical section",
     ),
@@ -79,7 +79,7 @@ BUILTIN_MEASURES = {
         "a request for the critical section, or an operation, that is answered",
     ),
     "score": BuiltinMeasure(lambda run: run.score(), "score", "a lecture that keeps a score"),
-    FAILURE_RATE: BuiltinMeasure(lambda run: run.result.ended == "failed", "runs that fail"),
+    FAILURE_RATE: BuiltinMeasure(lambda run: run.result.outcome == "failed", "runs that fail"),
 }
 _NEVER_SHADOWED = ("messages", "bytes", ROUNDS, "entries")
 """Any other measure is shadowed by a public device attribute of its name. Scripts rely on that."""
@@ -293,7 +293,7 @@ class MeasureReader:
         try:
             value: object = measure.read(run)
         except Exception:
-            if self.result.ended == "failed":  # The devices may be only half built.
+            if self.result.outcome == "failed":  # The devices may be only half built.
                 return None
             raise
         if value is not None and not isinstance(value, Real):

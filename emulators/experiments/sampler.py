@@ -98,10 +98,10 @@ def _build_sample(result: Result, reader: MeasureReader, property_count: int) ->
         flaws=reader.warnings,
         # Only the error message for an unknown measure needs the list of alternatives.
         offers=reader.available_measures() if reader.unknown_measures else [],
-        limit=emulator.stopped_by if result.ended.startswith("limit") else "",
+        limit=emulator.stopped_by if result.outcome == "limit" else "",
         has_load=emulator.critical_section.has_drawn_work,
     )
-    has_failed = result.ended == "failed"
+    has_failed = result.outcome == "failed"
     if has_failed or property_count > 0:
         verdict = verdict_of(result)
         if has_failed:

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cached_property
 
-from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import SourceLocation
 from emulators.events.envelopes import CLASS
 from emulators.events.model import RawEvent
@@ -55,7 +54,8 @@ def is_flood(violation: Violation, has_flooded: bool, ends_at_limit: bool) -> bo
 
 def is_endless_loop(violation: Violation) -> bool:
     """Return whether a violation is that a device was interrupted in an endless loop."""
-    return str(Unresponsive()) in violation.reason
+    kinds = [failure.kind for event_kind, _, _, failure in violation.events if event_kind == "fail"]
+    return "endless_loop" in (violation.failure_kind, *kinds)
 
 
 def find_failure_location(violation: Violation) -> SourceLocation | None:

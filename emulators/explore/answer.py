@@ -135,6 +135,8 @@ class ExploreAnswer:
     It is a limit (``depth``, ``states``, ``work``, ``history``, ``time`` or ``memory``),
     ``interrupted`` for Ctrl-C, or ``gone`` if a process of the search was killed.
     """
+    is_stopped_by_draws: bool = False
+    """Whether the verdict is `UNKNOWN` because the search has raised `TooManyDraws`."""
     is_complete: bool = False
     """Whether the search has visited every state within the bounds that it was given."""
     completed_runs: int = 0

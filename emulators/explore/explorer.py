@@ -66,6 +66,7 @@ from emulators.explore.transition import (
     RestartSearch,
     SearchInconclusive,
     SearchStopped,
+    TooManyDraws,
     Transition,
 )
 from emulators.explore.untried import list_untried
@@ -224,6 +225,7 @@ class Explorer:
                 answer = ExploreAnswer(BOUNDED, [_STOP_DESCRIPTIONS[reason]], stop_reason=reason)
             except SearchInconclusive as error:
                 answer = ExploreAnswer(UNKNOWN, [str(error)])
+                answer.is_stopped_by_draws = isinstance(error, TooManyDraws)
             else:
                 _copy_statistics(search, answer)
                 answer.left_out = list_untried(self.options, self.fault_model, search.system)

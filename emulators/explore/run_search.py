@@ -200,7 +200,7 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     result, last_send_time = _run_once(config, NoFailure(options.minds_addresses))
     # The report says "a single run was correct" if there are `unchecked_end_properties`. So they
     # are cleared whenever this run cannot support that claim.
-    if result.ended == "interrupted":
+    if result.outcome == "interrupted":
         return replace(answer, unchecked_end_properties=[])
 
     if result.failures or result.todos:
@@ -223,6 +223,7 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
         answer,
         verdict=VIOLATED,
         because=[],
+        is_stopped_by_draws=False,
         unchecked_end_properties=[],
         judgements=[],
         counterexample=example,
@@ -236,7 +237,7 @@ def _may_end_after_limit(result: Result, last_send_time: int, answer: ExploreAns
     if the devices are busy but have stopped sending, because they may be counting down to their
     end. As a heuristic, they have stopped sending if the second half of the run has no message.
     """
-    if not result.ended.startswith("limit"):
+    if result.outcome != "limit":
         return False
     search_saw_end = answer.completed_runs > 0 and not answer.stop_reason
     has_stopped_sending = last_send_time * 2 < result.emulator.scheduler.now

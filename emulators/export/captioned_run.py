@@ -148,7 +148,7 @@ def _narrate_correct_run(config: RunConfig) -> Story:
     with suppress_output(), prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, config.declared_lecture.picture)
         result = run.go()
-        if result.ended == "interrupted":
+        if result.outcome == "interrupted":
             raise KeyboardInterrupt
         verdict = verdict_of(result)
         if verdict.tone == BAD or unfinished_parts(result):

@@ -129,7 +129,7 @@ def render_notebook_html(emulator: Simulation) -> str:
     script_properties = emulator.properties
     result = Run(config, emulator, ModuleType(config.algorithm)).result()
     for guard in default_guards:
-        if not guard.is_over and result.ended != "interrupted":
+        if not guard.is_over and result.outcome != "interrupted":
             guard.end(emulator)
 
     # The verdict is read from the emulator's properties. They are only replaced for that, since a

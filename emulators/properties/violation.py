@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from emulators.base.errors import FailureKind
 from emulators.events.model import Event
 from emulators.properties.subjects import Subject
 
@@ -32,3 +33,5 @@ class Violation:
     """The values, messages and calls that the report traces back to the program, in addition to the
     events.
     """
+    failure_kind: FailureKind | None = None
+    """The kind of the failure that it stands for, if that failure is not among its `events`."""

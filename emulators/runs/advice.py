@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.source_locations import SourceLocation
 from emulators.events.model import Observer, RawEvent, as_event
 from emulators.simulation.simulation import Simulation
@@ -30,7 +29,7 @@ def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]
 
     if run.failures:
         failure = run.failures[0]
-        if failure.problem == DEADLOCK_PROBLEM:
+        if failure.kind == "deadlock":
             waiting_locations = (location for location in run.standing.values() if location)
             return failure.hint, next(waiting_locations, None)
         return failure.hint, failure.place

@@ -44,7 +44,7 @@ from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExe
 from emulators.processes.transport import FrameTransport
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
-from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
+from emulators.runs.stuck_code import stuck_code_failure
 from emulators.scenarios.network import Network
 from emulators.simulation import watchdog
 from emulators.simulation.alarm import prepare_for_ctrl_z
@@ -360,14 +360,7 @@ class DeviceProcess:
         """Report that the student's code cannot be interrupted. The watchdog then exits."""
         # `_timing` is set only once the device has been built.
         when = self._timing.describe_time() if self._timing is not None else "in its constructor"
-        failure = Failure(
-            device=self._index,
-            when=when,
-            problem="endless loop: it never sends, receives or waits, and it cannot be interrupted",
-            place=location,
-            hint=ENDLESS_LOOP_HINT,
-        )
-        self._report_failure(failure)
+        self._report_failure(stuck_code_failure(self._index, when, location))
 
 
 def _interrupt_busy_code(timing: RealTiming) -> None:

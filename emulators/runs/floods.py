@@ -61,7 +61,7 @@ def describe_possible_flood(result: Result) -> str | None:
 def _has_reached_usual_limit(result: Result) -> bool:
     """Return whether a simulated run was stopped by a limit that the user has not lowered."""
     config = result.config
-    if config.type in REAL_PROCESS_TYPES or not result.ended.startswith("limit"):
+    if config.type in REAL_PROCESS_TYPES or result.outcome != "limit":
         return False
     limit_name = result.emulator.stopped_by
     usual_limits = replace(config, max_rounds=None, max_time=None, max_messages=None).limits

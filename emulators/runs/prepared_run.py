@@ -16,13 +16,14 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Literal
 
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
 from emulators.base.old_rules import OldRules
 from emulators.base.output_checks import check_output_file
 from emulators.base.phrases import mentions_devices
+from emulators.base.time_units import Limits
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.Device import Device
 from emulators.events.log_files import LogFileWriter
@@ -50,6 +51,9 @@ if TYPE_CHECKING:  # imported where they are used, so that an ordinary run start
     from emulators.runs.stepping.bookmarks import Bookmark
     from emulators.simulation.faults.adversary import Adversary
 
+RunOutcome = Literal["done", "failed", "interrupted", "limit"]
+"""How a run has ended, as its recording stores it. For a limit, `stopped_by` says which one."""
+
 
 @dataclass
 class Result:
@@ -59,10 +63,31 @@ class Result:
     emulator: Simulation
     module: ModuleType
     """The exercise file, as it was executed for this run."""
-    ended: str
-    """``done``, ``failed``, ``interrupted``, or a limit as in ``limit: 100 rounds``."""
+    outcome: RunOutcome | None
+    """How the run has ended, or None for a stepped run that is not over yet."""
     departure: str = ""
     """Where a replay diverged from its recording, or an empty string."""
+
+    @property
+    def ended(self) -> str:
+        """The `outcome` as text, which describes a limit as in ``limit: 100 rounds``."""
+        if self.outcome == "limit":
+            amount, unit = self.describe_limit()
+            return f"limit: {amount} {unit}"
+        return self.outcome or ""
+
+    def describe_limit(self) -> tuple[str, str]:
+        """Return the amount and the unit of the limit at which the run has ended."""
+        limits = self.emulator.limits
+        name = self.emulator.stopped_by
+        if name != "time":
+            return str(getattr(limits, name)), name
+        real_run = self.config.real_run
+        if real_run is None:
+            is_real_time = self.config.type in REAL_PROCESS_TYPES
+        else:
+            is_real_time = real_run.stopped is not None
+        return f"{limits.time or 0:g}", "seconds" if is_real_time else "virtual seconds"
 
     @property
     def devices(self) -> list[Device]:
@@ -190,20 +215,19 @@ class Run:
         """
         emulator = self.emulator
         was_interrupted = interrupted or emulator.stopped_by == "interrupted"
-        end_reason = self._describe_end(was_interrupted)
+        outcome = find_outcome(emulator.stopped_by, emulator.failures, was_interrupted)
         has_diverged = bool(departure)
         if not was_interrupted and not has_diverged:
             emulator.run_final_checks()
 
         if self.recorder is not None:
-            outcome, _, _ = end_reason.partition(":")  # "limit: 100 rounds" is recorded as "limit"
             self.recorder.close(outcome, emulator.scheduler.now)
         self._report_write_errors()
 
         # Store what an adversary did, so that the configuration of the result repeats the run.
         if emulator.attack_injector is not None and self.config.attack is None:
             self.config = replace(self.config, attack=emulator.attack_injector.attack)
-        return Result(self.config, emulator, self.module, end_reason, departure)
+        return Result(self.config, emulator, self.module, outcome, departure)
 
     def run_and_record(self) -> None:
         """Run only to write the recording. Raises `UsageError` if it cannot be written in full."""
@@ -218,22 +242,14 @@ class Run:
             if isinstance(observer, LogFileWriter):
                 report_recording_error(self.emulator, observer.write_error)
 
-    def _describe_end(self, interrupted: bool) -> str:
-        if interrupted:
-            return "interrupted"
-        if self.emulator.failures:
-            return "failed"
-        limits = self.emulator.limits
-        stopped_by = self.emulator.stopped_by
-        if stopped_by == "rounds":
-            return f"limit: {limits.rounds} rounds"
-        if stopped_by == "time":
-            real_run = self.config.real_run
-            is_real_time = real_run is not None and real_run.stopped is not None
-            return f"limit: {limits.time or 0:g} {'seconds' if is_real_time else 'virtual seconds'}"
-        if stopped_by == "messages":
-            return f"limit: {limits.messages} messages"
-        return "done"
+
+def find_outcome(stopped_by: str, failures: list[Failure], is_interrupted: bool) -> RunOutcome:
+    """Return how a run has ended, in the simulator or in real processes."""
+    if is_interrupted:
+        return "interrupted"
+    if failures:
+        return "failed"
+    return "limit" if stopped_by in Limits._fields else "done"
 
 
 def report_recording_error(emulator: Simulation, fault: str) -> None:

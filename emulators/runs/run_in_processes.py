@@ -52,7 +52,7 @@ from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.default_checks import uncheckable_property
 from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
 from emulators.runs.loaded_run import LoadedRun
-from emulators.runs.prepared_run import Result, open_recording_for_writing
+from emulators.runs.prepared_run import Result, find_outcome, open_recording_for_writing
 
 # In this module, `prepared` must remain the former name of `prepared_in_processes`.
 from emulators.runs.prepared_run import prepared as prepared_in_simulator
@@ -310,21 +310,21 @@ class RealRun:
             if not interrupted and self._needs_replay():
                 self._replay_in_simulator()
         finally:
-            ended = self._describe_end(interrupted)
-            outcome, _, _ = ended.partition(":")  # "limit: 10 seconds" is recorded as "limit"
+            outcome = find_outcome(self.stopped_by, self.failures, interrupted)
             write_error = self._save_recording(outcome)
         if not write_error and self._logs is not None:
             write_error = self._logs.write_error
         if write_error:
             problem = f"it could not be recorded to its end: {write_error}"
             self.failures.append(self._run_failure(problem))
+            outcome = find_outcome(self.stopped_by, self.failures, interrupted)
 
         config = self.config
         if self._replay is not None:
             config = replace(config, real_run=self._replay.config.real_run)
         emulator: Any = self  # a `RealRun` has what a result needs of a `Simulation`
         empty_module = ModuleType("exercise")  # the real modules were in the devices' processes
-        return Result(config, emulator, empty_module, self._describe_end(interrupted))
+        return Result(config, emulator, empty_module, outcome)
 
     def _run_failure(self, problem: str) -> Failure:
         when = f"after {self.supervisor.elapsed:.1f} seconds"
@@ -362,17 +362,6 @@ class RealRun:
         self.statistics.elapsed = supervisor.elapsed
         self.statistics.crashes = len(supervisor.crashes)
         self.statistics.restarts = len(supervisor.replaced_children)
-
-    def _describe_end(self, interrupted: bool) -> str:
-        if interrupted:
-            return "interrupted"
-        if self.failures:
-            return "failed"
-        if self.stopped_by == "time":
-            return f"limit: {self.limits.time or 0:g} seconds"
-        if self.stopped_by == "messages":
-            return f"limit: {self.limits.messages} messages"
-        return "done"
 
     # -- recording
 
@@ -444,7 +433,7 @@ class RealRun:
             # Checks that nobody asked for must not turn a finished run into an error.
             self._give_up_replay(f"{_NOT_REPEATED}: {error}")
             return
-        if replay.ended == "interrupted":
+        if replay.outcome == "interrupted":
             self._give_up_replay("the check was interrupted", replay)
         elif replay.departure:
             self._give_up_replay(_NOT_REPEATED, replay)
@@ -456,7 +445,7 @@ class RealRun:
             config = replace(recorded_config, checks=self.config.checks)
             with prepared_in_simulator(config, quiet=True, replay=recorded) as run:
                 replay = run.go()
-            if replay.departure or replay.ended == "interrupted":
+            if replay.departure or replay.outcome == "interrupted":
                 return replay
 
             self._replay = replay
@@ -464,7 +453,7 @@ class RealRun:
             self.device_names = replay.device_names
             self.statistics.adopt_counts(replay.statistics)
             self.failures.extend(
-                failure for failure in replay.failures if failure.problem == DEADLOCK_PROBLEM
+                failure for failure in replay.failures if failure.kind == "deadlock"
             )
             # The replay has no failure for a process that has died, so it cannot explain one.
             devices_in_replay = [failure.device for failure in replay.failures]
@@ -501,7 +490,8 @@ class RealRun:
                 for index, location in child.stop_report.unfinished.items()
             ]
             if details:
-                self.failures.append(replace(self._run_failure(DEADLOCK_PROBLEM), details=details))
+                failure = self._run_failure(DEADLOCK_PROBLEM)
+                self.failures.append(replace(failure, kind="deadlock", details=details))
 
     # -- after the run
 

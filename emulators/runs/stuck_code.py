@@ -114,12 +114,12 @@ def redirect_output(stream: TextIO) -> Iterator[None]:
     stream.flush()
 
 
-def _stuck_code_failure(emulator: Simulation, location: SourceLocation) -> Failure:
-    # The owner of the running task is the port of a device. There may be neither task nor device.
-    owner = getattr(emulator.scheduler.current, "owner", None)
+def stuck_code_failure(device: int | None, when: str, location: SourceLocation) -> Failure:
+    """Return the report of an endless loop that cannot be interrupted."""
     return Failure(
-        device=getattr(owner, "index", None),
-        when=emulator.describe_time(),
+        device=device,
+        when=when,
+        kind="endless_loop",
         problem=f"{Unresponsive()}, and it cannot be interrupted",
         place=location,
         hint=ENDLESS_LOOP_HINT,
@@ -136,7 +136,11 @@ def finish_if_stuck(
     """
 
     def report_and_finish(location: SourceLocation) -> None:
-        made.emulator.diagnostics.report(_stuck_code_failure(made.emulator, location))
+        emulator = made.emulator
+        # The running task belongs to the port of a device. There may be neither task nor device.
+        port = getattr(emulator.scheduler.current, "owner", None)
+        device = getattr(port, "index", None)
+        emulator.diagnostics.report(stuck_code_failure(device, emulator.describe_time(), location))
         finish(made.result())
 
     return on_stuck_code(report_and_finish)

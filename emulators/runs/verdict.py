@@ -18,7 +18,7 @@ from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.deadlock_rules import QUIET_PERIOD
-from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
+from emulators.base.errors import UsageError
 from emulators.base.outcomes import (
     BAD,
     BLOCKED,
@@ -50,14 +50,6 @@ from emulators.runs.untolerated_faults import describe_untolerated_faults, is_ru
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
-
-_LIMIT_OPTIONS = {
-    "rounds": "--max-rounds",
-    "virtual": "--max-time",
-    "seconds": "--max-time",
-    "messages": "--max-messages",
-}
-"""The option that changes a limit, by the first word of its unit in `Result.ended`."""
 
 
 @dataclass(frozen=True)
@@ -152,21 +144,17 @@ def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
     `OPEN`, and "Finished" becomes "Not finished".
     """
     notes = []
-    if not _is_cut_short(result) and result.ended != "interrupted":
+    if not _is_cut_short(result) and result.outcome != "interrupted":
         notes = [
             f"device {index} has not finished your request to {task}"
             for index, task in result.emulator.open_requests()
         ]
-    has_worse_problem = verdict.tone == BAD or verdict.headline.startswith(BLOCKED.capitalize())
-    if not notes or has_worse_problem:
+    is_blocked = any(judgement.outcome == BLOCKED for judgement in verdict.judgements)
+    if not notes or verdict.tone == BAD or is_blocked:
         return replace(verdict, notes=[*verdict.notes, *notes])
-    return replace(
-        verdict,
-        tone=OPEN,
-        headline=verdict.headline.replace(FINISHED, NOT_FINISHED, 1),
-        outcome_text=verdict.outcome_text.replace(FINISHED, NOT_FINISHED, 1),
-        notes=[*notes, *verdict.notes],
-    )
+    if result.outcome == "done" and verdict.outcome_text:
+        verdict = replace(verdict, headline=NOT_FINISHED, outcome_text=NOT_FINISHED)
+    return replace(verdict, tone=OPEN, notes=[*notes, *verdict.notes])
 
 
 def _base_verdict(result: Result) -> RunVerdict:
@@ -180,7 +168,7 @@ def _base_verdict(result: Result) -> RunVerdict:
     violated = _violated_properties(judgements)
     violation_notes = _list_violations(violated)
 
-    if result.ended == "interrupted":
+    if result.outcome == "interrupted":
         headline = "Interrupted: these are the results so far"
         return RunVerdict(BAD if violated else OPEN, headline, violation_notes, judgements)
     if result.departure:
@@ -194,7 +182,7 @@ def _base_verdict(result: Result) -> RunVerdict:
     is_proved_deadlock = not result.failures and is_deadlock(result)
     if recorded is not None and not is_proved_deadlock:
         verdict = _violation_verdict(result, judgements, fault_notes)
-    elif result.failures and result.failures[0].problem != DEADLOCK_PROBLEM:
+    elif result.failures and result.failures[0].kind != "deadlock":
         notes = violation_notes + fault_notes
         verdict = RunVerdict(
             BAD, _describe_failure(result), notes, judgements, "Ended with an error"
@@ -268,7 +256,7 @@ def _violation_verdict(
     main_judgement = _recorded_violation(result, judgements) or violated[0]
     reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
     outcome = _describe_outcome(result)
-    if outcome.startswith(NOT_FINISHED):
+    if _should_have_ended(result):
         conjunction = ", and"
     elif ", but " in reason:
         conjunction = ". However,"
@@ -304,7 +292,7 @@ def _no_violation_verdict(
         return _blocked_verdict(blocked[0], judgements, fault_notes)
 
     outcome = _describe_outcome(result)
-    is_unfinished = outcome.startswith(NOT_FINISHED)
+    is_unfinished = _should_have_ended(result)
     setbacks = _describe_setbacks(result) if is_unfinished else []
     property_notes = summarize_verdicts(judgements)
     notes = setbacks + property_notes
@@ -529,8 +517,8 @@ class _JudgementAdjuster:
         return ""
 
     def _why_run_is_incomplete(self) -> str:
-        problems = [failure.problem for failure in self._result.failures]
-        if self._is_deadlock or DEADLOCK_PROBLEM in problems:
+        failures = self._result.failures
+        if self._is_deadlock or any(failure.kind == "deadlock" for failure in failures):
             return "the devices wait forever"
         if _is_cut_short(self._result):
             return "the recording ends before the run does"
@@ -624,7 +612,7 @@ def awaits_unfinished_part(result: Result) -> bool:
     """
     if not result.todos or result.has_stored_violation:
         return False
-    return all(failure.problem == DEADLOCK_PROBLEM for failure in result.failures)
+    return all(failure.kind == "deadlock" for failure in result.failures)
 
 
 def _is_prefix(config: RunConfig) -> bool:
@@ -680,28 +668,31 @@ def _describe_outcome(result: Result) -> str:
     """Return how a run without a failure ended, such as "Finished" or "Stopped after ..."."""
     if _is_cut_short(result):
         return "Stopped where the recording ends"
-    if not result.ended.startswith("limit"):
+    if result.outcome != "limit":
         return FINISHED
 
-    # `ended` reads like "limit: 1000 messages" or "limit: 2.5 virtual seconds".
-    amount, _, unit = result.ended.removeprefix("limit: ").partition(" ")
+    amount, unit = result.describe_limit()
     if amount.isdecimal():
         amount = f"{int(amount):,}"
     if amount == "1":
         unit = unit.removesuffix("s")
-    # A live run waits for the user's requests, so it is not expected to end by itself.
-    should_have_ended = result.config.promises_to_end and not result.config.is_live
-    prefix = f"{NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
+    prefix = f"{NOT_FINISHED}: stopped" if _should_have_ended(result) else "Stopped"
     return f"{prefix} after {amount} {unit}"
+
+
+def _should_have_ended(result: Result) -> bool:
+    """Return whether a limit has stopped a run that was meant to end by itself."""
+    if _is_cut_short(result) or result.outcome != "limit":
+        return False
+    # A live run waits for the user's requests, so it is not expected to end by itself.
+    return result.config.promises_to_end and not result.config.is_live
 
 
 def _limit_hint(result: Result) -> str:
     """Return a hint such as "--max-time sets another limit", or "" if no limit ended the run."""
-    if _is_cut_short(result) or not result.ended.startswith("limit"):
+    if _is_cut_short(result) or result.outcome != "limit":
         return ""
-    # `ended` reads like "limit: 1000 messages" or "limit: 2.5 virtual seconds".
-    _amount, unit, *_ = result.ended.removeprefix("limit: ").split()
-    return f"{_LIMIT_OPTIONS[unit]} sets another limit"
+    return f"--max-{result.emulator.stopped_by} sets another limit"
 
 
 def _with_limit_hint(outcome: str, result: Result) -> str:
@@ -721,7 +712,7 @@ def _describe_failure(result: Result) -> str:
         return f"Stopped: {devices(failed_devices)} {verb} failed, and the others did not end"
 
     failure = result.failures[0]
-    if failure.problem == DEADLOCK_PROBLEM:
+    if failure.kind == "deadlock":
         if is_deadlock(result) and emulator.standing:  # Some devices have not finished.
             return f"Deadlock: {_describe_waiting_devices(result)}"
         return "Deadlock: the devices wait forever"

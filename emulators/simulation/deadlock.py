@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base import phrases
 from emulators.base.deadlock_rules import QUIET_PERIOD, are_requests_stuck, forbids_idling, is_stuck
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure
+from emulators.base.errors import DEADLOCK_PROBLEM, RECORDED_DEADLOCK, Failure
 from emulators.base.old_rules import OldRules
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.base.time_units import NEVER, ticks
@@ -168,7 +168,9 @@ class DeadlockDetector:
         failure = Failure(
             device=None,
             when=self._run.describe_time(),
+            kind="deadlock",
             problem=DEADLOCK_PROBLEM,
+            recorded_problem=RECORDED_DEADLOCK,
             details=details,
             hint=hint,
             summary=f"Stopped: {summary}",

@@ -13,7 +13,7 @@ from emulators.Device import Device, misspelt_methods
 from emulators.EmulatorStub import EmulatorStub
 from emulators.kernel.scheduler import Scheduler
 from emulators.MessageStub import MessageStub
-from emulators.simulation.diagnostics import Diagnostics
+from emulators.simulation.diagnostics import IN_PRINT_RESULT, Diagnostics
 from emulators.simulation.hints.shared_variables import SharedVariableDetector
 from emulators.simulation.hints.suspicious_lines import find_suspicious_lines
 from emulators.simulation.port import Port
@@ -85,7 +85,7 @@ def print_device_result(device: Device, port: Port | None, findings: Diagnostics
         result: object = device.print_result()  # type: ignore[func-returns-value]
     except (Exception, Unresponsive, SystemExit) as error:
         if port is None or port.has_started:
-            findings.report_error(port, error, "in print_result")
+            findings.report_error(port, error, IN_PRINT_RESULT)
         else:  # not the student's mistake: `run` had no chance to compute a result
             print(f"Device {port.index}: no result, the run ended before it started")
         return

@@ -11,6 +11,7 @@ from emulators.base.errors import (
     PollingError,
     Refusal,
     describe,
+    kind_of_error,
     location_of_error,
     safe_str,
 )
@@ -36,6 +37,7 @@ GRACE_PERIOD = ticks(5.0)
 """Ticks for which the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
 IN_CONSTRUCTOR = "in its constructor"
 """The `where` of an error in a constructor. Its report names no time."""
+IN_PRINT_RESULT = "in print_result"
 
 
 class Diagnostics:
@@ -150,6 +152,8 @@ class Diagnostics:
         return Failure(
             device=None if port is None else port.index,
             when=when,
+            is_in_print_result=where == IN_PRINT_RESULT,
+            kind=kind_of_error(error),
             problem=format_error(error),
             recorded_problem=describe(error),
             place=student_line or location_of_function(misnamed_method) or default_location,

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive
+from emulators.base.errors import Failure
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.events.model import QUIET
@@ -60,7 +60,7 @@ class Defect(NamedTuple):
     @property
     def is_deadlock(self) -> bool:
         """Whether the defect is a deadlock that violates none of the checked properties."""
-        return self.signature == (NO_FAILURE_PROPERTY, DEADLOCK_PROBLEM)
+        return self.violation.failure_kind == "deadlock"
 
 
 class _DiscardedOutput(TextCapture):
@@ -184,7 +184,7 @@ class Trial:
                 continue
             return Defect((checker.name,), violation, is_safety=not needs_shared_clock)
         for failure in self.emulator.failures:
-            if failure.problem != DEADLOCK_PROBLEM:
+            if failure.kind != "deadlock":
                 return _defect_from_failure(failure)
         return None
 
@@ -267,17 +267,20 @@ def _slowness_defect() -> Defect:
 
 
 def _defect_from_failure(failure: Failure) -> Defect:
-    if failure.problem == DEADLOCK_PROBLEM:
+    if failure.kind == "deadlock":
         reason = "the devices wait forever"
     elif failure.place is None:
         reason = failure.headline
     else:
         reason = f"{failure.headline}, at {failure.place}"
     violation = Violation(
-        NO_FAILURE_PROPERTY, "The run ends without a failure.", reason, hint=failure.hint
+        NO_FAILURE_PROPERTY,
+        sentence="The run ends without a failure.",
+        reason=reason,
+        hint=failure.hint,
+        failure_kind=failure.kind,
     )
-    is_endless_loop = failure.problem == str(Unresponsive())
-    if is_endless_loop:
+    if failure.kind == "endless_loop":
         return Defect((EFFORT_PROPERTY,), violation, is_safety=False, endless_line=failure.place)
     # The cause identifies the bug: its location, or else the problem without its details.
     if failure.place is None:

@@ -366,8 +366,8 @@ def _iter_turn_backward(trace: Trace, skip: int) -> Iterator[Event]:
 
 
 def build_current_result(config: RunConfig, emulator: SteppingEmulator) -> Result:
-    """Return the result of a stepped run so far. Its `ended` is empty until the run is over."""
+    """Return the result of a stepped run so far. Its `outcome` is None until the run is over."""
     run = Run(config, emulator, ModuleType(config.algorithm))
     if emulator.ended:
         return run.result()
-    return Result(config, emulator, run.module, ended="")
+    return Result(config, emulator, run.module, outcome=None)

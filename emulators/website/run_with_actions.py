@@ -13,7 +13,6 @@ from dataclasses import replace
 
 from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.device_names import Names, with_names
-from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.outcomes import BAD, GOOD, NOT_FINISHED
 from emulators.checklists.verdicts import CommandSummary, summarize_command
 from emulators.cli.terminal.presenter import print_verdict
@@ -123,7 +122,7 @@ class RunWithActions:
         verdict = verdict_of(result) if self._guard is None else self._guard.build_verdict(result)
         self._story = self._recorder.build_story(result, verdict, self._subtitle)
         self._final_result = RunResult(result, verdict)
-        if result.ended != "interrupted":
+        if result.outcome != "interrupted":
             self.score = self._final_result.score
         self.ending = _add_assumption_hint(summarize_command(self._final_result), result, verdict)
 
@@ -256,7 +255,7 @@ def _add_assumption_hint(
     is_students_fault = has_untolerated_action or config.latest_plan is None
     cause = "your action" if is_students_fault else "this run"
     hint = f"{cause} violated an assumption of {config.algorithm}: the program may still be correct"
-    has_exception = any(failure.problem != DEADLOCK_PROBLEM for failure in result.failures)
+    has_exception = any(failure.kind != "deadlock" for failure in result.failures)
     if has_exception and ending.hint:
         hint += f"; {ending.hint}"
     return ending._replace(hint=hint)
@@ -287,7 +286,7 @@ class ContinuationGuard:
     def build_verdict(self, result: Result) -> RunVerdict:
         """Return the verdict on the run. If the run was cut off, the verdict says after what."""
         verdict = verdict_of(result)
-        if result.ended == "interrupted":
+        if result.outcome == "interrupted":
             return replace(verdict, headline=f"{NOT_FINISHED}: stopped after {BUDGET_SECONDS:g} s")
         old_outcome = verdict.outcome_text
         starts_with_outcome = bool(old_outcome) and verdict.headline.startswith(old_outcome)

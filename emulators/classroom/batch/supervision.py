@@ -308,7 +308,8 @@ class WorkerExit:
             location = student_frames[0] if student_frames else ""
             return f"a call does not return and cannot be interrupted: {location}"
         if last_line.startswith(worker.STUCK_PREFIX):
-            return last_line
+            location = last_line.removeprefix(worker.STUCK_PREFIX)
+            return f"an endless loop that cannot be interrupted, at {location}"
         message = last_line[:_MAX_ERROR_LENGTH]
         return f"its process ended with status {self.status}: {message}".rstrip(": ")
 

@@ -51,8 +51,8 @@ from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.simulation import watchdog
 
-STUCK_PREFIX = "an endless loop that cannot be interrupted, at "
-"""How the last line on standard error begins when the process has given up."""
+STUCK_PREFIX = "stuck_at="
+"""Precedes the location in the last line on standard error, when the process has given up."""
 _STDOUT_DESCRIPTOR = 1
 _THREAD_STACK_BYTES = 16 * MEGABYTE
 _MAX_REPORTED_CHANGES = 10

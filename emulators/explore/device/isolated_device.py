@@ -110,6 +110,7 @@ class FailureOutput(NamedTuple):
     problem: str
     location: SourceLocation | None
     hint: str
+    kind: errors.FailureKind = "other"
 
 
 class IsolatedDevice(EmulatorStub):
@@ -407,7 +408,8 @@ class IsolatedDevice(EmulatorStub):
     def _record_failure(self, error: BaseException) -> None:
         """Record a ``fail`` output for an error in the student's code, with its hint if any."""
         hint = getattr(error, "hint", "")
-        failure = FailureOutput(format_error(error), errors.location_of_error(error), hint)
+        location = errors.location_of_error(error)
+        failure = FailureOutput(format_error(error), location, hint, errors.kind_of_error(error))
         self.record_output("fail", failure)
 
     def record_output(self, kind: str, subject: Any = None) -> None:

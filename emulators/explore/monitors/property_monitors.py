@@ -271,7 +271,9 @@ class PropertyMonitors:
         if isinstance(subject, UnhashableSubject):
             return subject.value
         if isinstance(subject, FailureOutput):
-            return Failure(device, "", subject.problem, subject.location, hint=subject.hint)
+            return Failure(
+                device, "", subject.problem, subject.location, hint=subject.hint, kind=subject.kind
+            )
         if kind in KINDS_WITH_MESSAGE_NUMBER:
             return self.message_table.envelopes[subject]
         return subject

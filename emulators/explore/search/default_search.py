@@ -179,6 +179,7 @@ def _answer_for_random_run(
         answer,
         verdict=VIOLATED,
         because=[],
+        is_stopped_by_draws=False,
         counterexample=shortest_counterexample(name, answer.counterexample, counterexample),
         strategy="bfs and walks",
     )

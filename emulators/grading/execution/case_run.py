@@ -10,7 +10,7 @@ import gc
 from collections.abc import Sequence
 from math import inf
 
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
+from emulators.base.errors import Failure, UsageError
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import (
     MESSAGES_CHECK,
@@ -81,7 +81,7 @@ def explain_silence(run: GradedRun) -> Violation:
     for failure in run.failures:
         if failure.fatal and failure.device is not None and _is_mistake(failure, run):
             return _convert_to_violation(failure, run)
-    if any(failure.problem == DEADLOCK_PROBLEM for failure in run.failures):
+    if any(failure.kind == "deadlock" for failure in run.failures):
         hint = (
             "all devices wait for a message before any has been sent: which device should send "
             "first?"
@@ -99,11 +99,11 @@ def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> boo
 
     `judged_apart` names a function of the program whose exceptions do not count.
     """
-    if failure.when.startswith("in print_result") and not run.prints_matter:
+    if failure.is_in_print_result and not run.prints_matter:
         return False  # No check has looked at what the devices print.
     if judged_apart and failure.raised_in == judged_apart:
         return False
-    if failure.problem == DEADLOCK_PROBLEM:
+    if failure.kind == "deadlock":
         return False  # Servers rightly wait forever. A case that minds checks for termination.
     return failure.fatal or not failure.tolerated
 

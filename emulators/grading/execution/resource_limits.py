@@ -10,7 +10,6 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 
-from emulators.base.errors import Unresponsive
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.events.model import Observer, RawEvent, as_event
 from emulators.events.statistics import Statistics
@@ -66,7 +65,7 @@ class ResourceLimiter(Observer):
     def on_fail(self, event: RawEvent) -> None:
         """Stop the run after an endless loop, since each further one would cost as much time."""
         _, _, _, failure = event
-        if failure.problem == str(Unresponsive()):
+        if failure.kind == "endless_loop":
             self.is_over_limit = True
             self._stop_run("hang")
 

@@ -125,7 +125,7 @@ def graded_run(
         run.flood = check_backlog(result, is_exhausted)
 
         # The limiter ends a run early if it exceeds a limit, or if it has already failed.
-        is_cut_off = limiter.has_stopped_failed_run and result.ended == "interrupted"
+        is_cut_off = limiter.has_stopped_failed_run and result.outcome == "interrupted"
         run.violations += _list_property_violations(result, is_cut_off)
         if limiter.violation is not None:
             run.violations.append(limiter.violation)

@@ -11,7 +11,7 @@ import zlib
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.base.time_units import seconds
+from emulators.base.time_units import Limits, seconds
 from emulators.bootstrap.file_locations import command
 from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun
@@ -89,7 +89,8 @@ def _drop_unreached_limits(run: GradedRun) -> RunConfig:
     They are dropped if the run has stayed within both the case's limits and the lecture's default
     ones.
     """
-    if run.ended.startswith("limit") or not _is_within_limits(run, run.config):
+    has_reached_limit = run.stopped_by in Limits._fields and run.ended != "failed"
+    if has_reached_limit or not _is_within_limits(run, run.config):
         return run.config
     with_defaults = replace(run.config, max_rounds=None, max_time=None, max_messages=None)
     return with_defaults if _is_within_limits(run, with_defaults) else run.config

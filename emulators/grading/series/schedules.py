@@ -20,7 +20,6 @@ from emulators.course.templates.unchanged import has_unfinished_parts
 from emulators.Device import Device
 from emulators.explore.answer import BOUNDED, HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
-from emulators.explore.device.process_automaton import DRAWS_IN_VAIN, TOO_MANY_DRAWS
 from emulators.explore.explorer import Explorer
 from emulators.explore.goals import search_for_goal
 from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
@@ -126,9 +125,7 @@ class Schedules:
         with _guard_search():
             options = self._build_options(checks, ending)
             _, answer = run_search(options)
-        reasons = " ".join(answer.because)
-        is_stopped_by_draws = DRAWS_IN_VAIN in reasons or TOO_MANY_DRAWS in reasons
-        if ending is None and is_stopped_by_draws:
+        if ending is None and answer.is_stopped_by_draws:
             self._raise_for_todos(answer.todos)
             self._sample_schedules(options)
         else:

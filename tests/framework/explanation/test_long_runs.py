@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.base.errors import Unresponsive
 from emulators.explanation import queries
 from emulators.explanation.queries import ask, explain
 from emulators.explanation.tracing import planning, survey, tracer
@@ -174,7 +173,7 @@ def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypat
 def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
     turn = "if turn == 300:\n    self.x = 1"
     config = ping_pong(tmp_path, turn, "while self.x:\n    local += 1")
-    why = explain(config, Violation("no_failure", "", str(Unresponsive())))
+    why = explain(config, Violation("no_failure", "", "", failure_kind="endless_loop"))
     assert "x = 1, was 0" in line_with(why, "self.x = 1").values
     assert "is busy" in why.steps[-1].text
 

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.base.errors import Unresponsive
 from emulators.explanation.answer import Why
 from emulators.explanation.queries import ask, explain
 from emulators.explanation.tracing import tracer
@@ -217,7 +216,8 @@ def test_an_endless_loop_is_shown_without_waiting_for_it(tmp_path, monkeypatch):
             while tries >= 0:
                 tries += 1
     """
-    why = explain(config_of(tmp_path, text), Violation("no_failure", "", str(Unresponsive())))
+    endless_loop = Violation("no_failure", "", "", failure_kind="endless_loop")
+    why = explain(config_of(tmp_path, text), endless_loop)
     assert line_with(why, "while tries").values.endswith(">= 0 is True")
     assert "is busy" in why.steps[-1].text
 

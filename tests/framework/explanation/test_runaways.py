@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.base.errors import Failure, Unresponsive
+from emulators.base.errors import Failure
 from emulators.base.source_locations import SourceLocation, display_path
 from emulators.events.model import Event
 from emulators.explanation import queries
@@ -57,7 +57,7 @@ def explain_loop(folder, code, function, turns=10, in_constructor=False):
     lines = file.read_text(encoding="utf-8").splitlines()
     number = next(number for number, line in enumerate(lines, start=1) if code in line)
     location = SourceLocation(display_path(str(file)), number, function)
-    failure = Failure(0, "", str(Unresponsive()), location)
+    failure = Failure(0, "", "it loops", location, kind="endless_loop")
     event = Event("fail", 0, 0, failure)
     return explain(config, Violation("no_failure", "", failure.problem, (event,)))
 

@@ -136,7 +136,7 @@ def the_tables_come_to_rest(run):
     sends = [event for event, _ in run.messages(of="RipMessage")]
     receipts = [event for event in run.trace.of("receive") if event.envelope.is_a("RipMessage")]
     backlog = len(sends) - len(receipts)
-    has_hit_message_limit = "messages" in run.ended  # `ended` says in words why the run stopped.
+    has_hit_message_limit = run.stopped_by == "messages" and run.ended != "failed"
     if not has_hit_message_limit and backlog < FLOOD_BACKLOG * run.config.devices:
         return None
     if not sends:

@@ -187,8 +187,7 @@ def was_stopped_while_busy(run):
     A device has work if it has unread messages, or if it is a mapper that has sent nothing yet.
     Devices that were paused or have ended do not count.
     """
-    is_out_of_time = run.ended.startswith("limit") and not run.ended.endswith("messages")
-    if not is_out_of_time or run.failures:
+    if run.stopped_by not in ("rounds", "time") or run.failures:
         return False
     sends = list(run.trace.of("send"))
     unread_counts = Counter(event.envelope.destination for event in sends)
