@@ -24,7 +24,7 @@ import random
 import threading
 import time
 
-from emulators.api.students import Device, MessageStub, WorkerDevice
+from emulators.api.students import Device, MessageStub, WorkerDevice, todo
 
 
 class Idle(Device):
@@ -222,6 +222,27 @@ class OneAwaitsSender(Idle):
 class Misaddressed(Idle):
     def wait(self):
         self.medium.send(MessageStub(self.index, 7))
+
+
+class BlocksAfterTodo(Device):
+    def run(self):
+        if self.index == 0:
+            todo("send the greeting")
+        else:
+            self.wait()
+
+    def wait(self):
+        self.medium.wait_for_message()
+
+
+class PollsAfterTodo(BlocksAfterTodo):
+    wait = Idle.wait
+
+
+class FailsAfterTodo(BlocksAfterTodo):
+    def wait(self):
+        self.medium.wait_for_next_round()
+        raise ValueError("a mistake of its own")
 
 
 class Silent(Idle):
@@ -483,6 +504,17 @@ def test_a_search_of_an_unfinished_run_says_that_it_is_not_implemented(recording
     answer = command(*search.split(), "--replay", recording)
     assert answer.status == 3
     assert "not implemented yet" in last_line(answer).lower()
+
+
+@pytest.mark.parametrize("mode", ["sync", "async", "stepping"])
+@pytest.mark.parametrize(
+    ("algorithm", "status"), [("BlocksAfterTodo", 0), ("PollsAfterTodo", 0), ("FailsAfterTodo", 1)]
+)
+def test_todo_excuses_any_waiting_but_no_error(waiting, recording, algorithm, status, mode):
+    answer = command(*COMMANDS[mode].split(), *waiting, algorithm, "--record", recording)
+    assert answer.status == status
+    assert "Not implemented yet: send the greeting" in last_line(answer)
+    assert command("--replay", recording, *waiting[:2]).status == status
 
 
 @pytest.mark.slow
