@@ -69,7 +69,7 @@ class FrameworkFault(Exception):
     @property
     def is_in_observer(self) -> bool:
         """Whether the fault is in an observer from outside the framework."""
-        return self.failure.error is not None
+        return self.failure.error is not None  # Only `observer_failure` sets it.
 
 
 def calls_program(function: _Function) -> _Function:

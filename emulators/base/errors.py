@@ -175,6 +175,7 @@ class Failure:
     kind: FailureKind = "other"
     """`"deadlock"`, `"endless_loop"`, or `"other"` for anything else, such as an exception."""
     is_in_print_result: bool = False
+    """Whether it happened after the run, while a device printed its result."""
 
     @property
     def headline(self) -> str:

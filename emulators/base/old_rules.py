@@ -27,7 +27,8 @@ _KEYS_BY_RELEASE = {
     "1.2": (UNTIL_1_3, UNTIL_1_4),
     "1.3": (UNTIL_1_3, UNTIL_1_4),
     "1.4": (UNTIL_1_4,),
-    "": (UNTIL_1_4,),  # one of those above, which `runs.release_rules` tells apart
+    "": (UNTIL_1_4,),  # Those above wrote no `release`, so `runs.release_rules` tells them apart.
+    "1.5": (),
 }
 
 

@@ -20,7 +20,7 @@ CLOCKED_KINDS = frozenset(
     {"send", "receive", "undeliverable", "ask", "enter", "leave"}
     | {"cut", "log", "invoke", "respond", "refuse", "end", "fail"}
 )
-"""The kinds of events that advance the clock of a device."""
+"""The kinds of events that advance the clock of a device. Replays of early timeouts rely on it."""
 VectorClock = dict[int, int]
 """The number of steps of each device, by index. A missing device has taken none."""
 

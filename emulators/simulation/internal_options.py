@@ -28,7 +28,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 
 FORMER_KEYWORDS = (
     *("run_options", "console", "statistics", "within", "is_given", "adversary", "attack"),
-    *OLD_RULE_KEYS,
+    *("first_release", "second_release", "third_release", "fifth_release"),
 )
 
 
@@ -58,7 +58,7 @@ class InternalOptions:
         for name, value in keywords.items():
             if name not in FORMER_KEYWORDS:
                 raise TypeError(f"the emulator got an unexpected keyword argument {name!r}")
-            if name not in OLD_RULE_KEYS:
+            if name not in OLD_RULE_KEYS and value is not None:
                 changes[name] = value
         old_rules = self.old_rules.with_keys(name for name in OLD_RULE_KEYS if keywords.get(name))
         return replace(self, old_rules=old_rules, **changes)

@@ -85,7 +85,8 @@ class Simulation(EmulatorStub):
 
     - `scheduler` brings its own source of choices, which then decides the run instead of `seed`.
     - `carrier` is the implementation of coroutines.
-    - `internal` has what only the framework's own commands pass.
+    - `internal` has what only the framework's own commands pass. Older scripts pass its fields as
+      `former_keywords`.
     """
 
     scheduler: Scheduler

@@ -25,7 +25,7 @@ NOBODY = -1
 NO_ROW = -1
 """Takes the place of a row where there is no event."""
 ERROR = "error"
-"""The title of a failure that is an exception."""
+"""The title of a failure that is an exception. Stories store it, so it never changes."""
 
 
 class Part(Struct, frozen=True):

@@ -1,12 +1,13 @@
 """The header of a recording selects the rules of the release that made it."""
 
 import json
+import re
 from functools import cached_property
 
 import pytest
 
 from emulators.api.scripts import RunConfig
-from emulators.base.old_rules import NO_OLD_RULES, OLD_RULE_KEYS, OldRules
+from emulators.base.old_rules import _KEYS_BY_RELEASE, NO_OLD_RULES, OLD_RULE_KEYS, OldRules
 from emulators.bootstrap.version import __version__
 from emulators.events.header_schema import SCHEMA_KEYS
 from emulators.runs.prepared_run import prepared
@@ -36,6 +37,11 @@ def in_force(rules):
 @pytest.mark.parametrize("release", [__version__, "99"])
 def test_old_rules_do_not_apply_to_this_release_or_a_later_one(release):
     assert in_force(OldRules.of_recording(release, {})) == set()
+
+
+def test_old_rules_have_a_row_for_every_release():
+    versions = re.findall(r'= "(.+?)"', (ROOT / "tests/contract/versions.toml").read_text("utf-8"))
+    assert {*versions, __version__, ""} == set(_KEYS_BY_RELEASE)
 
 
 def test_old_rules_shrink_from_release_to_release():

@@ -21,7 +21,7 @@ def run(**options):
 
 @pytest.mark.parametrize("keyword", FORMER_KEYWORDS)
 def test_every_former_keyword_is_accepted(keyword):
-    assert run(**{keyword: getattr(InternalOptions(), keyword, False)}).all_terminated
+    assert run(**{keyword: None}).all_terminated
 
 
 def test_a_former_keyword_acts_like_its_field():
