@@ -19,13 +19,7 @@ from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.device_results import capture_results, mark_byzantine_lines
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import (
-    RunVerdict,
-    awaits_unfinished_part,
-    is_deadlock,
-    judgements_of,
-    verdict_of,
-)
+from emulators.runs.verdict import RunVerdict, is_deadlock, judgements_of, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.hints.uncalled_methods import find_stored_methods
 
@@ -300,8 +294,7 @@ def compute_exit_status(run: Result) -> int:
     """
     if run.outcome == "interrupted":
         return EXIT_INTERRUPTED
-    has_failed = (run.failures or is_deadlock(run)) and not awaits_unfinished_part(run)
-    if has_failed or run.departure:
+    if run.counted_failures or run.departure or (is_deadlock(run) and not run.excuses_deadlock):
         return EXIT_FAILURE
     if run.has_stored_violation and run.properties[0].violation:  # the stored one comes first
         return EXIT_FAILURE

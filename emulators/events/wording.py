@@ -17,7 +17,10 @@ class Wording(NamedTuple):
     """The short and the long form of one kind of event."""
 
     label: str
-    """A word or two, for a mark on a timeline, an entry in a menu, or a line of a log."""
+    """A word or two, for a mark on a timeline, an entry in a menu, or a line of a log.
+
+    A timeline puts it before "device 1", unless there is a `note`, which it puts after that.
+    """
     sentence: str
     """The long form, without a capital letter or a full stop. It may have these placeholders:
 

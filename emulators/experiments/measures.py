@@ -79,7 +79,7 @@ BUILTIN_MEASURES = {
         "a request for the critical section, or an operation, that is answered",
     ),
     "score": BuiltinMeasure(lambda run: run.score(), "score", "a lecture that keeps a score"),
-    FAILURE_RATE: BuiltinMeasure(lambda run: run.result.outcome == "failed", "runs that fail"),
+    FAILURE_RATE: BuiltinMeasure(lambda run: bool(run.result.counted_failures), "runs that fail"),
 }
 _NEVER_SHADOWED = ("messages", "bytes", ROUNDS, "entries")
 """Any other measure is shadowed by a public device attribute of its name. Scripts rely on that."""

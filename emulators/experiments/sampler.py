@@ -101,7 +101,7 @@ def _build_sample(result: Result, reader: MeasureReader, property_count: int) ->
         limit=emulator.stopped_by if result.outcome == "limit" else "",
         has_load=emulator.critical_section.has_drawn_work,
     )
-    has_failed = result.outcome == "failed"
+    has_failed = bool(result.counted_failures)
     if has_failed or property_count > 0:
         verdict = verdict_of(result)
         if has_failed:

@@ -105,6 +105,22 @@ class Result:
         return self.emulator.todos
 
     @property
+    def excuses_deadlock(self) -> bool:
+        """Whether a deadlock would not count, as the devices may wait for what is not written yet.
+
+        The simulator still reports it if they block rather than poll: recordings contain that
+        failure, and a test case about another part of the exercise must see it. A violation that a
+        search has stored does count, because its replay is meant to reproduce it.
+        """
+        has_error = any(failure.kind != "deadlock" for failure in self.failures)
+        return bool(self.todos) and not has_error and not self.has_stored_violation
+
+    @property
+    def counted_failures(self) -> list[Failure]:
+        """The `failures` that make the run a failed one."""
+        return [] if self.excuses_deadlock else self.failures
+
+    @property
     def statistics(self) -> Statistics:
         """Totals of the run, such as the number of messages."""
         return self.emulator.statistics

@@ -217,7 +217,7 @@ def _unfinished_verdict(
     result: Result, judgements: Sequence[PropertyVerdict], todos: Sequence[str]
 ) -> RunVerdict:
     headline = format_not_implemented(*todos)
-    if not result.failures or awaits_unfinished_part(result):
+    if not result.counted_failures:
         return RunVerdict(OPEN, headline, [], judgements)
     failure = _describe_failure(result)
     failure_note = failure[:1].lower() + failure[1:]
@@ -473,7 +473,7 @@ class _JudgementAdjuster:
         if judgement.tone != GOOD and self._result.config.waives(judgement.name):
             return _mark_not_judged(judgement, CLIENTS_OFF_REASON)
 
-        if judgement.name == "deadlock" and awaits_unfinished_part(self._result):
+        if judgement.name == "deadlock" and self._result.excuses_deadlock:
             return _mark_not_judged(judgement, PROGRAM_NOT_IMPLEMENTED)
 
         # The run may have ended in a deadlock that the property itself has not noticed.
@@ -600,19 +600,6 @@ def is_deadlock(result: Result) -> bool:
     if any(not violation.at_end for violation in result.violations):
         return False
     return emulator.deadlock_detector.has_stuck_requests(further_ticks=QUIET_PERIOD)
-
-
-def awaits_unfinished_part(result: Result) -> bool:
-    """Return whether a run has reached a `todo`, and has no failure other than a deadlock.
-
-    Such a deadlock does not count, since the devices may wait for what is not written yet. The
-    simulator still reports it if they block rather than poll: recordings contain that failure, and
-    a test case about another part of the exercise must see it. A violation that a search has stored
-    does count, because its replay is meant to reproduce it.
-    """
-    if not result.todos or result.has_stored_violation:
-        return False
-    return all(failure.kind == "deadlock" for failure in result.failures)
 
 
 def _is_prefix(config: RunConfig) -> bool:

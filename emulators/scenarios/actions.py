@@ -164,12 +164,10 @@ class Action:
     @property
     def fault_name(self) -> str:
         """The fault that an algorithm must tolerate to survive this action, or an empty string."""
-        if self.kind == "pause":  # to the others, a paused device's messages are just late
-            return "delay"
         if self.kind == "crash" and self.seconds is not None:
             return "restart"
-        if self.kind in FAULT_BY_ACTION:
-            return FAULT_BY_ACTION[self.kind].name
+        if fault := FAULT_BY_ACTION.get(self.kind):
+            return fault.counts_as or fault.name
         return ""
 
 

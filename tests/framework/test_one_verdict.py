@@ -518,6 +518,12 @@ def test_todo_excuses_any_waiting_but_no_error(waiting, recording, algorithm, st
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(("algorithm", "status"), [("BlocksAfterTodo", 0), ("FailsAfterTodo", 1)])
+def test_todo_excuses_waiting_in_a_sweep(waiting, algorithm, status):
+    assert command("sweep", *waiting, algorithm, "--seeds", 2, "--jobs", 1).status == status
+
+
+@pytest.mark.slow
 def test_a_todo_that_only_random_runs_reach_is_no_counterexample():
     words = "explore --lecture 11 --algorithm ChordNetwork --set number_of_puts=2 --devices 6"
     answer = command(*words.split(), "--seed", 3, "--states", 30)

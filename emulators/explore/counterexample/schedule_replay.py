@@ -52,9 +52,7 @@ DEFAULT_MAX_ROUNDS = 200
 
 _KINDS_WITHOUT_LINE = ("round", "end", "fail")
 """The kinds of events that have no line of their own in a report."""
-_KINDS_WITHOUT_SOURCE_LINE = frozenset(
-    {"switch", "end", "crash", "restart", "fail", "lose", "duplicate", "corrupt"}
-)
+_KINDS_WITHOUT_SOURCE_LINE = {*FAULT_BY_EVENT, "end", "fail"}
 """The kinds of events that are not caused by a line of the student's code."""
 
 

@@ -26,7 +26,7 @@ _MAX_BLOCK_SIZE = 2048
 
 
 class DeviceStep(NamedTuple):
-    """The next step that a device takes itself, for which a run and a story look alike.
+    """The next step that a device takes itself. A run and a story both search with this.
 
     Unlike the filter for a device, this leaves out the other end of each of its messages.
     """

@@ -15,7 +15,7 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, check_path
 from emulators.visualization.annotation_search import NO_FURTHER_KEY_MOMENT
-from emulators.visualization.description import NO_ROW, Step
+from emulators.visualization.description import NO_ROW, Step, is_step_row
 from emulators.visualization.history import EventIndex
 from emulators.visualization.landmarks import find_landmarks
 from emulators.visualization.sentences import collect_device_names
@@ -199,7 +199,7 @@ class StoryPlayer(QObject):
         """Go to the next message that the device with this index sends or receives."""
         awaited = DeviceStep(index)
         rows = self._story.rows
-        steps = (row.step for row in rows if row.begins_step and awaited.begins_with(row))
+        steps = (row.step for row in rows if is_step_row(row) and awaited.begins_with(row))
         stop = next((step for step in steps if self._position.step < step <= self._last_step), None)
         if stop is not None:
             self._move_toward(stop, forwards=True)

@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from emulators.base.errors import UsageError
-from emulators.events.model import Trace
+from emulators.events.model import Event, Trace
 from emulators.events.text_output import ConsolePrinter
 from emulators.explore.fault_model import FaultModel, Faults, fault_model_of
 from emulators.runs.config import RunConfig
@@ -17,18 +17,28 @@ from emulators.runs.run import prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT, FAULT_KINDS
 from emulators.scenarios.network import FAULT_BY_TABLE, Network
-from tests.framework.command_line import ROOT
+from tests.framework.command_line import ROOT, command
+from tests.framework.recordings import record
 
-CHAOS = Network.load("chaos")
+EXAMPLES = {
+    "corrupt": [{"probability": 0.5}],
+    "partition": [{"groups": "halves", "start": 0, "heal": "34r"}],
+    "crash": [{"device": 1, "at": 0, "recovery": "34r"}],
+    "pause": [{"device": 1, "from": 0, "to": "34r"}],
+    "byzantine": [{"device": 1, "behaviour": "equivocate"}],
+}
+"""A table of each kind. An outage lasts from the start until after the first messages are due."""
+ALL_FAULTS = Network.parse(EXAMPLES)
+SOLUTIONS = ROOT / "tests/solutions"
 OUTAGE_TABLES = [table for table, kind in FAULT_BY_TABLE.items() if not kind.affects_message]
 
 
-def part_of_chaos(table):
-    return Network(**{table: getattr(CHAOS, table)})
+def example_of(table):
+    return Network(**{table: getattr(ALL_FAULTS, table)})
 
 
 def run_in_rounds(network):
-    """Return the result and the kinds of events of a run that outlasts the faults of `CHAOS`."""
+    """Return the result and the kinds of events of a run that outlasts the `EXAMPLES`."""
     trace = Trace()
     slow_network = replace(network, latency=Network.parse({"latency": "30r"}).latency)
     config = RunConfig(0, "PingPong", "sync", 4, 1, network=slow_network)
@@ -49,12 +59,17 @@ def test_fault_event_is_printed(event):
     assert hasattr(ConsolePrinter(), f"on_{event}")
 
 
+@pytest.mark.parametrize("event", FAULT_BY_EVENT)
+def test_fault_event_is_documented(event):
+    assert f"`{event}`" in Event.__doc__, "add it to the docstring of Event in events/model.py"
+
+
 @pytest.mark.parametrize("table", FAULT_BY_TABLE)
-def test_fault_table_is_in_chaos(table):
-    assert getattr(CHAOS, table), "add it to emulators/network/scenarios/chaos.toml"
+def test_fault_table_has_an_example(table):
+    assert getattr(ALL_FAULTS, table), "add one to EXAMPLES"
 
 
-@pytest.mark.parametrize("key", CHAOS.plain())
+@pytest.mark.parametrize("key", {**Network.load("chaos").plain(), **EXAMPLES})
 def test_scenario_key_is_documented(key):
     page = (ROOT / "docs/reference/scenarios.md").read_text("utf-8")
     assert re.search(rf"^(\[\[{key}\]\]|{key} =)", page, re.MULTILINE)
@@ -62,25 +77,36 @@ def test_scenario_key_is_documented(key):
 
 @pytest.mark.parametrize("table", OUTAGE_TABLES)
 def test_fault_table_causes_its_events(table):
-    _, events = run_in_rounds(part_of_chaos(table))
+    _, events = run_in_rounds(example_of(table))
     assert set(FAULT_BY_TABLE[table].events) <= events, "inject it in simulation/faults/"
 
 
 @pytest.mark.parametrize("table", OUTAGE_TABLES)
 def test_fault_table_is_named_in_the_verdict(table):
-    network = part_of_chaos(table)
+    network = example_of(table)
     result, _ = run_in_rounds(network)
-    config = replace(result.config, network=network)  # without the latency, which is a delay too
+    # Bully survives none of these. The latency is left out, since it is a delay too.
+    config = replace(result.config, lecture=4, algorithm="Bully", network=network)
     kind = FAULT_BY_TABLE[table]
     note = describe_untolerated_faults(config, result.statistics, liars=())
-    assert FAULT_KINDS[kind.implied_by or kind.name].label in note
+    assert FAULT_KINDS[kind.counts_as or kind.name].label in note
 
 
 @pytest.mark.parametrize("table", FAULT_BY_TABLE)
 def test_fault_table_is_not_ignored_by_a_search(table):
-    model = fault_model_of(part_of_chaos(table), Faults(), devices=4, seed=1)
-    is_delay = FAULT_BY_TABLE[table].implied_by == "delay"  # A search tries all delays anyway.
+    model = fault_model_of(example_of(table), Faults(), devices=4, seed=1)
+    is_delay = FAULT_BY_TABLE[table].counts_as == "delay"  # A search tries all delays anyway.
     assert is_delay or model != FaultModel(Faults()), "model it or describe it in fault_model.py"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("table", OUTAGE_TABLES)
+def test_fault_table_allows_a_search_from_within_its_outage(table, tmp_path):
+    config = RunConfig(1, "Gossip", "sync", 3, 1, SOLUTIONS, network=example_of(table))
+    recording = tmp_path / "run.jsonl"
+    record(config, recording)
+    answer = command("explore", "--replay", recording, "--exercises", SOLUTIONS, "--step", 1)
+    assert answer.status in (0, 1), "see `blocks` and `end_timed_faults` in fault_injector.py"
 
 
 @pytest.mark.parametrize(

@@ -13,6 +13,17 @@ from emulators.window.model.run_thread import RunThread
 from emulators.window.model.session import NO_SELECTION, Session
 from tests.framework.window.window_helpers import LOOP, TALK, Heard, config, sending, settled, wait
 
+ONE_WAITS = """
+from emulators.api.students import Device, todo
+
+class Talker(Device):
+    def run(self):
+        if self.index == 0:
+            STATEMENT
+        else:
+            self.medium.wait_for_message()
+"""
+
 
 @pytest.fixture
 def session(begin):
@@ -127,6 +138,14 @@ def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new, 
         shown += [device.text, *(line.text for line in device.state)]
     assert len([text for text in shown if expected_text in text]) == 3
     assert session.snapshot.failures == ()
+
+
+@pytest.mark.parametrize(("statement", "failures"), [("todo('greet')", 0), ("pass", 1)])
+def test_a_deadlock_is_no_failure_after_a_todo(begin, statement, failures):
+    session = begin(ONE_WAITS.replace("STATEMENT", statement), devices=2)
+    session.request("go_to", 99)
+    settled(session)
+    assert len(session.snapshot.failures) == failures
 
 
 @pytest.mark.usefixtures("impatient")
