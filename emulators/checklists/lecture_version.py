@@ -13,6 +13,7 @@ from functools import lru_cache
 from pathlib import Path
 
 from emulators.base.clutter import find_paths, is_clutter
+from emulators.base.traversal import find_reachable
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import (
     COURSE_SETTINGS_FILE,
@@ -102,14 +103,7 @@ def _is_content_file(path: Path) -> bool:
 
 def _collect_with_imports(entry_files: Iterable[Path], course_roots: tuple[str, ...]) -> set[Path]:
     """Return the entry files and all course files that they import, directly or indirectly."""
-    files: set[Path] = set()
-    pending = list(entry_files)
-    while pending:
-        file = pending.pop()
-        if file not in files:
-            files.add(file)
-            pending.extend(_find_imports(file, course_roots))
-    return files
+    return set(find_reachable(entry_files, lambda file: _find_imports(file, course_roots)))
 
 
 def _find_imports(file: Path, course_roots: tuple[str, ...]) -> tuple[Path, ...]:

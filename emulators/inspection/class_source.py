@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import ast
-from collections import deque
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+from emulators.base.traversal import find_reachable
 from emulators.inspection.slicing import Slice
 from emulators.inspection.source import (
     cached_syntax_tree,
@@ -238,12 +238,5 @@ def name_with_bases(file: Path, name: str) -> str:
         classes = classes_in(file)
     except (OSError, SyntaxError):
         return name
-    names = [name]
-    pending = deque([name])
-    while pending:
-        current = pending.popleft()
-        if current in classes:
-            new_bases = [base for base in _base_names(classes[current]) if base not in names]
-            names.extend(new_bases)
-            pending.extend(new_bases)
+    names = find_reachable([name], lambda cls: _base_names(classes[cls]) if cls in classes else ())
     return " ".join(names)

@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import ast
 import sys
-from collections import deque
 from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
 from typing import NamedTuple
 
+from emulators.base.traversal import find_reachable
 from emulators.inspection.class_source import FunctionNode
 from emulators.inspection.fingerprints import exact_fingerprint, only_prints_or_logs
 from emulators.inspection.source import cached_syntax_tree
@@ -80,18 +80,12 @@ class FileParts:
 
     def bases(self, name: str) -> list[str]:
         """Return the names of the classes that a class extends, directly or within this file."""
-        names = [name]
-        pending = deque([name])
-        while pending:
-            current = pending.popleft()
-            if current not in self.classes:
-                continue
-            for base in self.classes[current].bases:
-                base_name = self._resolve(base)
-                if base_name not in names:
-                    names.append(base_name)
-                    pending.append(base_name)
-        return names[1:]  # without the class itself
+
+        def direct_bases(subclass: str) -> list[str]:
+            bases = self.classes[subclass].bases if subclass in self.classes else []
+            return [self._resolve(base) for base in bases]
+
+        return find_reachable([name], direct_bases)[1:]  # without the class itself
 
     @cached_property
     def print_only_functions(self) -> frozenset[str]:

@@ -16,6 +16,7 @@ import sys
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
+from emulators.base.traversal import find_reachable
 from emulators.inspection.name_usage import (
     DefinitionNode,
     FunctionOrLambda,
@@ -264,14 +265,7 @@ def _follow_links(
 
     A name in `stop_at` is included if it is reached, but its own links are not followed.
     """
-    reached_names = set(names)
-    pending = list(names)
-    while pending:
-        name = pending.pop()
-        if name in links and name not in stop_at:
-            pending += links[name] - reached_names
-            reached_names |= links[name]
-    return reached_names
+    return set(find_reachable(names, lambda name: () if name in stop_at else links.get(name, ())))
 
 
 # -- reading syntax
