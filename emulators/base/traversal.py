@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import operator
 from collections import deque
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from typing import TypeVar
 
 _Node = TypeVar("_Node", bound=Hashable)
@@ -22,3 +23,15 @@ def find_reachable(
             reached[node] = None
             pending.extend(successors(node))
     return list(reached)
+
+
+def common_prefix_length(
+    first: Sequence[_Item],
+    second: Sequence[_Item],
+    differ: Callable[[_Item, _Item], object] = operator.ne,
+) -> int:
+    """Return the number of items with which two sequences begin before they `differ`."""
+    for index, (left, right) in enumerate(zip(first, second, strict=False)):
+        if differ(left, right):
+            return index
+    return min(len(first), len(second))

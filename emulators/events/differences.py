@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
+from emulators.base.traversal import common_prefix_length
 from emulators.events.labels import display_name
 from emulators.events.outlines import Collection, Record, outline
 from emulators.events.scalar_text import DEFAULT_LENGTH
@@ -63,13 +64,6 @@ def _format_both(first: Any, second: Any, max_length: int, exact: bool) -> tuple
     )
 
 
-def _common_prefix_length(first: str, second: str) -> int:
-    for index, (left, right) in enumerate(zip(first, second, strict=False)):
-        if left != right:
-            return index
-    return min(len(first), len(second))
-
-
 def _walk_parts(parts: _Parts, depth: int) -> Iterator[_Parts]:
     """Walk through two values in parallel, and yield their corresponding parts with the path.
 
@@ -93,7 +87,7 @@ def _matching_parts(first: Any, second: Any) -> Iterator[tuple[str, Any, Any]]:
     """
     if type(first) is not type(second):
         return
-    if type(first) is str and (start := _common_prefix_length(first, second)):
+    if type(first) is str and (start := common_prefix_length(first, second)):
         yield f"[{start}:]", first[start:], second[start:]
     elif type(first) is Record:
         second_fields = dict(second.fields)

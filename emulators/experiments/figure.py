@@ -26,6 +26,7 @@ from matplotlib.transforms import ScaledTranslation
 
 from emulators.base.outcomes import NOT_IMPLEMENTED, describe_holds
 from emulators.base.phrases import replace_unprintable
+from emulators.base.traversal import common_prefix_length
 from emulators.course.laws import CostLaw
 from emulators.experiments.findings import GrowthFinding
 from emulators.experiments.measures import (
@@ -476,7 +477,7 @@ def _shorten(name: str, all_names: Sequence[str], width: int) -> str:
     """
     if len(name) <= width:
         return name
-    prefix_lengths = [_common_prefix_length(name, other) for other in all_names if other != name]
+    prefix_lengths = [common_prefix_length(name, other) for other in all_names if other != name]
     first_difference = max(prefix_lengths, default=0)
     latest_start = len(name) - width + len("…")
     start = min(first_difference - width // 2, latest_start)
@@ -484,10 +485,3 @@ def _shorten(name: str, all_names: Sequence[str], width: int) -> str:
     if len(label) > width:
         label = label[: width - len("…")] + "…"
     return label
-
-
-def _common_prefix_length(first: str, second: str) -> int:
-    for index, (left, right) in enumerate(zip(first, second, strict=False)):
-        if left != right:
-            return index
-    return min(len(first), len(second))

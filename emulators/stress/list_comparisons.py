@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from itertools import count
 from typing import Any, NamedTuple
 
+from emulators.base.traversal import common_prefix_length
 from emulators.inspection.attributes import variables_of
 from emulators.stress.device_changes import safe_equals
 
@@ -78,7 +79,7 @@ class ListHistory:
             previous = self._last_contents.get(key, [])
             if safe_equals(previous, items):
                 continue
-            for index in range(_common_prefix_length(previous, items), len(items)):
+            for index in range(common_prefix_length(previous, items, _differ), len(items)):
                 self._stamp_item(name, index, items[index])
             self._last_contents[key] = items.copy()
             self._max_lengths[key] = max(self._max_lengths[key], len(items))
@@ -125,7 +126,7 @@ class ListHistory:
         newer_count = 0
         outdated_count = 0
         for other in others:
-            if _common_prefix_length(items, other) == min(len(items), len(other)):
+            if common_prefix_length(items, other, _differ) == min(len(items), len(other)):
                 continue  # one is a prefix of the other, which is no conflict
             other_timestamp = self._stamp_item(name, len(other) - 1, other[-1])
             timestamp = self._stamp_item(name, len(items) - 1, items[-1])
@@ -143,13 +144,6 @@ class ListHistory:
         )
 
 
-def _common_prefix_length(first: list[Any], second: list[Any]) -> int:
-    for index, (item, other) in enumerate(zip(first, second, strict=False)):
-        if item is not other and not safe_equals(item, other):
-            return index
-    return min(len(first), len(second))
-
-
 def _lists_of(device: Any) -> dict[str, list[Any]]:
     """Return a device's list attributes by name.
 
@@ -159,3 +153,7 @@ def _lists_of(device: Any) -> dict[str, list[Any]]:
     stable = getattr(device, "stable", None)
     names = stable if stable and isinstance(stable, (list, tuple)) else attributes
     return {name: attributes[name] for name in names if type(attributes.get(name)) is list}
+
+
+def _differ(item: object, other: object) -> bool:
+    return item is not other and not safe_equals(item, other)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import textwrap
 from collections.abc import Callable
 from functools import partial
@@ -126,14 +127,7 @@ def complete_command(terminal: TerminalStepper, line: str) -> str:
     else:
         candidates = []
     matches = [candidate for candidate in candidates if candidate.startswith(prefix)]
-    return _find_common_prefix(matches).removeprefix(prefix)
-
-
-def _find_common_prefix(texts: list[str]) -> str:
-    prefix = min(texts, key=len, default="")
-    while not all(text.startswith(prefix) for text in texts):
-        prefix = prefix[:-1]
-    return prefix
+    return os.path.commonprefix(matches).removeprefix(prefix)
 
 
 def _list_names_of_device(terminal: TerminalStepper, question: str) -> list[str]:

@@ -7,6 +7,7 @@ from difflib import SequenceMatcher
 from itertools import islice, zip_longest
 from typing import Any, NamedTuple
 
+from emulators.base.traversal import common_prefix_length
 from emulators.events.scalar_text import cut_text
 from emulators.events.value_text import format_value
 from emulators.inspection.attributes import IMMUTABLE_TYPES
@@ -97,7 +98,9 @@ def _compare_resized_list(before: StateNode, now: StateNode) -> Iterator[PartCha
     first_index = max(old_unread, new_unread)
     old_entries = _list_entries(before, skipped=first_index - old_unread)
     new_entries = _list_entries(now, skipped=first_index - new_unread)
-    common_count = _count_common_prefix(old_entries, new_entries)
+    common_count = common_prefix_length(
+        old_entries, new_entries, lambda old, new: _is_different(old.node, new.node)
+    )
     del old_entries[:common_count]
     del new_entries[:common_count]
 
@@ -116,15 +119,6 @@ def _compare_resized_list(before: StateNode, now: StateNode) -> Iterator[PartCha
 
 def _list_entries(node: StateNode, skipped: int) -> list[_ListEntry]:
     return [_ListEntry(key, part) for key, part in islice(node.parts.items(), skipped, None)]
-
-
-def _count_common_prefix(old_entries: list[_ListEntry], new_entries: list[_ListEntry]) -> int:
-    count = 0
-    for old, new in zip(old_entries, new_entries, strict=False):
-        if _is_different(old.node, new.node):
-            break
-        count += 1
-    return count
 
 
 def _is_different(before: StateNode, now: StateNode) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from difflib import SequenceMatcher
 from typing import NamedTuple
 
+from emulators.base.traversal import common_prefix_length
 from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import DeviceView, EventRow, Step
 from emulators.visualization.diagram.background import draw_strip
@@ -40,7 +41,7 @@ def align_events(left: Sequence[EventRow], right: Sequence[EventRow]) -> list[Ev
     left_keys = [_make_match_key(event) for event in left]
     right_keys = [_make_match_key(event) for event in right]
     # Branches usually begin with many equal events, which need no expensive search.
-    start = _count_common_prefix(left_keys, right_keys)
+    start = common_prefix_length(left_keys, right_keys)
     stop = start + _MAX_ALIGNED_EVENTS
     pairs: list[EventPair] = list(zip(left[:start], right[:start], strict=True))
 
@@ -68,13 +69,6 @@ def _list_unmatched(left: Sequence[EventRow], right: Sequence[EventRow]) -> list
     return pairs
 
 
-def _count_common_prefix(first: Sequence[object], second: Sequence[object]) -> int:
-    for index, (first_item, second_item) in enumerate(zip(first, second, strict=False)):
-        if first_item != second_item:
-            return index
-    return min(len(first), len(second))
-
-
 class _ComparedBranch(NamedTuple):
     title: str
     history: EventIndex
@@ -97,7 +91,7 @@ class BranchComparison:
             _ComparedBranch(upper_title, self._index_events(upper_rows)),
             _ComparedBranch(lower_title, self._index_events(lower_rows)),
         ]
-        self._first_different_row = _count_common_prefix(upper_rows, lower_rows)
+        self._first_different_row = common_prefix_length(upper_rows, lower_rows)
 
     def _index_events(self, events: Sequence[EventRow]) -> EventIndex:
         history = EventIndex(len(self._devices))
