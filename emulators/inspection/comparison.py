@@ -28,6 +28,7 @@ from types import (
 from typing import Any, NamedTuple
 
 from emulators.inspection.attributes import attributes_of
+from emulators.inspection.frames import walk_code
 
 Children = dict[str | int, Any]
 """The values that a value holds or reads, by name or, if they have none, by position."""
@@ -241,14 +242,6 @@ class Comparer:
 def number_children(values: Iterable[object]) -> Children:
     """Return a dictionary that maps the position of each value to the value."""
     return dict(enumerate(values))
-
-
-def walk_code(code: CodeType) -> Iterator[CodeType]:
-    """Yield a code object, and those of the functions and classes that are nested in it."""
-    yield code
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from walk_code(constant)
 
 
 def _list_keys_and_values(table: Mapping[Any, Any]) -> Children:

@@ -26,8 +26,8 @@ from emulators.inspection.comparison import (
     Comparer,
     ValuePair,
     number_children,
-    walk_code,
 )
+from emulators.inspection.frames import walk_code
 from emulators.inspection.referenced_classes import (
     IPYTHON_HISTORY,
     closure_variables,

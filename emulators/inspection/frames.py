@@ -1,10 +1,10 @@
-"""Reads a running function in the same way, whether or not the tracer has rewritten its code."""
+"""Reads running code and its frames in the same way, whether or not the tracer has rewritten it."""
 
 from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Hashable
+from collections.abc import Callable, Hashable, Iterator
 from functools import lru_cache
 from itertools import islice
 from types import CodeType, FrameType
@@ -50,3 +50,27 @@ def position_in_code(frame: FrameType) -> Hashable:
         instruction_index = frame.f_lasti // 2  # each instruction takes two bytes
         return next(islice(frame.f_code.co_positions(), instruction_index, None))
     return frame.f_lineno
+
+
+def walk_code(code: CodeType) -> Iterator[CodeType]:
+    """Yield a code object, and those of the functions and classes that are nested in it."""
+    yield code
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from walk_code(constant)
+
+
+def walk_stack(frame: FrameType | None) -> Iterator[FrameType]:
+    """Yield a frame and then its callers, the innermost first."""
+    while frame is not None:
+        yield frame
+        frame = frame.f_back
+
+
+def find_running_call(function: Callable[..., object]) -> FrameType | None:
+    """Return the innermost frame on the current stack that runs a function, or None."""
+    code = function.__code__
+    for frame in walk_stack(sys._getframe()):
+        if frame.f_code is code:
+            return frame
+    return None

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Callable, Iterable
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
 from emulators.Device import Device
 from emulators.EmulatorStub import active_emulator
+from emulators.inspection.frames import walk_code
 
 if TYPE_CHECKING:
     from emulators.properties.property import Property
@@ -74,13 +75,8 @@ def _is_application_interface(cls: type, name: str) -> bool:
 def _methods_use_name(cls: type, name: str) -> bool:
     """Return whether any method of a class, or a function nested in one, refers to a name."""
     members = [member for base in cls.__mro__ for member in vars(base).values()]
-    pending = [member.__code__ for member in members if isinstance(member, FunctionType)]
-    while pending:
-        code = pending.pop()
-        if name in code.co_names:
-            return True
-        pending.extend(constant for constant in code.co_consts if isinstance(constant, CodeType))
-    return False
+    methods = [member.__code__ for member in members if isinstance(member, FunctionType)]
+    return any(name in code.co_names for method in methods for code in walk_code(method))
 
 
 def _wrap_member(name: str, member: Any, active_calls: _ActiveCalls) -> Any:

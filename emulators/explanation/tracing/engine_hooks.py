@@ -5,12 +5,11 @@ Only a traced run is patched, so the engine has no hooks for this and other runs
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable
-from types import FrameType
 from typing import Any
 
 from emulators.events.envelopes import RawEnvelope
+from emulators.inspection.frames import find_running_call
 from emulators.kernel.scheduler import Task
 from emulators.Medium import Timer
 from emulators.simulation.port import Port
@@ -18,8 +17,6 @@ from emulators.simulation.simulation import Simulation
 
 DeliveryListener = Callable[[RawEnvelope, object], None]
 """Called with an envelope, and with the message object that the program gets for it."""
-
-_TIMER_CODE = Timer._ring.__code__
 
 
 def intercept_deliveries(run: Simulation, listener: DeliveryListener) -> None:
@@ -66,10 +63,5 @@ def intercept_starts(run: Simulation, listener: Callable[[object], None]) -> Non
 
 def find_firing_timer() -> Timer | None:
     """Return the timer whose callback is running, by searching the call stack."""
-    frame: FrameType | None = sys._getframe()
-    while frame is not None:
-        if frame.f_code is _TIMER_CODE:
-            timer: Timer = frame.f_locals["self"]
-            return timer
-        frame = frame.f_back
-    return None
+    frame = find_running_call(Timer._ring)
+    return None if frame is None else frame.f_locals["self"]

@@ -36,6 +36,7 @@ from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_lo
 from emulators.explore.transition import SearchInconclusive
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.code_analysis import NotComparable
+from emulators.inspection.frames import walk_code
 from emulators.inspection.generated_messages import complete_message_classes
 
 INITIAL_VALUES = 0
@@ -363,14 +364,7 @@ def _names_assigned_in(code: CodeType) -> frozenset[str]:
 
 def _code_objects_in(module: ModuleType) -> set[CodeType]:
     """Return the code of a module's functions and methods, and of the functions nested in them."""
-    code_objects: set[CodeType] = set()
-    pending = [function.__code__ for function in _functions_in(module)]
-    while pending:
-        code = pending.pop()
-        if code not in code_objects:
-            code_objects.add(code)
-            pending += [constant for constant in code.co_consts if isinstance(constant, CodeType)]
-    return code_objects
+    return {code for function in _functions_in(module) for code in walk_code(function.__code__)}
 
 
 def _functions_in(module: ModuleType) -> Iterator[FunctionType]:

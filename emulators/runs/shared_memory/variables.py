@@ -17,6 +17,7 @@ from types import CellType, CodeType, FunctionType, ModuleType
 from typing import Any
 
 from emulators.base.source_locations import is_per_run_file
+from emulators.inspection.frames import walk_code
 from emulators.stand_ins.loader import LateImport, Loader
 
 MISSING = object()
@@ -298,12 +299,9 @@ def _names_assigned_in_file(code: CodeType) -> set[str]:
 
 def _names_assigned_in(code: CodeType) -> set[str]:
     """Return the non-local names to which some code, or a function in it, assigns."""
-    names = {
+    return {
         instruction.argval
-        for instruction in dis.get_instructions(code)
+        for nested_code in walk_code(code)
+        for instruction in dis.get_instructions(nested_code)
         if instruction.opname in ("STORE_GLOBAL", "STORE_ATTR", "STORE_DEREF")
     }
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            names |= _names_assigned_in(constant)
-    return names

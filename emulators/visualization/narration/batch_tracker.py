@@ -13,6 +13,7 @@ from types import FrameType
 from emulators.course.layout import LectureLayout
 from emulators.events.model import RawEvent
 from emulators.explanation.tracing.executions import Cause, Execution
+from emulators.inspection.frames import find_running_call
 from emulators.Medium import Medium
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
@@ -26,7 +27,7 @@ from emulators.visualization.narration.receive_batch import (
 )
 from emulators.visualization.narration.rows import EventRowBuilder
 from emulators.visualization.narration.scene import Scene
-from emulators.visualization.narration.stack_frames import find_running_call, get_program_frames
+from emulators.visualization.narration.stack_frames import get_program_frames
 from emulators.visualization.narration.state_changes import find_changed_attributes
 from emulators.visualization.narration.step_tracer import StepTracer
 

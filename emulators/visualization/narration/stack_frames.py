@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable
 from functools import lru_cache
 from types import FrameType
 
 from emulators.base.source_locations import is_program_file
+from emulators.inspection.frames import walk_stack
 from emulators.kernel.scheduler import Scheduler
 
 _TASK_ENTRY_CODE = Scheduler._body.__code__
@@ -15,22 +16,6 @@ _TASK_ENTRY_CODE = Scheduler._body.__code__
 
 is_program_file_cached = lru_cache(maxsize=1024)(is_program_file)
 """`is_program_file` with a cache, because it is asked about every frame at every step."""
-
-
-def walk_stack(frame: FrameType | None) -> Iterator[FrameType]:
-    """Yield a frame and then its callers, the innermost first."""
-    while frame is not None:
-        yield frame
-        frame = frame.f_back
-
-
-def find_running_call(function: Callable[..., object]) -> FrameType | None:
-    """Return the innermost frame on the current stack that runs a function, or None."""
-    code = function.__code__
-    for frame in walk_stack(sys._getframe()):
-        if frame.f_code is code:
-            return frame
-    return None
 
 
 def select_program_frames(frames: Iterable[FrameType]) -> list[FrameType]:
