@@ -25,6 +25,7 @@ from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import IN_TRANSIT, EventIndex
+from emulators.visualization.named_colors import DEVICES_ON_LIGHT
 from emulators.visualization.packing import unpack_description
 from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.story import Story
@@ -68,16 +69,6 @@ _THEME_COLORS = {
     "lit": "#fff0b8",
     "": "none",
 }
-_DEVICE_COLORS = (
-    "#05498e",
-    "#894d08",
-    "#067658",
-    "#b3417f",
-    "#780c88",
-    "#0072d0",
-    "#707800",
-    "#701238",
-)
 _FONT = "'DejaVu Sans', Verdana, system-ui, sans-serif"
 _ELEMENT_TEMPLATES = {
     "box": 'rect x="{}" y="{}" width="{}" height="{}" rx="{}"',
@@ -254,7 +245,7 @@ def _resolve_color(name: str) -> str:
     if name in _THEME_COLORS:
         return _THEME_COLORS[name]
     device = int(name.removeprefix("device "))
-    return _DEVICE_COLORS[device % len(_DEVICE_COLORS)]
+    return DEVICES_ON_LIGHT[device % len(DEVICES_ON_LIGHT)]
 
 
 def _escape_xml(text: str) -> str:

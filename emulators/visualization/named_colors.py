@@ -1,10 +1,31 @@
-"""The colors that a device can choose in its ``appearance()``, and readable text on them."""
+"""The colors of devices, those that ``appearance()`` can choose, and readable text on them."""
 
 from __future__ import annotations
 
 import math
 import re
 
+# The devices' colors also differ in lightness, so that color-blind people can tell them apart.
+DEVICES_ON_LIGHT = (
+    "#05498e",
+    "#894d08",
+    "#067658",
+    "#b3417f",
+    "#780c88",
+    "#0072d0",
+    "#707800",
+    "#701238",
+)
+DEVICES_ON_DARK = (
+    "#3598cf",
+    "#dd8a19",
+    "#3cc79c",
+    "#f59bc8",
+    "#e060f0",
+    "#d6bc62",
+    "#6ee3f4",
+    "#d0f080",
+)
 _COLORS_BY_NAME = {
     "red": "#e5484d",
     "green": "#37a266",
@@ -47,12 +68,20 @@ def parse_color(name: str) -> str:
 
 def choose_text_color(color: str) -> str:
     """Return black or white, whichever has more contrast with a background of ``#rrggbb``."""
-    # These are the formulas of WCAG 2 for relative luminance and for the contrast ratio.
+    is_light = compute_contrast(color, "#000000") > compute_contrast(color, "#ffffff")
+    return "#111111" if is_light else "#ffffff"
+
+
+def compute_contrast(first_color: str, second_color: str) -> float:
+    """Return the contrast ratio of two colors, from 1 to 21, by the formula of WCAG 2."""
+    darker, lighter = sorted([_compute_luminance(first_color), _compute_luminance(second_color)])
+    return (lighter + 0.05) / (darker + 0.05)
+
+
+def _compute_luminance(color: str) -> float:
+    """Return the relative luminance of ``#rrggbb``, from 0 to 1, with the weights of WCAG 2."""
     red, green, blue = (_linearize(channel / 255) for channel in bytes.fromhex(color[1:7]))
-    luminance = 0.2126 * red + 0.7152 * green + 0.0722 * blue
-    contrast_with_black = (luminance + 0.05) / 0.05
-    contrast_with_white = 1.05 / (luminance + 0.05)
-    return "#111111" if contrast_with_black > contrast_with_white else "#ffffff"
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 
 
 def _linearize(channel: float) -> float:

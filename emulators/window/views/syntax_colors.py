@@ -11,8 +11,7 @@ from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple
 
-from PyQt6.QtGui import QColor
-
+from emulators.visualization.named_colors import compute_contrast
 from emulators.window.views.rich_text import format_breakable_characters
 from emulators.window.widgets.paint_tools import blend
 from emulators.window.widgets.theme import Theme
@@ -133,25 +132,3 @@ def _make_legible(color: str, theme: Theme) -> str:
         if min(contrasts) >= MIN_CONTRAST:
             return candidate
     return theme.text
-
-
-def compute_contrast(first_color: str, second_color: str) -> float:
-    """Return the contrast ratio of two colors, from 1 to 21, by the formula of WCAG 2."""
-    darker, lighter = sorted([_compute_luminance(first_color), _compute_luminance(second_color)])
-    return (lighter + 0.05) / (darker + 0.05)
-
-
-def _compute_luminance(color_name: str) -> float:
-    """Return the relative luminance of a color, from 0 to 1, with the weights of WCAG 2."""
-    color = QColor(color_name)
-    red = _linearize(color.redF())
-    green = _linearize(color.greenF())
-    blue = _linearize(color.blueF())
-    return 0.2126 * red + 0.7152 * green + 0.0722 * blue
-
-
-def _linearize(channel: float) -> float:
-    """Undo the gamma encoding of a color channel from 0 to 1, by the formula of sRGB."""
-    if channel <= 0.04045:
-        return channel / 12.92
-    return float(((channel + 0.055) / 1.055) ** 2.4)

@@ -13,6 +13,7 @@ from PyQt6.QtGui import QColor, QPalette
 from PyQt6.QtWidgets import QApplication, QToolTip
 
 from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.visualization.named_colors import DEVICES_ON_DARK, DEVICES_ON_LIGHT
 from emulators.window.widgets.paint_tools import blend
 
 PRODUCT_NAME = "Exercise Runner"
@@ -87,27 +88,6 @@ class Theme:
         return replace(self, font_scale=font_scale)
 
 
-# The devices' colors also differ in lightness, so that color-blind people can tell them apart.
-_DEVICES_ON_LIGHT = (
-    "#05498e",
-    "#894d08",
-    "#067658",
-    "#b3417f",
-    "#780c88",
-    "#0072d0",
-    "#707800",
-    "#701238",
-)
-_DEVICES_ON_DARK = (
-    "#3598cf",
-    "#dd8a19",
-    "#3cc79c",
-    "#f59bc8",
-    "#e060f0",
-    "#d6bc62",
-    "#6ee3f4",
-    "#d0f080",
-)
 _LIGHT = Theme(
     name="light",
     title="Light",
@@ -123,7 +103,7 @@ _LIGHT = Theme(
     bad="#bd2d19",
     lit="#fff0b8",
     on_color="#ffffff",
-    devices=_DEVICES_ON_LIGHT,
+    devices=DEVICES_ON_LIGHT,
 )
 _DARK = Theme(
     name="dark",
@@ -140,7 +120,7 @@ _DARK = Theme(
     bad="#ff8672",
     lit="#4a4320",
     on_color="#14171c",
-    devices=_DEVICES_ON_DARK,
+    devices=DEVICES_ON_DARK,
 )
 _HIGH_CONTRAST = Theme(
     name="high-contrast",
@@ -157,7 +137,7 @@ _HIGH_CONTRAST = Theme(
     bad="#ff9a8a",
     lit="#5c5200",
     on_color="#000000",
-    devices=_DEVICES_ON_DARK,
+    devices=DEVICES_ON_DARK,
 )
 _THEMES = {theme.name: theme for theme in (_LIGHT, _DARK, _HIGH_CONTRAST)}
 THEME_NAMES = tuple(_THEMES)

@@ -11,12 +11,12 @@ from PyQt6.QtWidgets import QLabel, QPlainTextEdit, QTextEdit, QWidget
 from emulators.export.saved_run import load_story
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import EXERCISES, RunConfig
+from emulators.visualization.named_colors import compute_contrast
 from emulators.window.views.code_view import CodeView
 from emulators.window.views.rich_text import make_monospace_font
 from emulators.window.views.syntax_colors import (
     MIN_CONTRAST,
     choose_token_colors,
-    compute_contrast,
     find_spans,
 )
 from emulators.window.widgets.theme import THEME_NAMES, get_theme
