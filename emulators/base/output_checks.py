@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 
 from emulators.base.files import names_open_stream
-from emulators.base.usage_error import UsageError
+from emulators.base.usage_error import UsageError, reporting_write_errors
 
 _START_BY_SUFFIX = {
     ".json": rb'\{(\}|\r?\n  ")',  # A recording is not indented, and a notebook by one space.
@@ -37,11 +37,9 @@ def check_output_file(path: Path, suffix: str) -> None:
         return
     if names_open_stream(path):
         return
-    try:
+    with reporting_write_errors(path):
         with path.open("rb") as file:
             start = file.read(_MAX_START_BYTES)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
     if start and not re.match(_START_BY_SUFFIX[suffix], start):
         raise UsageError(f"{path} exists and is not a {suffix} file: choose another name")
 

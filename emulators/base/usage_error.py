@@ -8,7 +8,8 @@ from __future__ import annotations
 import codecs
 import os
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from emulators.bootstrap.file_locations import IS_INSTALLED, command
@@ -46,15 +47,27 @@ def warn(text: str) -> None:
     print(f"Warning: {text}", file=sys.stderr)
 
 
-def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
-    """Write a text file atomically, creating its folders. Raises `UsageError` if that fails."""
-    from emulators.base.files import write_atomically
-
+@contextmanager
+def reporting_write_errors(path: Path) -> Iterator[None]:
+    """Turn an `OSError` in the block into a `UsageError` that says that `path` cannot be written."""
     try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(path, text.replace("\n", os.linesep).encode(encoding))
+        yield
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
+
+
+def write_bytes(path: Path, content: bytes) -> None:
+    """Write a file atomically, creating its folders. Raises `UsageError` if that fails."""
+    from emulators.base.files import write_atomically
+
+    with reporting_write_errors(path):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        write_atomically(path, content)
+
+
+def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
+    """Write a text file as `write_bytes` does, with the line ends of this system."""
+    write_bytes(path, text.replace("\n", os.linesep).encode(encoding))
 
 
 def decode_text(content: bytes) -> str:

@@ -14,8 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
-from emulators.base.files import write_atomically
-from emulators.base.usage_error import UsageError, warn, write_text
+from emulators.base.usage_error import UsageError, warn, write_bytes, write_text
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.required_packages import SetupError
 from emulators.experiments import data_files, report
@@ -150,11 +149,7 @@ class Experiment:
 
     def _save_figure(self, path: Path, file_format: str) -> None:
         content, missing_glyphs = self._render_figure(file_format)
-        try:
-            path.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(path, content)
-        except OSError as error:
-            raise UsageError(f"cannot write {path}: {error.strerror}") from None
+        write_bytes(path, content)
         if missing_glyphs:
             advice = "save the figure as .svg to keep them"
             warn(format_glyph_warning(path.name, missing_glyphs, advice))

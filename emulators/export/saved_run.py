@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import MAX_LINE_BYTES
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError, reporting_write_errors, warn
 from emulators.events.recording_reader import Recorded
 from emulators.export.repeated_run import create_recorder, replay_with_recorder, run_with_recorder
 from emulators.export.run_data import MAX_DETAILED_STEPS, describe_run_setup
@@ -54,13 +54,11 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
         save_recording(config, stepper, path)
         return
     compressed_story = _compress_story(build_branch_story(config, stepper))
-    try:
+    with reporting_write_errors(path):
         with temporary_folder() as folder:
             plain_recording = folder / "run.jsonl"
             _record_whole_branch(config, stepper, plain_recording)
             _copy_with_bookmarks(plain_recording, path, stepper, compressed_story)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
     stepper.bookmarks.mark_saved()
 
 

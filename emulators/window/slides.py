@@ -17,7 +17,7 @@ from PyQt6.QtGui import QImage, QPageSize, QPainter, QPdfWriter, qBlue, qGreen, 
 from PyQt6.QtWidgets import QHBoxLayout, QVBoxLayout, QWidget
 
 from emulators.base.files import write_atomically
-from emulators.base.usage_error import UsageError
+from emulators.base.usage_error import UsageError, reporting_write_errors
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.required_packages import SetupError
 from emulators.visualization.description import Step
@@ -60,10 +60,8 @@ def write_slides(story: Story, path: Path, theme: str = "light") -> str:
         is_gif = path.suffix.lower() == ".gif"
         content = _render_gif(slide) if is_gif else _render_pdf(slide, story)
         painted_text = "".join(capture_painted_text(slide) for _ in slide.show_each())
-    try:
+    with reporting_write_errors(path):
         write_atomically(path, content)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
     warnings = [format_font_warning(path.name, painted_text)]
     if not story.captions:

@@ -19,7 +19,7 @@ from typing import Literal
 import msgspec
 
 from emulators.base.phrases import listed, replace_unprintable
-from emulators.base.usage_error import UsageError, warn, write_text
+from emulators.base.usage_error import reporting_write_errors, warn, write_text
 from emulators.classroom.batch.isolated_process import GradingJob
 from emulators.classroom.downloads.contents import hash_contents
 from emulators.classroom.downloads.hand_in import HandIn
@@ -183,11 +183,9 @@ class GradeHistory:
             if Concern.CHANGED in grade.concerns
         ]
         if lines:
-            try:
+            with reporting_write_errors(self._log):
                 with self._log.open("a", encoding="utf-8") as log:
                     log.writelines(f"{replace_unprintable(line)}\n" for line in lines)
-            except OSError as error:
-                raise UsageError(f"cannot write {self._log}: {error.strerror}") from None
         self._previous.update(self._current)
         self.save()
 

@@ -8,10 +8,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import BinaryIO, Protocol
 
-from emulators.base.errors import UsageError
 from emulators.base.files import AtomicWriter
 from emulators.base.input_limits import MB
 from emulators.base.phrases import replace_unprintable
+from emulators.base.usage_error import reporting_write_errors
 
 MAX_SHEET_BYTES = 16 * MB
 MAX_CELLS = 5_000_000
@@ -88,10 +88,8 @@ def open_for_replacing(path: Path) -> Iterator[BinaryIO]:
 
     Raises `UsageError` if it cannot be written.
     """
-    try:
+    with reporting_write_errors(path):
         path.parent.mkdir(parents=True, exist_ok=True)
         with AtomicWriter(path) as writer:
             yield writer.file
             writer.commit()
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError, reporting_write_errors, warn
 from emulators.bootstrap.progress import Progress
 from emulators.cli.options.flags import add_program_options
 from emulators.cli.options.parsed_options import print_unless_quiet
@@ -44,10 +44,8 @@ def main(arguments: list[str]) -> int:
     check_path(options.to, *FORMATS, ".png", *SLIDE_FORMATS)
     if options.checks and options.to.suffix.lower() in TEXT_FORMATS:
         raise UsageError(f"--check is not for {options.to.suffix}, which shows no verdict")
-    try:
+    with reporting_write_errors(options.to):
         problems = _export_recording(options, options.to)
-    except OSError as error:
-        raise UsageError(f"cannot write {options.to}: {error.strerror}") from None
     print_unless_quiet(options, f"Written: {options.to}")
     for warning in problems.warnings:
         if warning:

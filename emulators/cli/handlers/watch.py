@@ -16,7 +16,7 @@ from pathlib import Path
 
 from emulators.base.files import write_atomically
 from emulators.base.outcomes import OPEN
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError, reporting_write_errors, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.status_line import hide_status_line
@@ -191,10 +191,8 @@ def _export_story(story: Story, target: Path, options: argparse.Namespace) -> No
 
 
 def _write_file(path: Path, content: bytes) -> None:
-    try:
+    with reporting_write_errors(path):
         write_atomically(path, content)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
 
 # -- recording

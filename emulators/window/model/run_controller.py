@@ -16,6 +16,7 @@ from msgspec import structs
 
 from emulators.base.device_names import Names, with_names
 from emulators.base.errors import UsageError
+from emulators.base.usage_error import reporting_write_errors
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, TEXT_FORMATS, check_path, write_export
 from emulators.export.repeated_run import run_again
 from emulators.export.run_data import story_to_data
@@ -399,8 +400,6 @@ def export_story(
 
 def export_run(data: dict[str, Any], path: Path) -> str:
     """Write the data of a run in the format that the path selects. Return a note for the user."""
-    try:
+    with reporting_write_errors(path):
         warning = write_export(data, path)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
     return f"Saved, but {warning}" if warning else f"Saved as {path}"
