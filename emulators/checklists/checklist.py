@@ -25,12 +25,9 @@ from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict as CaseVerdict
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
-from emulators.runs.program import load
-from emulators.stand_ins.output_capture import capture_output
+from emulators.runs.program import load_silently
 
 CaseCallback = Callable[[CaseUpdate], object]
 """A function that is called when a case starts, and again when it has a result."""
@@ -205,8 +202,7 @@ def _find_load_error(lecture: int, folder: Path) -> Verdict | None:
     """Load the student's program for a lecture. Return the error as a verdict, or else None."""
     config = RunConfig(lecture, algorithm="", exercises=folder)
     try:
-        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-            load(config)
+        load_silently(config)
     except UnknownAlgorithm:  # expected once the file has loaded, as the config names no algorithm
         pass
     except UsageError as error:

@@ -12,9 +12,7 @@ from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.run import run
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import activate_scheduler
-from emulators.runs.program import load
+from emulators.runs.program import load_silently
 from emulators.runs.validation import validate_config
 from emulators.stand_ins.output_capture import capture_output
 
@@ -62,9 +60,8 @@ class LectureCommand(ProgramRequest):
         """
         config = build_run_config(self)
         validate_config(config)
-        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-            loader, _, _ = load(config)
-            modules = loader.modules()
+        loader, _, _ = load_silently(config)
+        modules = loader.modules()
         for module in modules:
             if name in vars(module):
                 return vars(module)[name]

@@ -38,17 +38,14 @@ from emulators.experiments.plan import (
     distinct,
     first_point_per_program,
 )
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import activate_scheduler
 from emulators.options import values as option_values
 from emulators.options.value_lists import expand_range, is_list_of_numbers
 from emulators.options.values import BadValue
 from emulators.properties.property_files import parse_reference
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.load_errors import Misfit, UnknownAlgorithm
-from emulators.runs.program import constant_of, load
+from emulators.runs.program import constant_of, load_silently
 from emulators.runs.validation import validate_config
-from emulators.stand_ins.output_capture import capture_output
 
 Axes = Sequence[Sequence[SweepChoice]]
 """For each option or constant that a sweep varies, the values to try."""
@@ -272,8 +269,7 @@ def _build_point(choices: Sequence[SweepChoice], checks: Sequence[str]) -> Sweep
 def _load_program(config: RunConfig) -> ModuleType:
     """Load a point's program without running it. Raises `UsageError` if it cannot run."""
     validate_config(config)
-    with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-        _, module, _ = load(config)
+    _, module, _ = load_silently(config)
     return module
 
 

@@ -272,6 +272,12 @@ def constant_of(config: RunConfig, name: str) -> object:
     return None
 
 
+def load_silently(config: RunConfig) -> tuple[Loader, ModuleType, Any]:
+    """Do what `load` does, but outside a run, and with the file's output hidden."""
+    with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
+        return load(config)
+
+
 @contextlib.contextmanager
 def _silent_loading(config: RunConfig) -> Iterator[None]:
     """Let the block execute an exercise file outside a run, with its output hidden.

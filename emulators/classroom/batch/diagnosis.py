@@ -11,12 +11,9 @@ from emulators.grading.grader import Grader
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnloadableFile
-from emulators.runs.program import load
-from emulators.stand_ins.output_capture import capture_output
+from emulators.runs.program import load_silently
 
 
 def find_unmatched_classes(grader: Grader) -> tuple[list[str], list[str]]:
@@ -56,8 +53,7 @@ def _load_program(submission: Submission) -> None:
     submission.list_classes()  # This reports a syntax error in the same words as the cases do.
     config = RunConfig(submission.lecture, submission.algorithm, exercises=submission.folder)
     try:
-        with capture_output(), activate_scheduler(config.create_scheduler(Seeded(0))):
-            load(config)
+        load_silently(config)
     except UnloadableFile as error:
         raise CouldNotRun(str(error)) from None
     except UsageError:  # The file loads, but lacks the class of this algorithm.
