@@ -28,7 +28,7 @@ from emulators.inspection.name_usage import (
 )
 from emulators.inspection.slicing import Slice, build_writer_lookup
 from emulators.inspection.source import decode_source_leniently, parse_source
-from emulators.inspection.syntax_trees import first_line
+from emulators.inspection.syntax_trees import first_line, is_docstring
 
 _NOTICE = '''{name} = {values}
 
@@ -224,15 +224,11 @@ def _find_public_versions(
                 versions[statement] = _restrict_import(statement, aliases)
         elif statement in public_parts:
             # A string below a statement is its documentation, and goes away with it.
-            documents_removed_code = follows_removed_statement and _is_bare_constant(statement)
+            documents_removed_code = follows_removed_statement and is_docstring(statement)
             if not documents_removed_code:
                 versions[statement] = statement
         follows_removed_statement = statement not in versions
     return versions
-
-
-def _is_bare_constant(statement: ast.stmt) -> bool:
-    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def _select_leading_comments(lines: list[str]) -> list[str]:

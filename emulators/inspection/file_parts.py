@@ -16,6 +16,7 @@ from typing import NamedTuple
 from emulators.base.traversal import find_reachable
 from emulators.inspection.class_source import FunctionNode
 from emulators.inspection.fingerprints import exact_fingerprint, only_prints_or_logs
+from emulators.inspection.name_usage import collect_global_declarations
 from emulators.inspection.source import cached_syntax_tree
 
 _LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
@@ -153,10 +154,7 @@ class FileParts:
     def _add_patches(self, outer: ast.stmt) -> None:
         """Record the assignments anywhere within `outer` that change a part from outside."""
         nodes = list(ast.walk(outer))
-        declared_global: set[str] = set()
-        for node in nodes:
-            if isinstance(node, ast.Global):
-                declared_global.update(node.names)
+        declared_global = collect_global_declarations(nodes)
         for statement in nodes:
             if not isinstance(statement, ast.stmt):
                 continue

@@ -14,6 +14,8 @@ import ast
 from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import lru_cache, partial
 
+from emulators.inspection.syntax_trees import is_docstring
+
 _TYPE_HINT_FIELDS = ("annotation", "returns", "type_comment")
 _LOG_METHODS = frozenset(
     {"log", "debug", "info", "warning", "error", "exception", "critical", "pprint"}
@@ -32,7 +34,7 @@ def exact_fingerprint(
     if ignore_output:
         tokens = _exact_tokens(code, partial(only_prints_or_logs, printers=printers))
     else:
-        tokens = _exact_tokens(code, _is_docstring)
+        tokens = _exact_tokens(code, is_docstring)
     return _digest(tokens)
 
 
@@ -64,11 +66,6 @@ def _exact_tokens(node: object, is_ignored: Callable[[ast.AST], bool]) -> list[s
     return tokens
 
 
-def _is_docstring(statement: ast.AST) -> bool:
-    """Return whether a statement is a bare constant, such as a docstring or ``...``."""
-    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
-
-
 def only_prints_or_logs(statement: ast.AST, printers: Collection[str] = ()) -> bool:
     """Return whether a statement does no more than print or log, perhaps in a branch or a loop.
 
@@ -85,7 +82,7 @@ def only_prints_or_logs(statement: ast.AST, printers: Collection[str] = ()) -> b
             return method in _LOG_METHODS or method in printers
         case ast.If(body=body, orelse=otherwise) | ast.For(body=body, orelse=otherwise):
             return all(only_prints_or_logs(inner, printers) for inner in body + otherwise)
-    return _is_docstring(statement)
+    return is_docstring(statement)
 
 
 @lru_cache(maxsize=256)  # a grader asks again and again
@@ -217,4 +214,4 @@ def _is_noop(statement: ast.AST) -> bool:
     if isinstance(statement, ast.Return):
         value = statement.value
         return value is None or (isinstance(value, ast.Constant) and value.value is None)
-    return _is_docstring(statement) or isinstance(statement, ast.Pass)
+    return is_docstring(statement) or isinstance(statement, ast.Pass)

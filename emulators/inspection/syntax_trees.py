@@ -87,6 +87,11 @@ def called_name(node: ast.AST) -> str:
     return ""
 
 
+def is_docstring(statement: ast.AST) -> bool:
+    """Return whether a statement is a bare constant, such as a docstring or ``...``."""
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+
+
 def first_line(statement: ast.stmt) -> int:
     """Return the line in which a statement begins, with its decorators."""
     decorators: list[ast.expr] = getattr(statement, "decorator_list", [])

@@ -52,6 +52,7 @@ from emulators.explanation.tracing.syntax_nodes import (
     make_sequence,
 )
 from emulators.inspection.source import cached_syntax_tree, decode_source_leniently, read_source
+from emulators.inspection.syntax_trees import is_docstring
 from emulators.stand_ins.catch_all import compile_tree
 from emulators.stand_ins.loader import compile_program_file
 
@@ -177,7 +178,7 @@ class _FileRewriter(ExpressionRewriter):
 
     def _rewrite_function(self, node: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.stmt:
         """Return a function that creates a `TracedCall` at its start, and always leaves it."""
-        code_start = 1 if _is_docstring(node.body[0]) else 0
+        code_start = 1 if is_docstring(node.body[0]) else 0
         docstring = node.body[:code_start]
         code = node.body[code_start:]
 
@@ -440,21 +441,16 @@ class _FileRewriter(ExpressionRewriter):
         return self._make_hook_statement("end_iteration", anchor, first_line)
 
 
-def _is_docstring(node: ast.stmt) -> bool:
-    """Return whether a statement is a bare literal, as a docstring is."""
-    return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
-
-
 def _must_come_first(node: ast.stmt) -> bool:
     """Return whether a statement has to stay at the top of its file, before any hook."""
     is_future_import = isinstance(node, ast.ImportFrom) and node.module == "__future__"
-    return is_future_import or _is_docstring(node)
+    return is_future_import or is_docstring(node)
 
 
 def _is_traced_simple_statement(node: ast.stmt) -> bool:
     if isinstance(node, ast.AnnAssign) and node.value is None:
         return False
-    return isinstance(node, _SIMPLE_STATEMENTS) and not _is_docstring(node)
+    return isinstance(node, _SIMPLE_STATEMENTS) and not is_docstring(node)
 
 
 def _returns_or_yields(node: ast.stmt) -> bool:
