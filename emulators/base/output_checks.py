@@ -37,9 +37,8 @@ def check_output_file(path: Path, suffix: str) -> None:
         return
     if names_open_stream(path):
         return
-    with reporting_write_errors(path):
-        with path.open("rb") as file:
-            start = file.read(_MAX_START_BYTES)
+    with reporting_write_errors(path), path.open("rb") as file:
+        start = file.read(_MAX_START_BYTES)
     if start and not re.match(_START_BY_SUFFIX[suffix], start):
         raise UsageError(f"{path} exists and is not a {suffix} file: choose another name")
 

@@ -49,7 +49,7 @@ def warn(text: str) -> None:
 
 @contextmanager
 def reporting_write_errors(path: Path) -> Iterator[None]:
-    """Turn an `OSError` in the block into a `UsageError` that says that `path` cannot be written."""
+    """Turn an `OSError` in the block into a `UsageError` saying that `path` cannot be written."""
     try:
         yield
     except OSError as error:

@@ -54,11 +54,10 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
         save_recording(config, stepper, path)
         return
     compressed_story = _compress_story(build_branch_story(config, stepper))
-    with reporting_write_errors(path):
-        with temporary_folder() as folder:
-            plain_recording = folder / "run.jsonl"
-            _record_whole_branch(config, stepper, plain_recording)
-            _copy_with_bookmarks(plain_recording, path, stepper, compressed_story)
+    with reporting_write_errors(path), temporary_folder() as folder:
+        plain_recording = folder / "run.jsonl"
+        _record_whole_branch(config, stepper, plain_recording)
+        _copy_with_bookmarks(plain_recording, path, stepper, compressed_story)
     stepper.bookmarks.mark_saved()
 
 

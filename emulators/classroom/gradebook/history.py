@@ -183,9 +183,8 @@ class GradeHistory:
             if Concern.CHANGED in grade.concerns
         ]
         if lines:
-            with reporting_write_errors(self._log):
-                with self._log.open("a", encoding="utf-8") as log:
-                    log.writelines(f"{replace_unprintable(line)}\n" for line in lines)
+            with reporting_write_errors(self._log), self._log.open("a", encoding="utf-8") as log:
+                log.writelines(f"{replace_unprintable(line)}\n" for line in lines)
         self._previous.update(self._current)
         self.save()
 

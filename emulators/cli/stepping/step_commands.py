@@ -127,7 +127,7 @@ def complete_command(terminal: TerminalStepper, line: str) -> str:
     else:
         candidates = []
     matches = [candidate for candidate in candidates if candidate.startswith(prefix)]
-    return os.path.commonprefix(matches).removeprefix(prefix)
+    return os.path.commonprefix(matches).removeprefix(prefix)  # noqa: RUF071  (not paths)
 
 
 def _list_names_of_device(terminal: TerminalStepper, question: str) -> list[str]:
