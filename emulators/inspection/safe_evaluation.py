@@ -19,6 +19,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import is_program_file
 from emulators.inspection.attributes import (
+    IMMUTABLE_TYPES,
     UNKNOWN,
     class_attribute,
     get_static_attribute,
@@ -44,7 +45,6 @@ _OPERATOR_METHODS = frozenset(
     | {"__getattribute__"}
 )
 """Methods that an operator or a built-in function may call on its operands, or on their parts."""
-_SCALARS = frozenset({int, float, bool, str, bytes, type(None)})
 _SEQUENCES = (list, tuple, deque, range, str, bytes)
 
 
@@ -234,7 +234,7 @@ def _check_operands(*operands: Any) -> None:
         value = values[checked_count]
         checked_count += 1
         cls: Any = type(value)
-        if cls in _SCALARS or id(value) in seen:
+        if cls in IMMUTABLE_TYPES or id(value) in seen:
             continue
         seen.add(id(value))
         if _overloads_operators(cls):

@@ -9,7 +9,7 @@ import textwrap
 from dataclasses import replace
 
 from emulators.base.phrases import listed
-from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.batch.record import GradingRecord, join_remarks
 from emulators.classroom.gradebook.concerns import find_concerns
 from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
 from emulators.course.earlier_templates import ORIGINAL
@@ -46,7 +46,7 @@ def compute_grade(
         grade = replace(grade, note=f"{grade.note}; as it is, it gets {format_total(report)}")
     if status is Status.GRADED:
         case_notes = [_use_student_paths(note, record) for note in report.notes]
-        full_note = _join_notes([grade.note, *case_notes])
+        full_note = join_remarks(grade.note, *case_notes)
         grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
     if decision is not None:
         grade = _apply_decision(grade, decision)
@@ -79,10 +79,6 @@ def _apply_decision(grade: Grade, decision: Decision) -> Grade:
     )
 
 
-def _join_notes(notes: list[str]) -> str:
-    return "; ".join(note for note in notes if note)
-
-
 def _use_student_paths(text: str, record: GradingRecord) -> str:
     """Return a text with the student's paths in place of the grader's."""
     return StudentProject(record.lecture, record.file).rewrite_text(text)
@@ -107,18 +103,18 @@ def compose_note(record: GradingRecord) -> str:
         if record.missing_modules:  # A common error would repeat this, with advice for the student.
             names = listed(repr(name) for name in record.missing_modules)
             lack = f"it imports something that is neither installed here nor handed in: {names}"
-            problem = _join_notes([record.problem, lack])
+            problem = join_remarks(record.problem, lack)
         reasons = [problem, *offences]
         if record.timed_out:
             reasons.append("a limit on real time was reached, so grading again may help")
-        return f"{status}: {_use_student_paths(_join_notes(reasons), record)}"
+        return f"{status}: {_use_student_paths(join_remarks(*reasons), record)}"
 
     shortcuts = [str(verdict.get("shortcut", "")) for verdict in record.verdicts]
     distinct_shortcuts = dict.fromkeys(shortcuts)
     notes = [problem, *distinct_shortcuts, record.remark, record.note]
     if record.template == ORIGINAL:
         notes.append(_describe_original_template(record))
-    return _join_notes([*notes, *offences])
+    return join_remarks(*notes, *offences)
 
 
 def _find_common_error(record: GradingRecord) -> str:

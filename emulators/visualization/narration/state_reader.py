@@ -32,7 +32,12 @@ from emulators.Device import Device
 from emulators.events.outlines import order_key
 from emulators.events.snapshots import snapshot
 from emulators.events.value_text import format_value
-from emulators.inspection.attributes import ENGINE_AUTHOR, LIBRARY_AUTHOR, author_of
+from emulators.inspection.attributes import (
+    ENGINE_AUTHOR,
+    IMMUTABLE_TYPES,
+    LIBRARY_AUTHOR,
+    author_of,
+)
 from emulators.inspection.frames import local_variables
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
@@ -75,7 +80,6 @@ _MAX_DEPTH = 6
 _MAX_FRAMES = 8
 _MAX_THREADS = 8
 
-_SCALAR_TYPES = frozenset({int, float, str, bytes, bool, type(None)})
 _BASES_BY_KIND: dict[str, tuple[type, ...]] = {
     LIST: (list, deque),
     SET: (set, frozenset),
@@ -182,7 +186,7 @@ class DeviceStateReader:
     ) -> StateNode:
         """Return the node of any value. This may be `previous`, if nothing has changed."""
         value_type = type(value)
-        if value_type in _SCALAR_TYPES:
+        if value_type in IMMUTABLE_TYPES:
             return make_leaf(name, format_value(value, _MAX_TEXT_LENGTH), depth, constant=value)
         kind = self._get_node_kind(value_type)
         if kind == HIDDEN:
@@ -291,7 +295,7 @@ class DeviceStateReader:
         previous: StateNode,
     ) -> dict[Any, StateNode]:
         """Return the nodes for the entries of a value, by name. They share the value's `budget`."""
-        nested_count = len([value for value in values if type(value) not in _SCALAR_TYPES])
+        nested_count = len([value for value in values if type(value) not in IMMUTABLE_TYPES])
         if nested_count > _MAX_NESTED_ENTRIES and kind in COLLECTION_KINDS:
             keys = keys[-_MAX_NESTED_ENTRIES:]
             values = values[-_MAX_NESTED_ENTRIES:]
@@ -425,7 +429,7 @@ def _number_duplicates(names: list[str]) -> list[str]:
 
 def _sort_members(members: list[Any]) -> list[Any]:
     """Return the members of a set in an order that is the same in every run."""
-    if all(type(member) in _SCALAR_TYPES for member in members):
+    if all(type(member) in IMMUTABLE_TYPES for member in members):
         with contextlib.suppress(TypeError):  # Numbers and strings cannot be compared.
             return sorted(members)
     return sorted(members, key=order_key)
