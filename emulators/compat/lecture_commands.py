@@ -19,8 +19,6 @@ from emulators.commands.run_request import RECORD_FLAGS
 from emulators.options.values import output_path
 
 if TYPE_CHECKING:
-    from pathlib import Path
-
     from emulators.base.source_locations import SourceLocation
     from emulators.cli.options.flags import OptionGroup
     from emulators.events.recording_reader import Recorded
@@ -78,20 +76,5 @@ def hand_over_verdict(
     """Ignore the verdict. This function exists only so that older commands still run."""
 
 
-def hand_over_score(text: str, tone: str) -> None:
-    """Ignore the score. This function exists only so that older commands still run."""
-
-
 def hand_over_table(columns: Sequence[str], rows: Iterable[TableRow]) -> None:
     """Ignore the table. This function exists only so that older commands still run."""
-
-
-def hand_over_run(
-    recording: Path | None, exercises: Path | None = None, checks: Sequence[str] = ()
-) -> None:
-    """Ignore the recording. This function exists only so that older commands still run."""
-
-
-def has_caller() -> bool:
-    """Return False, which tells the command to print its results instead of handing them over."""
-    return False
