@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import Any, Final, NamedTuple
 
-from emulators.events.copies import copy_fields, restore_fields
+from emulators.events.copies import copy_fields, copy_message_fields, restore_fields
 from emulators.inspection.tolerant_readers import (
     MAX_PARTS_DEPTH,
     class_names,
@@ -174,6 +174,13 @@ def open_envelope(envelope: RawEnvelope) -> MessageStub:
     else:
         restore_fields(message, copy_fields(envelope[FIELDS]))
     return message
+
+
+def copy_message(message: MessageStub) -> MessageStub:
+    """Return a deep copy of a message, exactly as a receiver would get it."""
+    copy: MessageStub = new_object(type(message))
+    restore_fields(copy, copy_fields(copy_message_fields(message)))
+    return copy
 
 
 def as_envelope(envelope: RawEnvelope) -> Envelope:

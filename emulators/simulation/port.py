@@ -30,13 +30,13 @@ from emulators.base.source_locations import (
 )
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.events.copies import copy_fields, copy_message_fields
+from emulators.events.copies import copy_fields
 from emulators.events.envelopes import (
     CLASS,
     FIELDS,
     IS_PLAIN,
-    Envelope,
     RawEnvelope,
+    copy_message,
     new_object,
     open_envelope,
 )
@@ -398,7 +398,7 @@ class ControlledPort(Port):
             simulation.check_thread()
             check_message(message)
             # The behavior may change the message, but the device's own object must stay as it is.
-            messages = self.byzantine_behavior.sends(_copy_message(message))
+            messages = self.byzantine_behavior.sends(copy_message(message))
         for outgoing in messages:
             if self.pause_injector is not None and not simulation.in_rounds:
                 self.pause_injector.wait_out_pause(self)
@@ -529,22 +529,3 @@ def check_message(message: object) -> None:
         )
     name = type(message).__name__
     raise StudentError(f"{name} must extend MessageStub", f"class {name}(MessageStub):")
-
-
-def _copy_message(message: MessageStub) -> MessageStub:
-    """Return a deep copy of a message, exactly as a receiver would get it.
-
-    The copy is made by opening an envelope that is never sent, so its addresses and times are
-    placeholders.
-    """
-    envelope = Envelope(
-        arrives=0,
-        serial=0,
-        sender=0,
-        destination=None,
-        cls=type(message),
-        fields=copy_message_fields(message),
-        plain=False,
-        sent=0,
-    )
-    return open_envelope(envelope)

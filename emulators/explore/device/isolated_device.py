@@ -36,7 +36,7 @@ from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import copy_message_fields
-from emulators.events.envelopes import Envelope, open_envelope
+from emulators.events.envelopes import copy_message, open_envelope
 from emulators.events.error_text import format_error
 from emulators.events.log_files import make_log_line, make_value_line
 from emulators.events.model import CALL
@@ -444,7 +444,7 @@ class IsolatedDevice(EmulatorStub):
             self._send(message)
             return
         check_message(message)
-        for replacement in self.byzantine_behavior.sends(_copy_message(message)):
+        for replacement in self.byzantine_behavior.sends(copy_message(message)):
             self._send(replacement)
 
     def _send(self, message: MessageStub) -> None:
@@ -804,22 +804,6 @@ def _is_envelope(response: Any) -> bool:
 def _open_response(response: Any) -> MessageStub | None:
     """Return the message in a response, or None if the response is not an envelope."""
     return open_envelope(response) if _is_envelope(response) else None
-
-
-def _copy_message(message: MessageStub) -> MessageStub:
-    """Copy a message in the way that the network does, by putting it through an envelope."""
-    # Only the class and the fields matter for the copy. The rest are placeholders.
-    envelope = Envelope(
-        arrives=0,
-        serial=0,
-        sender=0,
-        destination=None,
-        cls=type(message),
-        fields=copy_message_fields(message),
-        plain=False,
-        sent=0,
-    )
-    return open_envelope(envelope)
 
 
 # What matters about these objects is in `IsolatedDevice._emulator_state` already.

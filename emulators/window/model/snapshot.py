@@ -104,8 +104,6 @@ class Snapshot:
     """For each kind of action on the whole run, why it is not possible now."""
     has_been_live: bool = False
     """Whether the user has switched off the automatic clients."""
-    is_live: bool = False
-    """Whether the run would wait for the user instead of ending."""
     is_waiting: bool = False
     """Whether the run cannot go on until the user acts."""
     has_clock: bool = False
