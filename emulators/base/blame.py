@@ -145,6 +145,12 @@ def framework_failure(error: BaseException, when: str = "") -> Failure:
     )
 
 
+def invariant_failure(invariant: str, when: str) -> Failure:
+    """Return the report of an invariant of the engine that does not hold."""
+    problem = f'{FRAMEWORK_BUG}: the invariant "{invariant}" is broken'
+    return Failure(device=None, when=when, problem=problem, hint=REPORT_BUG_HINT, ours=True)
+
+
 def raise_if_framework_fault(failures: Iterable[Failure]) -> None:
     """Raise `FrameworkFault` if the framework or an observer has failed in a run."""
     for failure in failures:

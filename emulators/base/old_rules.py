@@ -96,6 +96,11 @@ class OldRules:
     numpy_ignores_seed = _rule(UNTIL_1_4)
     early_timeout_ignores_operations = _rule(UNTIL_1_4)
     """The device's clock keeps advancing after it has begun or ended an operation."""
+    overdue_timer_sets_clock_back = _rule(UNTIL_1_4)
+    partition_disorders_inbox = _rule(UNTIL_1_4)
+    stopped_device_may_go_on = _rule(UNTIL_1_4)
+    """It does so in a thread that a `finally` block starts, or through a `send` that it kept."""
+    invariants_are_unchecked = _rule(UNTIL_1_4)
 
 
 NO_OLD_RULES = OldRules()

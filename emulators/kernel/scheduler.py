@@ -205,6 +205,9 @@ class Scheduler:
         """How often a task has read the clock or drawn a random number."""
         self.seeds_numpy = True
         """Whether a draw from `numpy.random` is one of the `choices`."""
+        self.overdue_timer_sets_clock_back = False
+        """One of the `OldRules`. Otherwise, a timer whose time has passed fires now."""
+        self._last_idle_time = 0
         self.hash_counters: dict[Any, int] = {}
         """For each owner, how many of its objects were given a serial number as their hash."""
 
@@ -231,6 +234,9 @@ class Scheduler:
         self.on_refusal: Callable[[Exception], None] = lambda error: None
         """Called with the error for a forbidden action just before it is raised, so that the
         error is reported even if the program catches it."""
+        self.on_broken_invariant: Callable[[str], None] = lambda invariant: None
+        """Every part of a run calls this with an invariant that does not hold. An `assert` would
+        not do, because the program could catch its exception."""
         self.after_step: list[Callable[[Resumable | None], None]] = []
         """Called with each task or timer that has run, and with None before the first."""
         self.on_switch: Callable[[Any], None] | None = None
@@ -352,6 +358,8 @@ class Scheduler:
         finally:
             _started_coroutines.discard(coroutine)
         ended_by_itself = task.alive  # `kill` retires a task before it raises `Killed`
+        if ended_by_itself and self.current is not task:
+            self.on_broken_invariant("only the current task runs")
         self._retire(task)
         self.on_task_end(task, error)
         return ended_by_itself
@@ -450,7 +458,7 @@ class Scheduler:
         if self.switch_directly_timed and not self.ready and not self._halt:
             earliest = heappushpop(timers, entry)
             due_time, _, item = earliest
-            if item.started and due_time <= self.deadline:
+            if item.started and self.now <= due_time <= self.deadline:
                 self.now = due_time
                 if item is not current:
                     self.current = item
@@ -635,6 +643,9 @@ class Scheduler:
                 item = ready.popleft()
             else:
                 self.current = None
+                if self.now < self._last_idle_time:
+                    self.on_broken_invariant("time never goes back")
+                self._last_idle_time = self.now
                 if self.on_idle is not None and self.on_idle():
                     continue  # the hook has woken a task, so the clock must not advance yet
                 if not timers:
@@ -644,7 +655,8 @@ class Scheduler:
                     self.stop("time")
                     break
                 heappop(timers)
-                self.now = due_time
+                if due_time > self.now or self.overdue_timer_sets_clock_back:
+                    self.now = due_time
             self.steps += 1
             self.current = item
             if step_hooks:

@@ -20,6 +20,7 @@ from emulators.base.errors import (
     location_of_error,
     make_warning,
 )
+from emulators.base.old_rules import OldRules
 from emulators.base.phrases import describe_type
 from emulators.base.source_locations import SourceLocation, location_of_function
 from emulators.Device import Device, serves
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
         """What the life cycle of devices needs of their `Simulation`."""
 
         scheduler: Scheduler
+        old_rules: OldRules
         observers: Observers
         diagnostics: Diagnostics
         timing: Timing
@@ -89,6 +91,7 @@ class DeviceLifecycle:
         self.is_crashing_mid_step = False
         self.closed = False
         self._pending_restarts = 0
+        self._steps_at_crash: dict[Port, int] = {}  # for each device that is down
         self._stable_storage: dict[int, dict[str, Any]] = {}  # what survives a crash, by device
         self._last_seen_running: Port | None = None
         self._timers: dict[Callable[[], object], TimerHandle] = {}
@@ -305,8 +308,16 @@ class DeviceLifecycle:
         self._final_locations = self.waiting_locations()
         self.closed = True
         for port in self._simulation.ports.values():
-            port.disconnect_medium()
+            port.disconnect_medium(self._simulation.old_rules)
         self._simulation.scheduler.kill_all()
+
+    def check_invariants(self) -> None:
+        """Check the devices that are down, and the count of those that will come back."""
+        scheduler = self._simulation.scheduler
+        if any(_count_steps(port) != steps for port, steps in self._steps_at_crash.items()):
+            scheduler.on_broken_invariant("a crashed device takes no step")
+        if self._pending_restarts < 0:
+            scheduler.on_broken_invariant("only an expected restart comes due")
 
     # -- crashes and restarts
 
@@ -330,10 +341,13 @@ class DeviceLifecycle:
     def crash(self, port: Port, *, saves_storage: bool = True) -> None:
         """Crash a running device: save its stable attributes, and end its tasks and timers."""
         simulation = self._simulation
+        if port in self._steps_at_crash:
+            simulation.scheduler.on_broken_invariant("a device that is down does not crash")
+        self._steps_at_crash[port] = _count_steps(port)
         simulation.leave_round(port)
         if saves_storage:
             self._save_stable_attributes(port)
-        port.disconnect_medium()
+        port.disconnect_medium(simulation.old_rules)
         port.ended = True
         self._kill_tasks(port)
         self.crash_counts[port.index] += 1
@@ -377,6 +391,10 @@ class DeviceLifecycle:
         lost.
         """
         simulation = self._simulation
+        if not port.ended:
+            simulation.scheduler.on_broken_invariant("a running device does not restart")
+        self.check_invariants()
+        self._steps_at_crash.pop(port, None)
         self.before_restart(port)
         port.connect_medium()
         port.ended = False
@@ -417,7 +435,12 @@ class DeviceLifecycle:
         # Forget the main task first, or its end would be reported as the device's normal end.
         port.main_task = None
         port.waiters = []
-        self.end_threads([task for task in self._simulation.scheduler.tasks if task.owner is port])
+        tasks = self._simulation.scheduler.tasks
+        self.end_threads([task for task in tasks if task.owner is port])
+        # Their `finally` blocks may have started threads. Those have not run, so they start none.
+        new_threads = [task for task in tasks if task.owner is port]
+        if new_threads and not self._simulation.old_rules.stopped_device_may_go_on:
+            self.end_threads(new_threads)
 
     def end_threads(self, tasks: list[Task]) -> None:
         """End some tasks, and remove them from the queues of the scheduler."""
@@ -437,6 +460,10 @@ class DeviceLifecycle:
         still_ready = [item for item in scheduler.ready if item not in dead]
         scheduler.ready.clear()
         scheduler.ready.extend(still_ready)
+
+
+def _count_steps(port: Port) -> int:
+    return port.finished_sends + port.receipts
 
 
 def _location_of_run(port: Port) -> SourceLocation | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable
 
-from emulators.base.blame import framework_failure, is_framework_fault
+from emulators.base.blame import framework_failure, invariant_failure, is_framework_fault
 from emulators.base.errors import (
     Failure,
     PollingError,
@@ -168,6 +168,15 @@ class Diagnostics:
         """Report a failure of the framework or of an observer, for which no device is to blame."""
         self.failures.append(failure)
         self._observers.emit(INTERNAL_ERROR, device=None, subject=failure)
+
+    def report_broken_invariant(self, invariant: str) -> None:
+        """Stop the run, and report a bug in the framework."""
+        scheduler = self._scheduler
+        if scheduler.stop_reason in ("fault", "departed"):
+            return  # An earlier bug, or a replay that departs, stops the engine halfway.
+        scheduler.stop_reason = ""  # Any other reason may be a result of the bug.
+        scheduler.stop("fault")
+        self._report_internal_failure(invariant_failure(invariant, self.describe_time()))
 
     def report_todo(self, text: str, file: str, line: int) -> None:
         """Report, once, that a part of an exercise is not implemented yet."""

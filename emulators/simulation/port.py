@@ -20,7 +20,8 @@ from inspect import iscoroutinefunction, isgeneratorfunction
 from typing import TYPE_CHECKING, Any, Protocol, cast
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError
+from emulators.base.errors import StudentError, Unresponsive
+from emulators.base.old_rules import NO_OLD_RULES, OldRules
 from emulators.base.phrases import describe_type
 from emulators.base.source_locations import (
     ProvidedCodeTest,
@@ -82,6 +83,7 @@ if TYPE_CHECKING:  # These parts import this module, so a port knows them only b
         known_message_types: set[type]
         sent: int
         max_messages: int
+        has_aborted_receive: bool
 
         @property
         def address_checker(self) -> _SenderCheck: ...
@@ -118,6 +120,8 @@ Transmit = Callable[["Port", RawEnvelope], None]
 """A stage on the path of a message. It is called with the destination's port and the envelope."""
 _MAX_CALLS_AFTER_STOP = 10
 """How often a stopped device may swallow the exception that should end it."""
+_RAISED_ANYWHERE = (RecursionError, MemoryError, Unresponsive)
+"""What a program can cause in any line of the engine, even with a message half out of its inbox."""
 
 
 class Port:
@@ -131,6 +135,7 @@ class Port:
         "device",
         "empty_polls",
         "ended",
+        "finished_sends",
         "has_started",
         "inbox",
         "index",
@@ -143,6 +148,7 @@ class Port:
         "medium",
         "polled_at",
         "reachable",
+        "receipts",
         "receive_listeners",
         "scheduler",
         "send_listeners",
@@ -166,7 +172,6 @@ class Port:
         self.send_listeners = simulation.observers.listeners["send"]
         self.receive_listeners = simulation.observers.listeners["receive"]
         self.known_message_types = self.transport.known_message_types
-        self.is_on_run_thread = self.scheduler.is_on_run_thread
 
         self.device: Any = None
         self.main_task: Task | None = None  # the task that executes `run` of the device
@@ -174,6 +179,8 @@ class Port:
         self.ended = False
         self.reachable = self.transport.ports  # the ports that it can send to, by index
         self.last_received: RawEnvelope | None = None
+        self.finished_sends = 0  # calls of `send` that have passed their message on
+        self.receipts = 0
 
         # The rest is the state that the timing model keeps for each device.
         self.inbox: list[RawEnvelope] = []
@@ -226,6 +233,7 @@ class Port:
             target = self.reachable[destination]
         except (KeyError, TypeError):  # no such neighbor, or not even a possible index
             transport.report_undeliverable(envelope)
+            self.finished_sends += 1
             return
 
         event = ("send", now, self.index, envelope)
@@ -235,6 +243,7 @@ class Port:
         except Exception as error:
             self.simulation.observers.handle_listener_error(listener, event, error)
         transmit(target, envelope)
+        self.finished_sends += 1
         if serial >= transport.max_messages:
             transport.stop_at_message_limit()
 
@@ -243,17 +252,26 @@ class Port:
         is_on_run_thread = self.is_on_run_thread  # hot path: a variable is faster to call
         if not is_on_run_thread():
             self.simulation.check_thread()
-        envelope = self.timing.take(self)
-        return None if envelope is None else self.deliver(envelope)
+        try:
+            envelope = self.timing.take(self)
+            return None if envelope is None else self.deliver(envelope)
+        except _RAISED_ANYWHERE:
+            self.transport.has_aborted_receive = True
+            raise
 
     def receive_from(self, sources: Collection[int]) -> MessageStub | None:
         """Return the first message from one of `sources`, or None. All others stay in the inbox."""
         self.simulation.check_thread()
-        envelope = self.timing.take_from(self, sources)
-        return None if envelope is None else self.deliver(envelope)
+        try:
+            envelope = self.timing.take_from(self, sources)
+            return None if envelope is None else self.deliver(envelope)
+        except _RAISED_ANYWHERE:
+            self.transport.has_aborted_receive = True
+            raise
 
     def deliver(self, envelope: RawEnvelope) -> MessageStub:
         """Report that the device receives a message, and return its own copy of the message."""
+        self.receipts += 1
         self.last_received = envelope
         event = ("receive", self.scheduler.now, self.index, envelope)
         try:
@@ -344,8 +362,8 @@ class Port:
 
     def connect_medium(self) -> None:
         """Connect the medium to the run, and let its most frequent calls come straight here."""
+        self.connect_medium_to(cast(EmulatorStub, self.simulation))
         medium = self.medium
-        medium._emulator = cast(EmulatorStub, self.simulation)
         medium.send = self.send  # type: ignore[method-assign]
         medium.receive = self.receive  # type: ignore[method-assign]
         medium.wait_for_next_round = self.wait_for_next_round  # type: ignore[method-assign]
@@ -353,12 +371,18 @@ class Port:
     def connect_medium_to(self, emulator: EmulatorStub) -> None:
         """Undo the shortcuts of `connect_medium`, and let all calls go to `emulator`."""
         self.medium._emulator = emulator
+        self.is_on_run_thread = self.scheduler.is_on_run_thread
         for name in ("send", "receive", "wait_for_next_round"):
             vars(self.medium).pop(name, None)
 
-    def disconnect_medium(self) -> None:
+    def disconnect_medium(self, old_rules: OldRules = NO_OLD_RULES) -> None:
         """Let every further call of the device's medium end the task that makes it."""
-        self.connect_medium_to(StoppedDeviceStub(self.simulation))
+        stub = StoppedDeviceStub(self.simulation)
+        self.connect_medium_to(stub)
+        if not old_rules.stopped_device_may_go_on:
+            # The program may have kept `send` or `receive` in a variable. Both begin with this
+            # call, so replacing it stops them at no cost to the hot path.
+            self.is_on_run_thread = stub.end_task
 
 
 class ControlledPort(Port):
@@ -447,7 +471,7 @@ class StoppedDeviceStub(EmulatorStub):
         self._simulation = simulation
         self._calls = 0
 
-    def _end_task(self, *arguments: Any, **keywords: Any) -> Any:
+    def end_task(self, *arguments: Any, **keywords: Any) -> Any:
         """End the calling task, or suspend it for good if it keeps swallowing `Killed`.
 
         This stands in for many methods of an emulator, so it accepts and ignores any arguments.
@@ -457,8 +481,8 @@ class StoppedDeviceStub(EmulatorStub):
             raise Killed
         return self._simulation.scheduler.suspend()
 
-    queue = dequeue = dequeue_from = await_message = await_from = done = _end_task
-    set_timer = log = note = draw = enter = _end_task
+    queue = dequeue = dequeue_from = await_message = await_from = done = end_task
+    set_timer = log = note = draw = enter = end_task
 
     def leave(self, index: int) -> None:
         """Do nothing: a stopped device is in no critical section."""

@@ -148,6 +148,7 @@ class Simulation(EmulatorStub):
         self.seed = draw_seed() if seed is None else seed
         """The seed that reproduces the run."""
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
+        self.scheduler.overdue_timer_sets_clock_back = self.old_rules.overdue_timer_sets_clock_back
         self.limits = limits or Limits()
         if self.old_rules.fifo_ignores_link_rules and network is not None:
             fifo = fifo or network.fifo
@@ -191,6 +192,8 @@ class Simulation(EmulatorStub):
         self.diagnostics = Diagnostics(
             self.scheduler, self.observers, self.describe_time, is_provided
         )
+        if not self.old_rules.invariants_are_unchecked:
+            self.scheduler.on_broken_invariant = self.diagnostics.report_broken_invariant
         self.lifecycle = DeviceLifecycle(self, factory, len(self._ids))
         self.transport = Transport(
             self.scheduler,
@@ -352,10 +355,22 @@ class Simulation(EmulatorStub):
             return  # A constructor has failed, and the others would wait for that device.
         self._begin()
         self.scheduler.run()
+        self._check_invariants()
         ran_out_of_work = not self.scheduler.stop_reason  # even a normal end has a reason
         is_stuck = ran_out_of_work or self.deadlock_detector.is_stuck_at_limit()
         if is_stuck and self.lifecycle.waiting_locations():
             self.deadlock_detector.report()
+
+    def _check_invariants(self) -> None:
+        """Check the invariants that need a look at the whole run. No task may be running."""
+        self.lifecycle.check_invariants()
+        if self.serializer is not None:
+            return  # A real process does not know what became of its messages.
+        if self.timing.is_scheduled and self.scheduler.ready:
+            return  # A move may have taken a message out of its inbox, for the task that is ready.
+        if self.transport.is_between_messages():
+            self.transport.check_invariants()
+            self.timing.check_invariants()
 
     @runs_program
     def _begin(self) -> None:

@@ -275,6 +275,7 @@ class SteppingEmulator(Simulation):
                 self.scheduler.run()
                 was_interrupted = self.scheduler.interrupted
                 if not was_interrupted:  # the scheduler has stopped because the run is over
+                    self._check_invariants()
                     self._finish()
                 self._perform_due_actions()
                 if self._has_met_condition:
@@ -424,6 +425,8 @@ class SteppingEmulator(Simulation):
             self._dispatch(action)
         finally:
             self.is_user_acting = False
+        if is_by_user and not self.ended:
+            self._check_invariants()
 
         # An action can begin or end a live run, which waits for the user instead of ending.
         live_run = self._live_run

@@ -51,6 +51,7 @@ class Transport:
     - `max_messages`: the number at which the run is stopped.
     - `known_message_types`: the classes that were checked, and that a port can copy by itself.
     - `due_rounds`: the round in which each delayed message arrives, by its serial number.
+    - `has_aborted_receive`: whether an exception may have cost a receiver its message.
     """
 
     def __init__(
@@ -73,6 +74,9 @@ class Transport:
         self.ports: dict[Any, Port] = {}
         self.graph: TopologyGraph | None = None
         self.sent = 0  # the number of messages so far
+        self.has_aborted_receive = False
+        self._injected = 0  # duplicates and forged messages
+        self._lost = 0  # including the undeliverable messages
         self.max_messages = max_messages
         self.known_message_types: set[type] = set()
         self.due_rounds: dict[int, int] = {}  # when each delayed message arrives, by serial number
@@ -135,6 +139,7 @@ class Transport:
         Observers see each such message, but the student is told only once per address. The message
         counts toward `max_messages`, so it may stop the run.
         """
+        self._lost += 1
         envelope = Envelope(*raw)
         self._observers.emit("undeliverable", envelope.sender, raw)
         # A device in a process of its own cannot know what was reported before it started.
@@ -166,6 +171,7 @@ class Transport:
 
         `reason` says why, if it is not empty, and is added to the envelope that observers see.
         """
+        self._lost += 1
         self.due_rounds.pop(as_envelope(envelope).serial, None)
         if reason:
             envelope = lost_envelope(envelope, reason)
@@ -173,10 +179,31 @@ class Transport:
 
     def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
         """Report that a message to `device` is duplicated. Return the copy, for you to send."""
-        self.sent += 1
-        duplicate = duplicate_envelope(envelope, self.sent)
+        duplicate = duplicate_envelope(envelope, self.number_injected_message())
         self._observers.emit("duplicate", device, duplicate)
         return duplicate
+
+    def number_injected_message(self) -> int:
+        """Count a message that no device has sent, and return its serial number."""
+        self._injected += 1
+        self.sent += 1
+        return self.sent
+
+    # -- invariants
+
+    def is_between_messages(self) -> bool:
+        """Return whether no device has stopped halfway through a send or a receive.
+
+        It can, without any bug of ours: it may be suspended or killed there, or its stack be full.
+        """
+        finished_sends = sum(port.finished_sends for port in self.ports.values())
+        return finished_sends + self._injected == self.sent and not self.has_aborted_receive
+
+    def check_invariants(self) -> None:
+        """Check that each message was received, was lost, or is still in transit."""
+        received = sum(port.receipts for port in self.ports.values())
+        if received + self._lost + len(self.in_transit()) != self.sent:
+            self._scheduler.on_broken_invariant("every message has exactly one fate")
 
     # -- messages in transit
 

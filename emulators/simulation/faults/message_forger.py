@@ -186,10 +186,8 @@ class MessageForger(Observer):
         """
         run = self._run
         now = run.scheduler.now
-        run.transport.sent += 1  # the count of messages is also the latest serial number
-        envelope = ForgedEnvelope(*draft)._replace(
-            arrives=now + latency, serial=run.transport.sent, sent=now
-        )
+        serial = run.transport.number_injected_message()
+        envelope = ForgedEnvelope(*draft)._replace(arrives=now + latency, serial=serial, sent=now)
         envelope.invention = forgery  # so observers can tell how the message was made up
         run.observers.emit("send", forgery.sender, envelope)
         run.observers.emit("corrupt", forgery.destination, envelope)

@@ -124,6 +124,15 @@ class EventTiming(Timing):
             self.deadlock_detector.schedule_check()
         scheduler.pause(draw_duration())
 
+    def check_invariants(self) -> None:
+        """Check that each inbox is a heap."""
+        if self.is_scheduled:  # A schedule takes any message, and needs no order.
+            return
+        for port in self.simulation.ports.values():
+            inbox = port.inbox
+            if any(inbox[child] < inbox[(child - 1) // 2] for child in range(1, len(inbox))):
+                self.scheduler.on_broken_invariant("an inbox is ordered by time of arrival")
+
     def take_over(self) -> None:
         """Continue a run that had rounds until now. All messages in transit arrive at once."""
         simulation = self.simulation

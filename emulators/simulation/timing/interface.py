@@ -115,6 +115,8 @@ class Timing:
                 remaining.append(envelope)
         withdrawn += port.arriving
         port.inbox[:] = remaining
+        if not (self.in_rounds or self.is_scheduled or self.old_rules.partition_disorders_inbox):
+            heapify(port.inbox)
         port.arriving.clear()
         return withdrawn
 
@@ -126,6 +128,9 @@ class Timing:
 
     def begin(self) -> None:
         """Prepare for the run. The devices are constructed, but have not started yet."""
+
+    def check_invariants(self) -> None:
+        """Check the state that the model keeps, once the run has begun."""
 
     def take_over(self) -> None:
         """Continue a run that has used another timing model until now."""

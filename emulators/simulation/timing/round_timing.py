@@ -163,6 +163,14 @@ class RoundTiming(Timing):
         self._enroll_devices()
         self._start_round()
 
+    def check_invariants(self) -> None:
+        """Check the records that spare each round a look at all ports."""
+        ports_with_mail = {port for port in self.simulation.ports.values() if port.arriving}
+        if not ports_with_mail.issubset(self.ports_with_mail):
+            self.scheduler.on_broken_invariant("a round delivers the mail of every device")
+        if self._living_devices != len(self.simulation.running_ports()):
+            self.scheduler.on_broken_invariant("a round counts exactly the running devices")
+
     def take_over(self) -> None:
         """Continue an asynchronous run in rounds.
 
