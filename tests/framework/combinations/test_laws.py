@@ -163,6 +163,14 @@ def test_a_fault_breaks_its_law(law, step, fault):
     assert try_case(shell, [step]).fault.law == law.__name__
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("step", [RUN, STEPPING], ids=lambda step: step.kind)
+def test_a_broken_invariant_is_a_fault(step, monkeypatch):
+    monkeypatch.setattr("emulators.simulation.timing.round_timing.RoundTiming.put", mock.Mock())
+    fault = try_case(FaultyShell(), [step]).fault
+    assert fault.law == laws.no_framework_error.__name__
+
+
 @pytest.mark.parametrize(("law", "arguments", "answer", "observation"), WRONG_OUTPUTS, ids=name_law)
 def test_wrong_output_breaks_its_law(law, arguments, answer, observation):
     stored = Path("out/grades.results/ada.json")
