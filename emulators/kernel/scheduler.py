@@ -449,23 +449,23 @@ class Scheduler:
         itself, it simply continues.
         """
         # This is the hot path, so `next_serial` is inlined.
-        current = self.current
-        assert current is not None
+        current: Any = self.current
+        now = self.now
         timers = self.timers
         serial = self._serial + 1
         self._serial = serial
-        entry = (self.now + duration, serial, current)
+        entry = (now + duration, serial, current)
         if self.switch_directly_timed and not self.ready and not self._halt:
             earliest = heappushpop(timers, entry)
             due_time, _, item = earliest
-            if item.started and self.now <= due_time <= self.deadline:
+            if item.started and now <= due_time and due_time <= self.deadline:
                 self.now = due_time
                 if item is not current:
                     self.current = item
                     resume = item.resume  # a call through a local variable is faster
                     resume()
                 return
-            heappush(timers, earliest)  # the loop has to handle it
+            heappush(timers, earliest)  # the loop has to handle it, as any overdue item
         else:
             heappush(timers, entry)
         self.suspend()
