@@ -172,8 +172,8 @@ class Diagnostics:
     def report_broken_invariant(self, invariant: str) -> None:
         """Stop the run, and report a bug in the framework."""
         scheduler = self._scheduler
-        if scheduler.stop_reason in ("fault", "departed"):
-            return  # An earlier bug, or a replay that departs, stops the engine halfway.
+        if scheduler.stop_reason in ("fault", "departed", "interrupted"):
+            return  # These can stop the engine halfway, and leave no verdict to protect.
         scheduler.stop_reason = ""  # Any other reason may be a result of the bug.
         scheduler.stop("fault")
         self._report_internal_failure(invariant_failure(invariant, self.describe_time()))

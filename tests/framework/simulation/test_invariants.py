@@ -245,9 +245,9 @@ def test_an_interrupt_of_the_watchdog_breaks_no_invariant(emulator, method, monk
 def test_a_run_that_stops_within_a_send_breaks_no_invariant(emulator):
     class Stopper(Observer):
         def on_send(self, event):
-            simulation.scheduler.stop("interrupted")
+            simulation.scheduler.stop("moves")
             simulation.scheduler.suspend()
 
     simulation = emulator(2, chatter, seed=1, quiet=True, observers=[Stopper()])
     simulation.run()
-    assert (simulation.stopped_by, simulation.failures) == ("interrupted", [])
+    assert (simulation.stopped_by, simulation.failures) == ("moves", [])
