@@ -188,10 +188,8 @@ def call_with_full_stack(function):
         except RecursionError:
             height = 0
         if height < 25:
-            try:
+            with suppress(RecursionError):
                 function()
-            except RecursionError:
-                pass
         return height
 
     descend()
