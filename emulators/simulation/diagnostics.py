@@ -174,7 +174,9 @@ class Diagnostics:
         scheduler = self._scheduler
         if scheduler.stop_reason in ("fault", "departed", "interrupted"):
             return  # These can stop the engine halfway, and leave no verdict to protect.
-        scheduler.stop_reason = ""  # Any other reason may be a result of the bug.
+        # Whatever else has gone wrong, such as a deadlock, may be a result of the bug.
+        self.failures.clear()
+        scheduler.stop_reason = ""
         scheduler.stop("fault")
         self._report_internal_failure(invariant_failure(invariant, self.describe_time()))
 

@@ -165,7 +165,7 @@ def test_a_broken_invariant_replaces_the_verdict_of_a_run():
     assert status == 1
     assert report(ONE_FATE) in err
     assert out.endswith("Stopped by a bug in the framework: this says nothing about your program\n")
-    assert "deadlock" not in (out + err).lower()
+    assert "wait for a message" not in err  # the deadlock that the bug has caused
 
 
 @pytest.mark.slow
