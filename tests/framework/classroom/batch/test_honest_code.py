@@ -41,6 +41,15 @@ def test_unused_imports_of_asyncio_and_tqdm_cost_nothing_and_are_not_noted():
     assert_is_honest(Entry("somebody", (("exercise1.py", source),)))
 
 
+@pytest.mark.slow
+def test_the_formatter_shows_an_object_of_a_library_as_it_does_at_home():
+    lines = """from fractions import Fraction
+from emulators.events.value_text import format_value
+assert format_value(Fraction(1, 3)) == "Fraction(1, 3)"
+"""
+    assert_is_honest(entry(in_run=lines))
+
+
 # -- every module
 
 PACKAGES = ("blessed", "cryptography", "openpyxl", "PyQt6.QtCore", "pytest", "tqdm", "yaml", "zmq")
