@@ -6,7 +6,7 @@ of `ExploreAnswer`, each of which weakens it for one reason.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from emulators.base import outcomes
@@ -20,7 +20,7 @@ from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.kernel.decisions import Decision
 from emulators.properties.property_verdict import PropertyVerdict, all_applicable_hold
 from emulators.properties.violation import Violation
-from emulators.runs.config import RunConfig
+from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.fingerprint import RunFingerprint
 
 HOLDS = "holds in every schedule"
@@ -90,8 +90,13 @@ class Counterexample:
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""
         from emulators.explanation.queries import explain
+        from emulators.runs.recorded_violation import serialize_violation
 
-        return explain(self.replay_config or self.config, self.violation, original=self.fingerprint)
+        config = self.replay_config or self.config
+        if not self.is_seen_by_run:  # A repetition that lacks it would be taken for another run.
+            stored = serialize_violation(self.violation, program_digest(config))
+            config = replace(config, finding=stored)
+        return explain(config, self.violation, original=self.fingerprint)
 
     @property
     def is_goal(self) -> bool:
