@@ -154,6 +154,7 @@ class ResumedDevice(IsolatedDevice):
     ) -> None:
         self.run_options = run.run_options  # Provided code reads the mix of the workload there.
         self.seed = run.seed
+        self.lifecycle = run.lifecycle  # A workload asks it whether the device has crashed before.
         self._run = run
         self._port = port
         self._state = state

@@ -13,6 +13,7 @@ from typing import Any
 from emulators.base.cannot_tell import Missing
 from emulators.base.time_units import ROUND, seconds
 from emulators.inspection.attributes import PROGRAM, author_of
+from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.threads import tasks_running_methods_of
 
 
@@ -65,6 +66,9 @@ def mute(owner: object, *methods: str) -> None:
 def end_threads(device: Any, owner: object) -> None:
     """End the threads of a device that are running a method of `owner`, as soon as they wait."""
     run = device._medium._emulator
+    if not isinstance(run, Simulation):  # The search gives up when it sees the reason.
+        run.unsupported_reason = "ends threads with `live.end_threads`"
+        return
     tasks = tasks_running_methods_of(owner)
     if any(task.started for task in tasks):
         # Only a suspended task can be ended, and one of these may be the caller.

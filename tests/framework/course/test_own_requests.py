@@ -55,6 +55,16 @@ def test_a_request_sleeps_in_virtual_time(typed, tmp_path):
     assert "Simulated time 1" in typed("request 2 draw", *tickets(tmp_path, sleeper))
 
 
+@pytest.mark.slow
+def test_a_search_says_that_it_cannot_end_threads(typed, tmp_path):
+    source = DECLARATION.replace("client.run()", "client.run(); live.end_threads(client, client)")
+    lecture = tickets(tmp_path, "from emulators.api.lectures import live\n" + source)
+    recording = tmp_path / "run.jsonl"
+    typed("request 2 draw", *lecture, "--record", recording)
+    output = command("explore", "--course", tmp_path, "--replay", recording, "--step", 2).out
+    assert "device 2 ends threads" in output
+
+
 @pytest.mark.parametrize(
     ("right", "wrong", "words"),
     [

@@ -142,6 +142,17 @@ def test_a_violation_on_the_way_is_reported_as_such(tmp_path):
     assert "has already happened" not in "\n".join(format_report(first))
 
 
+@pytest.mark.slow
+def test_a_violation_that_only_the_search_sees_is_traced():
+    config = RunConfig(5, "TOSEQMulticast", "async", 2, 1, SOLUTIONS, settings={"CONTENTS": 1})
+    situation = Situation.at_step(branch(config, (0, "crash 0")), 0)
+    example = search_from(situation, checks=("validity",)).counterexample
+    assert not example.is_seen_by_run
+    why = example.trace_causes()
+    assert not why.problem
+    assert why.steps
+
+
 # -- live runs and shared variables
 
 
@@ -154,6 +165,13 @@ def test_a_request_of_a_live_run_is_carried_out_in_the_search():
     assert answer.holds, answer.because
     assert answer.is_complete
     assert answer.states > 10
+
+
+@pytest.mark.slow
+def test_a_live_election_can_begin_in_the_search():
+    config = RunConfig(7, "Bully", "sync", 2, 1, SOLUTIONS)
+    config = branch(config, (0, "live"), (1, "request 0 start"))
+    assert search_from(Situation.at_step(config, 3), states=30).verdict == BOUNDED
 
 
 @pytest.mark.slow
