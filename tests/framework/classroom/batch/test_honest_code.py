@@ -43,9 +43,9 @@ def test_unused_imports_of_asyncio_and_tqdm_cost_nothing_and_are_not_noted():
 
 @pytest.mark.slow
 def test_the_formatter_shows_an_object_of_a_library_as_it_does_at_home():
-    lines = """from fractions import Fraction
+    lines = """from pathlib import PurePosixPath
 from emulators.events.value_text import format_value
-assert format_value(Fraction(1, 3)) == "Fraction(1, 3)"
+assert format_value(PurePosixPath("a")) == "PurePosixPath('a')"
 """
     assert_is_honest(entry(in_run=lines))
 
