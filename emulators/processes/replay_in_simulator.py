@@ -394,10 +394,11 @@ class ReplayedTiming(ProcessTiming):
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
         """Send the packed message, decoded with the classes of the receiver's own exercise."""
         arrives, serial, sender, destination, _, _, _, sent = envelope
-        # The envelope stays the same, except for the class and the fields of the message.
-        cls, fields, is_plain = self.unpack(target.index, self.outgoing_bytes)
+        # A constructor may send to a device that has no classes yet. `take` then decodes again.
+        decoder = target.index if target.index in self.codecs else sender
+        cls, fields, is_plain = self.unpack(decoder, self.outgoing_bytes)
         decoded = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
-        self._encoded_messages[serial] = (self.codecs[target.index], self.outgoing_bytes)
+        self._encoded_messages[serial] = (self.codecs[decoder], self.outgoing_bytes)
         is_following = not self._has_left_recording and not self._is_old_recording
         if is_following and arrives >= NEVER and target.index in self._down:
             self.simulation.record_loss(target.index, decoded, f"device {target.index} is down")

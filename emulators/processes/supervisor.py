@@ -517,7 +517,7 @@ class Supervisor:
                     self._deadline_reason = "failure"
             case pipes.StoppedReport() if not self._is_stopping and not self.stopped_by:
                 self.stopped_by = report.reason
-            case pipes.HistoryReport():
+            case pipes.HistoryReport() if child.stop_report is None:  # not from `print_result`
                 self._latest_device_time = max(self._latest_device_time, report.time)
                 pieces = self.histories.setdefault((child.index, child.incarnation), [])
                 pieces.append(report.records)

@@ -213,6 +213,8 @@ class Run:
         departure = ""
         if self.replay is not None and not self.interrupted:
             departure = self.replay.finish_comparison()
+            # No recording has what `print_result` draws.
+            self.emulator.scheduler.choices = Seeded(self.emulator.seed)
         return self.result(self.interrupted, departure)
 
     def go_in_series(self) -> Result:

@@ -89,6 +89,8 @@ class Replay(Observer):
 
     def _draw_or_diverge(self, draw: Callable[[], Decision]) -> Decision:
         """Return the decision from `draw`. Stop the replay if the run needs another kind."""
+        if self._is_over:  # such as the latency of a message that `print_result` sends
+            return 0
         try:
             return draw()
         except ReplayDiverged as error:

@@ -297,7 +297,7 @@ def test_a_changed_recording_of_a_real_run_is_called_damaged_and_not_its_program
 
 
 ODD = """
-import threading
+import random, threading
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
@@ -313,6 +313,22 @@ class Soliloquy(Device):
         self.medium.send(MessageStub(self.index, self.index))
         self.medium.log("sent")
         listener.join()
+
+class Early(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        medium.send(MessageStub(index, 1 - index))
+
+    def run(self):
+        assert type(self.medium.wait_for_message()) is MessageStub
+
+class Late(Device):
+    def run(self):
+        pass
+
+    def print_result(self):
+        print(random.sample(range(100), 3))
+        self.medium.send(MessageStub(self.index, 0))
 """
 
 
@@ -322,6 +338,13 @@ def test_messages_to_nobody_and_to_a_thread_of_the_sender_replay(algorithm, tmp_
     named = ("--exercises", tmp_path, "--lecture", 0, "--algorithm", algorithm)
     command(*named, "--type", "process", "--devices", 2, "--record", file)
     assert "Results" in replayed(file, tmp_path).out
+
+
+@pytest.mark.parametrize("algorithm", ["Early", "Late"])
+def test_a_message_from_outside_run_is_recorded_and_replays(algorithm, tmp_path, file):
+    named = (*write_exercise(tmp_path, ODD), "--algorithm", algorithm)
+    assert command(*named, "--type", "process", "--devices", 2, "--record", file).status == 0
+    assert replayed(file, tmp_path).status == 0
 
 
 def test_a_link_can_be_cut_in_the_replay_of_a_real_run(recorded):
