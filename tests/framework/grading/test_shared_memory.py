@@ -18,6 +18,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.retests import retest_with_separate_memory
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.shared_memory.detection import watch_shared_variables
 from tests.framework.grading.small_submissions import handed_in, verdicts
@@ -223,6 +224,13 @@ HARMLESS = {
         before="assert [node.index for node in PingPong.nodes] == [0, 1, 2]",
     ),
 }
+
+
+def test_a_framework_error_in_the_retest_does_not_confirm_the_points(tmp_path):
+    verdict = verdict_on(program(), tmp_path, evidence=False)
+    error = replace(verdict, outcome=Outcome.FRAMEWORK_ERROR)
+    submission = handed_in(tmp_path, source=program())
+    assert retest_with_separate_memory(verdict, ["BOARD"], submission, lambda _: error) is error
 
 
 @pytest.mark.sampled(every=8)
