@@ -259,7 +259,7 @@ class DeviceLifecycle:
         elif simulation.timing.replace_ended_main_task(port):
             return
         port.ended = True
-        port.device._finished = True
+        object.__setattr__(port.device, "_finished", True)  # The program's code must not run here.
         if error is None:
             simulation.observers.emit("end", port.index)
         simulation.timing.handle_device_end(port)
@@ -343,12 +343,12 @@ class DeviceLifecycle:
         simulation = self._simulation
         if port in self._steps_at_crash:
             simulation.scheduler.on_broken_invariant("a device that is down does not crash")
-        self._steps_at_crash[port] = _count_steps(port)
         simulation.leave_round(port)
         if saves_storage:
             self._save_stable_attributes(port)
         port.disconnect_medium(simulation.old_rules)
         port.ended = True
+        self._steps_at_crash[port] = _count_steps(port)
         self._kill_tasks(port)
         self.crash_counts[port.index] += 1
         for timer in self._timers.values():

@@ -477,9 +477,9 @@ class StoppedDeviceStub(EmulatorStub):
         This stands in for many methods of an emulator, so it accepts and ignores any arguments.
         """
         self._calls += 1
-        if self._calls <= _MAX_CALLS_AFTER_STOP:
-            raise Killed
-        return self._simulation.scheduler.suspend()
+        if self._calls > _MAX_CALLS_AFTER_STOP:
+            self._simulation.scheduler.suspend()  # This returns at once outside a task.
+        raise Killed
 
     queue = dequeue = dequeue_from = await_message = await_from = done = end_task
     set_timer = log = note = draw = enter = end_task

@@ -249,3 +249,28 @@ def test_a_run_that_stops_within_a_send_breaks_no_invariant(emulator):
     simulation = emulator(2, chatter, seed=1, quiet=True, observers=[Stopper()])
     simulation.run()
     assert (simulation.stopped_by, simulation.failures) == ("moves", [])
+
+
+def test_a_stable_property_that_sends_breaks_no_invariant():
+    class Saver(chatter):
+        stable = ("value",)
+
+        @property
+        def value(self):
+            self.medium.send(Note(self.index, 0))
+
+    assert run(SyncEmulator, Saver, network=Network(crashes=(Crash(1, at="1r"),))).problems == []
+
+
+@pytest.mark.parametrize("caught", [(), BaseException])
+def test_a_hook_that_sends_for_a_crashed_device_breaks_no_invariant(caught):
+    sends = {}
+
+    class Proxy(chatter):
+        def before_round(self):
+            sends.setdefault(self.index, self.medium.send)
+            for send in [*sends.values()] * 5:
+                with suppress(caught):
+                    send(Note(send.__self__.index, 0))
+
+    assert run(SyncEmulator, Proxy, network=Network(crashes=(Crash(1, at="3r"),))).problems == []
