@@ -132,12 +132,7 @@ _FORBIDDEN_EVENTS = (
     *UNAUDITED_FUNCTIONS,
 )
 """The prefixes of the events that no exercise needs."""
-_HARMLESS_IN_LIBRARIES = (
-    "code.__new__",
-    "msvcrt.get_osfhandle",
-    "ctypes.get_last_error",
-    "gc.get_referents",  # Our formatter looks into the values that a run reports.
-)
+_HARMLESS_IN_LIBRARIES = ("code.__new__", "msvcrt.get_osfhandle", "ctypes.get_last_error")
 
 # Whatever `shutil`, `glob` and `pathlib` do ends in these events. By then the paths are strings,
 # not objects of the student's.

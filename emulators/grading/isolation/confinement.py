@@ -27,6 +27,7 @@ from types import CodeType, FrameType
 from typing import Any, NamedTuple, NoReturn
 
 from emulators.course.catalog import current_course
+from emulators.events import library_text
 from emulators.grading.isolation.access_rules import (
     IMPORTLIB_PREFIX,
     NULL_DEVICE,
@@ -50,6 +51,8 @@ _ALLOWED_DURING_IMPORT = (
 """Events that a library may raise while it is imported. On Windows, that is how it finds the
 console, the time zone or its own DLLs."""
 _LINECACHE_FILE = linecache.updatecache.__code__.co_filename
+_FORMATTER_CHECK = library_text._may_hold_program_object.__code__
+"""Our own look into a value that a run reports. It passes on nothing that it finds."""
 
 
 class _LibraryRefusal(NamedTuple):
@@ -110,6 +113,8 @@ class Confinement:
         library_calls = self._list_calls_below_student_code(stack)
         has_student_code = len(library_calls) < len(stack)
         if not has_student_code or is_harmless(event, by_library=bool(library_calls)):
+            return
+        if event == "gc.get_referents" and stack[0] is _FORMATTER_CHECK:
             return
         imported_module = _find_imported_module(library_calls)
         if imported_module and event.startswith(_ALLOWED_DURING_IMPORT):

@@ -51,8 +51,6 @@ def retest_with_separate_memory(
     retest = test(_separate_variables(submission, suspects))
     if not _is_worse(retest, verdict):
         return verdict
-    if retest.outcome is Outcome.FRAMEWORK_ERROR:  # Nobody can tell whether the shortcut matters.
-        return retest
 
     culprits = _find_culprits(suspects, fails_when_separated)
     shortcut = f"it works only because the devices share {listed(culprits)}"
@@ -82,8 +80,6 @@ def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
     """Return whether a second test loses points that the first `verdict` has awarded."""
     if retest.only_rule:
         return not verdict.only_rule
-    if retest.outcome is Outcome.FRAMEWORK_ERROR:
-        return True
     return retest.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
 
 

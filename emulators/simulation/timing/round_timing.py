@@ -22,7 +22,6 @@ from emulators.base.errors import Failure, PollingError, Unresponsive
 from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.Device import Device
 from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope, as_envelope
-from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.diagnostics import describe_last_message, describe_last_received
@@ -494,8 +493,6 @@ class RoundTiming(Timing):
                 getattr(port.device, name)()
             except (Exception, Unresponsive, SystemExit) as error:
                 self.simulation.diagnostics.report_error(port, error, f"in {name}")
-            except Killed:  # It has used the medium of a crashed device.
-                pass
             finally:
                 self.scheduler.callback_owner = None
 

@@ -138,6 +138,7 @@ REFUSED = {
     "ctypes.dlopen": "__import__('ctypes').CDLL('c')",
     "_thread.start_": "__import__('_thread').start_new_thread(print, ())",
     "gc.get_objects": "__import__('gc').get_objects()",
+    "gc.get_referents": "__import__('weakref').finalize(os, __import__('gc').get_referents, [])()",
     "sys.settrace": "__import__('sys').settrace(print)",
     "exercise1.py": f"open({str(SOLUTIONS / 'exercise1.py')!r})",
     "rule_1.toml": f"open({str(MUTANTS / 'lecture2' / 'rule_1.toml')!r})",
