@@ -49,6 +49,9 @@ def retest_with_separate_memory(
     if verdict.only_rule and not fails_when_separated(suspects):
         return verdict
     retest = test(_separate_variables(submission, suspects))
+    if retest.outcome is Outcome.FRAMEWORK_ERROR:  # Our bug costs no points, but must be seen.
+        note = f"not checked whether it relies on sharing {listed(suspects)}: {retest.happened}"
+        return replace(verdict, notes=(*verdict.notes, note))
     if not _is_worse(retest, verdict):
         return verdict
 

@@ -128,7 +128,7 @@ class SeparateMemory(Observer):
             memo = self._new_memo(keep=device)
             self._values_by_device[device._id] |= _copy_values(values, memo)
             # The device's attributes may still refer to the originals.
-            self._replace_with_copies(vars(device), memo, seen=set())
+            self._replace_with_copies(vars(device), memo)
 
     def on_crash(self, event: RawEvent) -> None:
         """Mark a crashed device, so that its variables are reset when it restarts.
@@ -237,24 +237,27 @@ class SeparateMemory(Observer):
             memo[id(keep)] = keep
         return memo
 
-    def _replace_with_copies(self, container: Any, memo: Memo, seen: set[int]) -> None:
-        """Replace the objects in a list or dictionary by their copies in `memo`, at any depth.
+    def _replace_with_copies(self, attributes: dict[str, Any], memo: Memo) -> None:
+        """Replace the objects in a device's attributes by their copies in `memo`, at any depth.
 
-        This also descends into the attributes of objects whose class the program defines. `seen`
-        has the ids of the containers visited so far.
+        This descends into lists, dictionaries, and objects whose class the program defines.
         """
-        if id(container) in seen:
-            return
-        seen.add(id(container))
         program_modules = self._program.module_names
-        items = container.items() if isinstance(container, dict) else enumerate(container)
-        for key, value in list(items):
-            if id(value) in memo:
-                container[key] = memo[id(value)]
-            elif isinstance(value, (list, dict)):
-                self._replace_with_copies(value, memo, seen)
-            elif type(value).__module__ in program_modules and hasattr(value, "__dict__"):
-                self._replace_with_copies(vars(value), memo, seen)
+        pending: list[Any] = [attributes]  # not recursion, since a chain of blocks can be long
+        seen: set[int] = set()
+        while pending:
+            container = pending.pop()
+            if id(container) in seen:
+                continue
+            seen.add(id(container))
+            items = container.items() if isinstance(container, dict) else enumerate(container)
+            for key, value in list(items):
+                if id(value) in memo:
+                    container[key] = memo[id(value)]
+                elif isinstance(value, (list, dict)):
+                    pending.append(value)
+                elif type(value).__module__ in program_modules and hasattr(value, "__dict__"):
+                    pending.append(vars(value))
 
 
 class _RemoteDevice:

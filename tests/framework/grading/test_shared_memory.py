@@ -226,11 +226,23 @@ HARMLESS = {
 }
 
 
-def test_a_framework_error_in_the_retest_does_not_confirm_the_points(tmp_path):
+def test_a_framework_error_in_the_retest_is_noted_and_costs_nothing(tmp_path):
     verdict = verdict_on(program(), tmp_path, evidence=False)
     error = replace(verdict, outcome=Outcome.FRAMEWORK_ERROR)
     submission = handed_in(tmp_path, source=program())
-    assert retest_with_separate_memory(verdict, ["BOARD"], submission, lambda _: error) is error
+    verdict = retest_with_separate_memory(verdict, ["BOARD"], submission, lambda _: error)
+    assert verdict.outcome is Outcome.PASSED
+    assert verdict.notes[-1].startswith("not checked whether it relies on sharing BOARD")
+
+
+def test_a_long_chain_of_objects_can_be_retested(tmp_path):
+    source = program(
+        top="LOG = []\nclass Block:\n    def __init__(self, previous): self.previous = previous",
+        init="self.head = functools.reduce(lambda head, _: Block(head), range(1000), None)",
+        before="LOG.append(len(LOG))",
+    )
+    verdict = verdict_on(source, tmp_path, evidence=False)
+    assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
 
 
 @pytest.mark.sampled(every=8)
