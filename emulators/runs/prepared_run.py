@@ -213,8 +213,8 @@ class Run:
         departure = ""
         if self.replay is not None and not self.interrupted:
             departure = self.replay.finish_comparison()
-            # No recording has what `print_result` draws.
-            self.emulator.scheduler.choices = Seeded(self.emulator.seed)
+            # No recording has what `print_result` draws. The run's own seed would repeat its draws.
+            self.emulator.scheduler.choices = Seeded(self.emulator.seed + 1)
         return self.result(self.interrupted, departure)
 
     def go_in_series(self) -> Result:

@@ -476,10 +476,14 @@ class StoppedDeviceStub(EmulatorStub):
 
         This stands in for many methods of an emulator, so it accepts and ignores any arguments.
         """
+        scheduler = self._simulation.scheduler
+        if scheduler.current_task() is None:  # as in a round hook, where `Killed` would escape
+            hint = "let each device use only its own medium, and only while it runs"
+            raise StudentError("it uses the medium of a device that has stopped", hint)
         self._calls += 1
-        if self._calls > _MAX_CALLS_AFTER_STOP:
-            self._simulation.scheduler.suspend()  # This returns at once outside a task.
-        raise Killed
+        if self._calls <= _MAX_CALLS_AFTER_STOP:
+            raise Killed
+        return scheduler.suspend()
 
     queue = dequeue = dequeue_from = await_message = await_from = done = end_task
     set_timer = log = note = draw = enter = end_task

@@ -402,7 +402,7 @@ class IsolatedDevice(EmulatorStub):
             self.requests.clear()
             self.scheduler.alarms.clear()
             if error is None:
-                self.device._finished = True
+                object.__setattr__(self.device, "_finished", True)
                 self.record_output("end")
 
     def _record_failure(self, error: BaseException) -> None:

@@ -314,13 +314,16 @@ class Soliloquy(Device):
         self.medium.log("sent")
         listener.join()
 
+class Hello(MessageStub):
+    pass
+
 class Early(Device):
     def __init__(self, index, number_of_devices, medium):
         super().__init__(index, number_of_devices, medium)
-        medium.send(MessageStub(index, 1 - index))
+        medium.send(Hello(index, 1 - index))
 
     def run(self):
-        assert type(self.medium.wait_for_message()) is MessageStub
+        assert type(self.medium.wait_for_message()) is Hello
 
 class Late(Device):
     def run(self):

@@ -262,8 +262,22 @@ def test_a_stable_property_that_sends_breaks_no_invariant():
     assert run(SyncEmulator, Saver, network=Network(crashes=(Crash(1, at="1r"),))).problems == []
 
 
-@pytest.mark.parametrize("caught", [(), BaseException])
-def test_a_hook_that_sends_for_a_crashed_device_breaks_no_invariant(caught):
+@both
+def test_a_setattr_that_waits_breaks_no_invariant(emulator):
+    class Hesitant(chatter):
+        def __setattr__(self, name, value):
+            if name == "_finished" and value:
+                self.medium.wait_for_next_round()
+            super().__setattr__(name, value)
+
+    assert run(emulator, Hesitant).problems == []
+
+
+@pytest.mark.parametrize(
+    ("caught", "problems"),
+    [((), {"it uses the medium of a device that has stopped"}), (BaseException, set())],
+)
+def test_a_hook_that_sends_for_a_crashed_device_breaks_no_invariant(caught, problems):
     sends = {}
 
     class Proxy(chatter):
@@ -273,4 +287,5 @@ def test_a_hook_that_sends_for_a_crashed_device_breaks_no_invariant(caught):
                 with suppress(caught):
                     send(Note(send.__self__.index, 0))
 
-    assert run(SyncEmulator, Proxy, network=Network(crashes=(Crash(1, at="3r"),))).problems == []
+    network = Network(crashes=(Crash(1, at="3r"),))
+    assert set(run(SyncEmulator, Proxy, network=network).problems) == problems
