@@ -99,7 +99,7 @@ class OldRules:
     overdue_timer_sets_clock_back = _rule(UNTIL_1_4)
     partition_disorders_inbox = _rule(UNTIL_1_4)
     stopped_device_may_go_on = _rule(UNTIL_1_4)
-    """It does so in a thread that a `finally` block starts, or through a `send` that it kept."""
+    """It does so in a thread that `finally` starts, through a kept `send`, or in another's hook."""
     invariants_are_unchecked = _rule(UNTIL_1_4)
 
 

@@ -308,7 +308,7 @@ class DeviceLifecycle:
         self._final_locations = self.waiting_locations()
         self.closed = True
         for port in self._simulation.ports.values():
-            port.disconnect_medium(self._simulation.old_rules)
+            port.disconnect_medium()
         self._simulation.scheduler.kill_all()
 
     def check_invariants(self) -> None:
@@ -346,7 +346,7 @@ class DeviceLifecycle:
         simulation.leave_round(port)
         if saves_storage:
             self._save_stable_attributes(port)
-        port.disconnect_medium(simulation.old_rules)
+        port.disconnect_medium()
         port.ended = True
         self._steps_at_crash[port] = _count_steps(port)
         self._kill_tasks(port)

@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Any, Protocol, cast
 
 from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError, Unresponsive
-from emulators.base.old_rules import NO_OLD_RULES, OldRules
+from emulators.base.old_rules import OldRules
 from emulators.base.phrases import describe_type
 from emulators.base.source_locations import (
     ProvidedCodeTest,
@@ -94,6 +94,7 @@ if TYPE_CHECKING:  # These parts import this module, so a port knows them only b
     class _PortHost(Protocol):
         """What a port needs of its `Simulation`, which describes the members."""
 
+        old_rules: OldRules
         scheduler: Scheduler
         observers: Observers
         picked_serial: int
@@ -375,11 +376,11 @@ class Port:
         for name in ("send", "receive", "wait_for_next_round"):
             vars(self.medium).pop(name, None)
 
-    def disconnect_medium(self, old_rules: OldRules = NO_OLD_RULES) -> None:
+    def disconnect_medium(self) -> None:
         """Let every further call of the device's medium end the task that makes it."""
         stub = StoppedDeviceStub(self.simulation)
         self.connect_medium_to(stub)
-        if not old_rules.stopped_device_may_go_on:
+        if not self.simulation.old_rules.stopped_device_may_go_on:
             # The program may have kept `send` or `receive` in a variable. Both begin with this
             # call, so replacing it stops them at no cost to the hot path.
             self.is_on_run_thread = stub.end_task
@@ -477,7 +478,8 @@ class StoppedDeviceStub(EmulatorStub):
         This stands in for many methods of an emulator, so it accepts and ignores any arguments.
         """
         scheduler = self._simulation.scheduler
-        if scheduler.current_task() is None:  # as in a round hook, where `Killed` would escape
+        is_outside_task = scheduler.current_task() is None  # where `Killed` would escape
+        if is_outside_task and not self._simulation.old_rules.stopped_device_may_go_on:
             hint = "let each device use only its own medium, and only while it runs"
             raise StudentError("it uses the medium of a device that has stopped", hint)
         self._calls += 1
