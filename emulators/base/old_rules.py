@@ -100,6 +100,8 @@ class OldRules:
     partition_disorders_inbox = _rule(UNTIL_1_4)
     stopped_device_may_go_on = _rule(UNTIL_1_4)
     """It does so in a thread that `finally` starts, through a kept `send`, or in another's hook."""
+    every_pause_ends_with_resume = _rule(UNTIL_1_4)
+    """That event comes even if another pause still holds the device."""
     invariants_are_unchecked = _rule(UNTIL_1_4)
 
 

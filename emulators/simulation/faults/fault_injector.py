@@ -18,6 +18,7 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base.old_rules import OldRules
 from emulators.base.time_units import NEVER, ROUND, Limits
 from emulators.events.envelopes import (
     ARRIVES,
@@ -53,6 +54,7 @@ if TYPE_CHECKING:
     class _FaultyRun(Protocol):
         """What the fault injector, and the parts that build on it, need of a run."""
 
+        old_rules: OldRules
         scheduler: Scheduler
         observers: Observers
         timing: Timing
@@ -779,8 +781,7 @@ class FaultInjector:
     def _end_planned_pause(self, index: int, pause: Pause) -> None:
         """End a pause or slowdown of the scenario. Others that overlap with it stay in effect."""
         self._active_pauses.remove((index, pause))
-        self._update_pause_and_slowdown(index)
-        self.simulation.observers.emit("resume", index)
+        self._resume_unless_still_paused(index)
 
     def pause_device(self, index: int) -> None:
         """Pause a device for the user, until `resume_device` is called."""
@@ -792,7 +793,11 @@ class FaultInjector:
         """End the user's pause of a device, if there is one."""
         if index in self.paused_by_user:
             self.paused_by_user.remove(index)
-            self._update_pause_and_slowdown(index)
+            self._resume_unless_still_paused(index)
+
+    def _resume_unless_still_paused(self, index: int) -> None:
+        self._update_pause_and_slowdown(index)
+        if index not in self.paused_until or self.simulation.old_rules.every_pause_ends_with_resume:
             self.simulation.observers.emit("resume", index)
 
     def _update_pause_and_slowdown(self, index: int) -> None:

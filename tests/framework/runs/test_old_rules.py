@@ -12,6 +12,7 @@ from emulators.bootstrap.version import __version__
 from emulators.events.header_schema import SCHEMA_KEYS
 from emulators.runs.prepared_run import prepared
 from emulators.scenarios.actions import Action
+from emulators.scenarios.network import Network
 from tests.framework.command_line import ROOT, command
 from tests.framework.recordings import as_old_recording, record
 
@@ -100,3 +101,15 @@ def test_an_old_early_timeout_replays_if_the_header_is_of_its_release(tmp_path, 
     header = json.loads(first_line) | ({"release": release} if release else {})
     path.write_bytes(json.dumps(header).encode() + b"\n" + rest)
     assert (command("--replay", path, "--file", config.exercises).status != 0) == departs
+
+
+@pytest.mark.parametrize(("rules", "times"), [(NO_OLD_RULES, [9]), (UNNAMED_RELEASE, [5, 9])])
+def test_overlapping_pauses_end_with_one_resume_except_under_old_rules(tmp_path, rules, times):
+    file = tmp_path / "reads.py"
+    file.write_text(READS)
+    pauses = [{"device": 0, "from": "1s", "to": "5s"}, {"device": 0, "from": "3s", "to": "9s"}]
+    network = Network.parse({"pause": pauses})
+    config = RunConfig(-1, "Reads", "async", 2, 1, file, network=network, old_rules=rules)
+    with prepared(config, quiet=True, trace=True) as run:
+        run.go()
+    assert [event.seconds for event in run.trace.of("resume")] == times
