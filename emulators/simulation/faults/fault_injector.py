@@ -781,7 +781,7 @@ class FaultInjector:
     def _end_planned_pause(self, index: int, pause: Pause) -> None:
         """End a pause or slowdown of the scenario. Others that overlap with it stay in effect."""
         self._active_pauses.remove((index, pause))
-        self._resume_unless_still_paused(index)
+        self._try_to_resume(index)
 
     def pause_device(self, index: int) -> None:
         """Pause a device for the user, until `resume_device` is called."""
@@ -793,12 +793,17 @@ class FaultInjector:
         """End the user's pause of a device, if there is one."""
         if index in self.paused_by_user:
             self.paused_by_user.remove(index)
-            self._resume_unless_still_paused(index)
+            if not self._try_to_resume(index):
+                self.simulation.observers.emit("log", index, "the scenario keeps it paused")
 
-    def _resume_unless_still_paused(self, index: int) -> None:
+    def _try_to_resume(self, index: int) -> bool:
+        """Resume a device whose pause has ended, unless another pause still holds it."""
         self._update_pause_and_slowdown(index)
-        if index not in self.paused_until or self.simulation.old_rules.every_pause_ends_with_resume:
-            self.simulation.observers.emit("resume", index)
+        old_rules = self.simulation.old_rules
+        if index in self.paused_until and not old_rules.every_pause_ends_with_resume:
+            return False
+        self.simulation.observers.emit("resume", index)
+        return True
 
     def _update_pause_and_slowdown(self, index: int) -> None:
         """Recompute `paused_until` and `slowdowns` for a device, whose pauses may overlap.

@@ -113,3 +113,13 @@ def test_overlapping_pauses_end_with_one_resume_except_under_old_rules(tmp_path,
     with prepared(config, quiet=True, trace=True) as run:
         run.go()
     assert [event.seconds for event in run.trace.of("resume")] == times
+
+
+def test_resume_by_the_user_says_if_the_scenario_keeps_the_device_paused():
+    network = Network.parse({"pause": [{"device": 1, "to": "9r"}]})
+    actions = (Action(0, "pause", 1), Action(1, "resume", 1))
+    config = RunConfig(0, "PingPong", "stepping", 3, 1, network=network, actions=actions)
+    with prepared(config, quiet=True, trace=True) as run:
+        run.go()
+    assert [event.subject for event in run.trace.of("log")] == ["the scenario keeps it paused"]
+    assert len(list(run.trace.of("resume"))) == 1
