@@ -5,11 +5,16 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 
-__all__ = ["Outcome", "judging", "told"]
+__all__ = ["Outcome", "judging", "task_of", "told"]
 
 
 def judging(lecture, folder, **options):
     return Grader(load_cases(lecture), Submission(lecture, folder, **options))
+
+
+def task_of(case):
+    """The number of the task that a case belongs to, such as 4 for 4.2."""
+    return case.task.partition(".")[0]
 
 
 def told(verdicts):

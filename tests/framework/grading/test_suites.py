@@ -28,7 +28,7 @@ from emulators.grading.series.stress_runs import Stress
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.runs.run import EXERCISES
 from ex9data.unpack import ensure_books
-from tests.framework.grading.suites import Outcome, judging, told
+from tests.framework.grading.suites import Outcome, judging, task_of, told
 from tests.lectures.lecture02.checks import the_tables_come_to_rest
 from tests.lectures.lecture02.runs import build_runs as lecture2_runs
 from tests.windows_lacks import need_rust
@@ -384,11 +384,6 @@ def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
 
     found = missed(seeds=min(mutant.seed, 10), until_failure=True) and missed()
     assert found == [], told(found)
-
-
-def task_of(case):
-    """The number of the task that a case belongs to, such as 4 for 4.2."""
-    return case.task.partition(".")[0]
 
 
 @pytest.mark.parametrize(
