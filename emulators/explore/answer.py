@@ -140,8 +140,6 @@ class ExploreAnswer:
     It is a limit (``depth``, ``states``, ``work``, ``history``, ``time`` or ``memory``),
     ``interrupted`` for Ctrl-C, or ``gone`` if a process of the search was killed.
     """
-    is_stopped_by_draws: bool = False
-    """Whether the verdict is `UNKNOWN` because the search has raised `TooManyDraws`."""
     is_complete: bool = False
     """Whether the search has visited every state within the bounds that it was given."""
     completed_runs: int = 0
@@ -194,6 +192,12 @@ class ExploreAnswer:
         if self.verdict not in (HOLDS, BOUNDED) or self.stop_reason or self.unchecked_note:
             return OPEN
         return GOOD if all_applicable_hold(self.judgements) else OPEN
+
+    @property
+    def is_conclusive(self) -> bool:
+        """Whether every property was decided, on more than the first moves of the schedules."""
+        is_cut_short = bool(self.stop_reason) and not self.walks
+        return self.holds and not is_cut_short and all_applicable_hold(self.judgements)
 
     @property
     def interrupted(self) -> bool:

@@ -66,7 +66,6 @@ from emulators.explore.transition import (
     RestartSearch,
     SearchInconclusive,
     SearchStopped,
-    TooManyDraws,
     Transition,
 )
 from emulators.explore.untried import list_untried
@@ -87,6 +86,12 @@ _STRATEGIES = {"bfs": BreadthFirst, "dfs": DepthFirst, "random": RandomWalks, "p
 # The limits of the breadth-first search for a shorter counterexample.
 _SHORTENING_SECONDS = 5.0
 _SHORTENING_STATES = 100_000
+
+_FALLBACK_RUNS = 100
+_ALL_OUTCOMES = 2**53
+"""As many outcomes of a draw as `random.random` has."""
+_MAX_CUT_OFF_RUNS = 10
+"""A random run in which a device keeps drawing is slow, and shows nothing."""
 
 _STOP_DESCRIPTIONS = {
     "depth": "stopped at --depth",
@@ -164,6 +169,21 @@ class Explorer:
             policy = RandomPolicy(config, number, options.timeouts, options.timers)
             yield ScheduledRun(config, checks, policy, record=record, program=program)
 
+    def fallback_runs(self, record: bool = True) -> Iterator[ScheduledRun]:
+        """Yield the random runs that stand in for a search which could not tell.
+
+        They have the search's situation, faults and prunes, but a draw can have any outcome.
+        """
+        bounds = self.options.bounds._replace(most=_ALL_OUTCOMES)
+        explorer = Explorer(replace(self.options, bounds=bounds))
+        cut_off_count = 0
+        for run in explorer.random_runs(_FALLBACK_RUNS, record):
+            yield run
+            if run.mismatch:
+                cut_off_count += 1
+            if cut_off_count == _MAX_CUT_OFF_RUNS:
+                return
+
     def _load_fault_model(self) -> None:
         """Add the scenario's faults to `fault_model`, by building a system and discarding it."""
         # A single run is possible even for a program that a search cannot model.
@@ -225,7 +245,6 @@ class Explorer:
                 answer = ExploreAnswer(BOUNDED, [_STOP_DESCRIPTIONS[reason]], stop_reason=reason)
             except SearchInconclusive as error:
                 answer = ExploreAnswer(UNKNOWN, [str(error)])
-                answer.is_stopped_by_draws = isinstance(error, TooManyDraws)
             else:
                 _copy_statistics(search, answer)
                 answer.left_out = list_untried(self.options, self.fault_model, search.system)

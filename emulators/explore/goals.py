@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import NamedTuple
 
 from emulators.base.phrases import plural
@@ -70,8 +71,12 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
     if example is not None and example.is_goal:
         return GoalAnswer(condition.text, is_reached=True)
     is_missed = example is None and answer.is_complete and not answer.todos
-    if is_missed and runs.any_reaches_goal(_runs_beyond_timer_limit(question)):
-        return GoalAnswer(condition.text, is_reached=True)
+    if example is None:
+        further_runs = _runs_beyond_timer_limit(question)
+        if not answer.is_complete:
+            further_runs = chain(Explorer(question).fallback_runs(record=False), further_runs)
+        if runs.any_reaches_goal(further_runs):
+            return GoalAnswer(condition.text, is_reached=True)
 
     unevaluated = None if runs.have_evaluated_goal else answer.unevaluated.get(condition.name)
     if unevaluated is not None and unevaluated.may_appear_later:

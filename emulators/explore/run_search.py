@@ -29,6 +29,7 @@ from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.counterexample.schedule_replay import confirm_by_replay, save_recording
 from emulators.explore.explorer import Explorer, ignore_progress
+from emulators.explore.monitors.conditions import is_condition
 from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.promised_checks import search_checkable_promises
 from emulators.explore.search.strategies import ProgressCallback
@@ -42,9 +43,6 @@ from emulators.runs.validation import validate_config
 from emulators.runs.verdict import unfinished_parts, verdict_of
 from emulators.scenarios.network import fixed_byzantine_devices
 from emulators.stand_ins.output_capture import suppress_output
-
-_MAX_CUT_OFF_RUNS = 10
-"""A random run in which a device keeps drawing is slow, and shows nothing."""
 
 
 def explore(
@@ -108,16 +106,18 @@ def run_search(
     return question, answer
 
 
-def check_random_schedules(options: SearchOptions, count: int) -> ExploreAnswer:
-    """Check `count` random schedules, with the faults, properties and invariants of a search.
+def check_fallback_runs(options: SearchOptions) -> ExploreAnswer:
+    """Check the properties and invariants of a search that could not tell, in random runs.
 
     Without a violation, the verdict is `BOUNDED` if a prune has ended one of them.
     """
-    checks = options.random_run_checks.checks
-    question = replace(options, checks=checks)
+    conditions = [check for check in options.checks if is_condition(check)]
+    question = replace(options, checks=(*options.random_run_checks.checks, *conditions))
     prunes = {condition.name for condition in options.guiding_conditions()}
     answer = ExploreAnswer(UNVIOLATED)
-    for run_count, run in enumerate(Explorer(question).random_runs(count), start=1):
+    for run in Explorer(question).fallback_runs():
+        if not run.mismatch:
+            answer.walks += 1
         answer.todos = answer.todos or run.todos
         if run.violations and run.violations[0].property in prunes:
             answer.verdict = BOUNDED
@@ -125,10 +125,11 @@ def check_random_schedules(options: SearchOptions, count: int) -> ExploreAnswer:
             example = run.to_counterexample(run.violations[0])
             answer = _confirm(options, replace(answer, verdict=VIOLATED, counterexample=example))
             break
-        if not run.mismatch:
-            answer.walks += 1
-        elif run_count - answer.walks >= _MAX_CUT_OFF_RUNS:
-            break
+        else:
+            answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
+            for condition in run.checks.conditions:
+                if condition.missing_values.is_evaluated:
+                    answer.checked_in_walks.add(condition.name)
     if answer.counterexample is not None and options.save is not None:
         save_recording(answer.counterexample, options.run_properties, options.save)
     return answer
@@ -223,7 +224,6 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
         answer,
         verdict=VIOLATED,
         because=[],
-        is_stopped_by_draws=False,
         unchecked_end_properties=[],
         judgements=[],
         counterexample=example,

@@ -219,10 +219,6 @@ class Unsupported(SearchInconclusive):
         return f"{self.args[0]}: that is not explored"
 
 
-class TooManyDraws(Unsupported):
-    """Raised if a search cannot follow a device's random draws. Random runs still can."""
-
-
 class Nondeterministic(SearchInconclusive):
     """Raised when the same steps have a different result the second time."""
 

@@ -365,11 +365,14 @@ class Submission(StudentProgram):
 
         As with `runs`, a `todo` means *not implemented yet*, and a silent program fails.
         Any other fails only if a violating run is found, or if a complete search does not reach
-        a goal. If the search runs out of states or is inconclusive, the case passes with a note
-        that says so. A goal is also left open if a device reads the clock, sleeps in a round, or
-        makes a random draw with outcomes that were not tried. Nor can a search tell whether a goal
-        is reached only because devices share memory. You should therefore check ordinary runs
-        first.
+        a goal. A search cannot tell whether a goal is reached only because devices share memory, so
+        check ordinary runs first.
+
+        If the search runs out of states or cannot tell for another reason, up to 100 random
+        schedules are checked in its place. Ten ordinary runs follow, unless the search has a story
+        or has met a prune. A goal that none of the schedules reaches is left open, with a note.
+        If all this has nothing to check, and neither has the rest of the case, the outcome is *not
+        tested*.
 
         A goal does fail if it lies beyond `prunes`. Before it fails under a limit on `timers`, 40
         random runs without that limit may still reach it. A goal needs only some schedule, so with
@@ -533,6 +536,12 @@ class Submission(StudentProgram):
     # -- asking about the program
 
     @property
+    def file(self) -> Path:
+        """The path of the exercise file. Raises `CouldNotRun` if there is none."""
+        self.coverage.activity.has_read_program = True
+        return super().file
+
+    @property
     def promises(self) -> tuple[str, ...]:
         """The names of the properties that the algorithm of the case promises."""
         return promised(self.lecture, self.algorithm)
@@ -561,6 +570,7 @@ class Submission(StudentProgram):
         return {name: value for name, value in settings.items() if self.has_constant(name)}
 
     def _read_constant(self, name: str) -> object:
+        self.coverage.activity.has_read_program = True
         config = RunConfig(self.lecture, algorithm="", exercises=self.folder, **self.run_options)
         return constant_of(config, name)
 

@@ -26,9 +26,7 @@ from emulators.bootstrap.progress import Progress, with_progress
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case, CaseFunction
 from emulators.grading.cases.suites import load_cases
-from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
-from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.failures.failure_order import classify_property
 from emulators.grading.grader import Grader, prepare_data
 from emulators.grading.locating.candidates import (
@@ -73,15 +71,7 @@ def _check_suite(number: int) -> Iterator[str]:
     cases = load_cases(number)
     prepare_data(number)
     yield from _find_dedented_asserts(current_course().suite_path(number))
-    affected_counts: Counter[tuple[str, str]] = Counter()
-
-    def count_affected_messages(case: CurrentCase, run: GradedRun) -> None:
-        for description, events in run.affected_messages:
-            affected_counts[case.name, description] += len(events)
-
-    submission = Submission(
-        number, solution.parent, evidence=False, sound_cases=(), on_run=count_affected_messages
-    )
+    submission = Submission(number, solution.parent, evidence=False, sound_cases=())
     grader = Grader(cases, submission)
 
     probes = []
@@ -103,7 +93,6 @@ def _check_suite(number: int) -> Iterator[str]:
             if verdict.shortcut:
                 problem += f"; {verdict.hint}"
             yield f"{_format_case(case)} does not pass with the solution; {problem}"
-    yield from _describe_idle_rules(affected_counts, grader)
     if not probes:
         return
 
@@ -116,15 +105,6 @@ def _check_suite(number: int) -> Iterator[str]:
 def _format_case(case: Case) -> str:
     code = inspect.unwrap(case.function).__code__
     return f"test_{case.name} (line {code.co_firstlineno} of {display_path(code.co_filename)})"
-
-
-def _describe_idle_rules(
-    affected_counts: Counter[tuple[str, str]], grader: Grader
-) -> Iterator[str]:
-    for (name, description), count in affected_counts.items():
-        if not count and name in grader.cases:
-            problem = f"its rule for “{description}” meets no message of the solution"
-            yield f"{_format_case(grader.cases[name])} may miss its situation: {problem}"
 
 
 def _find_dedented_asserts(suite: Path) -> Iterator[str]:

@@ -50,7 +50,6 @@ from emulators.explore.transition import (
     Numbering,
     ScheduleStep,
     SearchStopped,
-    TooManyDraws,
     Transition,
     Unsupported,
 )
@@ -592,7 +591,7 @@ class ProcessAutomaton:
                 drawn = while_drawing | {result} if is_draw else frozenset()
                 pending.append((transition.then(continuation), earlier_results | {result}, drawn))
         if not finished:
-            raise TooManyDraws(f"device {self.index} {DRAWS_IN_VAIN}")
+            raise Unsupported(f"device {self.index} {DRAWS_IN_VAIN}")
         transitions = list(finished.values())
         self._joined_cache[state, step, shared] = transitions
         return transitions
@@ -608,7 +607,7 @@ class ProcessAutomaton:
     def limit_draws(self, count: int) -> None:
         """Stop a search without a time limit if random draws branch too often within one state."""
         if count > _MAX_DRAWS and self.deadline == inf and self.program.work_limit.is_enforced:
-            raise TooManyDraws("random draws have too many outcomes within one step")
+            raise Unsupported("random draws have too many outcomes within one step")
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct the device, up to the start of `run`.

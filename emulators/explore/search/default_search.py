@@ -179,7 +179,6 @@ def _answer_for_random_run(
         answer,
         verdict=VIOLATED,
         because=[],
-        is_stopped_by_draws=False,
         counterexample=shortest_counterexample(name, answer.counterexample, counterexample),
         strategy="bfs and walks",
     )

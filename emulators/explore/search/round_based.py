@@ -26,7 +26,6 @@ from emulators.explore.transition import (
     GlobalState,
     Observations,
     ScheduleStep,
-    TooManyDraws,
     Transition,
     Unsupported,
 )
@@ -141,7 +140,7 @@ class RoundLocalStates(LocalStates):
     def _endless_turn_error(self) -> Unsupported:
         reason = f"device {self.index} runs forever without waiting for a round"
         if self.automaton.has_truncated_draw() or self.automaton.has_drawn_float:
-            return TooManyDraws(f"{reason}, or {DRAWS_IN_VAIN}")
+            reason += f", or {DRAWS_IN_VAIN}"
         return Unsupported(reason)
 
 

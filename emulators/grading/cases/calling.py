@@ -72,12 +72,17 @@ def _require_checks(case: Case, submission: Submission, result: object) -> None:
     if activity.has_checked or case.given:
         return
 
+    if activity.undecided_search is not None and not activity.has_looked_at_runs:
+        raise activity.undecided_search
+
     names = find_reachable_names(case.function)
     is_run_by_hand = "configs" in names
     if activity.has_described and not activity.has_performed and not is_run_by_hand:
         raise slip("it describes runs, but never makes them: call satisfy(…), or loop over them")
     if names.isdisjoint(_DEMANDS):
         raise slip("it checks nothing: call satisfy(…) on its runs, or assert something about each")
+    if not activity.has_read_program and "folder" not in names:
+        raise slip("it neither makes a run nor looks at the submission: is a call of runs missing?")
     if activity.idle_call is not None and RAISE not in names:
         raise activity.idle_call
     # A case that raises `Failed` itself is left to decide about a silent program too.

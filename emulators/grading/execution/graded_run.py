@@ -27,6 +27,7 @@ from emulators.Device import Device
 from emulators.events.model import CALL, MESSAGE_KINDS, Event, Trace, as_event
 from emulators.events.statistics import Statistics
 from emulators.grading.dropped_results import require_use
+from emulators.grading.stories.situations import StoryFault
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 from emulators.properties.mistakes import mistake_in_frame
@@ -112,8 +113,7 @@ class GradedRun:
     """The checks that were applied to the run."""
     reached: dict[str, bool] = field(default_factory=dict)
     """For each situation that the story has waited for, whether it came about."""
-    affected_messages: Sequence[tuple[str, list[Event]]] = ()
-    """The description of each `lose` and `hold` of the story, with the messages that it has met."""
+    story_faults: Sequence[StoryFault] = ()
     expects_since: int = 0
     """The time, in ticks, at which the story last began to wait for something that must happen."""
     possible_slips: list[Exception] = field(default_factory=list)

@@ -304,7 +304,7 @@ def _add_story(run: GradedRun, runner: StoryRunner) -> None:
 
     run.violations = [runner.add_illustration(violation) for violation in violations]
     run.story = runner.format_steps()
-    run.affected_messages = runner.affected_messages
+    run.story_faults = runner.faults
     run.reached = dict(runner.reached)
     run.expects_since = runner.expects_since
     time_limit = int(seconds(run.statistics.time)) + _SECONDS_AFTER_STORY

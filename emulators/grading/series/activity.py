@@ -49,6 +49,7 @@ class CaseActivity:
 
     def begin_part(self) -> None:
         """Start anew for the case or an `every_case` step, as neither vouches for the other."""
+        self.has_read_program = False
         self.has_described = False
         self.has_performed = False
         self.has_sent = False
@@ -57,6 +58,8 @@ class CaseActivity:
         """Whether some `satisfy` had a check or a story that could have failed."""
         self.idle_call: Exception | None = None
         """The error for a `satisfy` that had neither."""
+        self.undecided_search: Exception | None = None
+        """What ends the case if it has checked nothing but a search that could not tell."""
         self._seen_runs: list[SeenRun] = []
         self._latest_run: GradedRun | None = None
 
@@ -75,6 +78,11 @@ class CaseActivity:
         self._seen_runs.append(SeenRun(weakref.ref(run), series))
         return self._seen_runs[-1]
 
+    @property
+    def has_looked_at_runs(self) -> bool:
+        """Whether the case's own code has got a run or an answer, about which it may assert."""
+        return bool(self._seen_runs) or self.has_asked_passes
+
     def require_messages(self) -> None:
         """Raise `NotPassed` if the case has looked at runs, and none has sent a message."""
         if self._latest_run is not None and not self.has_sent:
@@ -89,7 +97,7 @@ class CaseActivity:
         try:
             yield
         except AssertionError as error:
-            if not is_failed_check(error) or not (self._seen_runs or self.has_asked_passes):
+            if not is_failed_check(error) or not self.has_looked_at_runs:
                 raise
             seen = self._find_asserted_run(error)
             if (seen is None or get_assertion(error) is None) and not may_fail:

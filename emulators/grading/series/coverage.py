@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
 
 from emulators.base.outcomes import NOTHING_TO_CHECK
@@ -30,6 +31,7 @@ class Coverage:
         self.caveats: dict[str, None] = {}
         """The notes that even a brief report shows if the case passes."""
         self.rules = RuleTracker()
+        self.situations = Situations()
         self._on_run = on_run
         self._run_count = 0
         self._sizes: set[int] = set()
@@ -38,7 +40,7 @@ class Coverage:
         self._idle_reasons: dict[str, str] = {}
         """For each check that had nothing to check in some run, the first reason."""
         self._notes: dict[str, None] = {}
-        self._situations = Situations()
+        self._hits_by_fault: Counter[str] = Counter()
         # The keys contain settings and a suite's checks, which need not be hashable.
         self._passed_runs: list[tuple[object, list[TriedRun]]] = []
 
@@ -49,7 +51,9 @@ class Coverage:
         self._sizes.add(run.config.devices)
         self._network_types[run.config.type] = None
         self._exemptions |= dict.fromkeys(run.exempted.items())
-        self._situations.add(run.reached)
+        self.situations.add(run.reached)
+        for fault in run.story_faults:
+            self._hits_by_fault[fault.description] += len(fault.hits)
         self.add_judgements(run.judged, run.unjudged)
         if self._on_run is not None:
             self._on_run(run)
@@ -68,6 +72,11 @@ class Coverage:
         """Add a note which says that something that the case demands was left undecided."""
         self.note(text)
         self.caveats[text] = None
+
+    @property
+    def idle_faults(self) -> list[str]:
+        """The faults of the case's stories that have not hit a device or a message in any run."""
+        return [description for description, count in self._hits_by_fault.items() if not count]
 
     def get_passed_runs(self, key: object) -> list[TriedRun]:
         """Return the list that collects this case's passed runs under a key, to read or to extend.
@@ -91,8 +100,8 @@ class Coverage:
         parts.extend(note for note in self._notes if note)
         if self._exemptions:
             parts.append(f"exempt in some runs: {format_exemptions(self._exemptions)}")
-        if self._situations.missed:
-            parts.append(f"not reached: {' / '.join(self._situations.missed)}")
+        if self.situations.missed:
+            parts.append(f"not reached: {' / '.join(self.situations.missed)}")
         idle_checks = [
             f"{name} ({reason})"
             for name, reason in self._idle_reasons.items()

@@ -28,12 +28,17 @@ def explain_idle_checks(
         return None if checks else _NO_CHECKS_PROBLEM
     if NO_CHECKS in checks or not all(map(_needs_end_of_run, _resolve(checks, config))):
         return None
-    if STORY_DEMANDS & find_reachable_names(story):
+    if has_demands(story):
         return None
     problem = "its story demands nothing"
     if checks:
         problem += ", and stops the run before properties about the end are checked"
     return f'{problem}: use story.until or assert, or pass "none" to look only for failures'
+
+
+def has_demands(story: object) -> bool:
+    """Return whether a story can fail by itself."""
+    return not STORY_DEMANDS.isdisjoint(find_reachable_names(story))
 
 
 def list_checks_of_end(checks: Sequence[Judgement], config: RunConfig) -> list[str]:

@@ -1,8 +1,8 @@
 """`Schedules`: a search through all orders of messages with the model checker, for a test case.
 
-`_check_schedules` decides where the search starts, or that ordinary runs have to replace it.
-`_search` then looks for violations and for goals. Its answers either end the case, or become notes
-in the case's coverage.
+`_check_schedules` decides where the search starts. `_search` then looks for violations and for
+goals, and falls back on runs if it cannot tell. Its answers either end the case, or become notes in
+the case's coverage.
 """
 
 from __future__ import annotations
@@ -25,8 +25,8 @@ from emulators.explore.goals import search_for_goal
 from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
-from emulators.explore.run_search import check_random_schedules, run_search
-from emulators.explore.search_options import SearchOptions
+from emulators.explore.run_search import check_fallback_runs, run_search
+from emulators.explore.search_options import CAN_FINISH, SearchOptions
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
 from emulators.grading.execution.run_execution import graded_run
@@ -34,8 +34,16 @@ from emulators.grading.execution.unfinished_parts import is_todo_of_case
 from emulators.grading.failures.failure_order import classify_property
 from emulators.grading.failures.failure_tracing import add_story_note
 from emulators.grading.failures.replay_commands import format_recording_command
-from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotYetImplemented
+from emulators.grading.outcome import (
+    CouldNotRun,
+    Evidence,
+    Failed,
+    NothingToCheck,
+    NotYetImplemented,
+)
 from emulators.grading.series.coverage import Coverage
+from emulators.grading.series.idle_checks import has_demands
+from emulators.grading.series.rules import list_violation_names
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.search_arguments import Goal
 from emulators.grading.series.story_ending import StoryEnding, tell_story
@@ -45,10 +53,7 @@ from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
-"""How many ordinary runs replace a search that cannot be made."""
-_SAMPLED_SCHEDULES = 100
-_SAMPLED_OUTCOMES = 2**53
-"""How many outcomes one draw can have in those schedules: as many as `random.random` has."""
+"""How many ordinary runs replace a search that cannot tell."""
 
 
 @dataclass
@@ -77,8 +82,37 @@ class Schedules:
         checks, invariants or goals, the search looks for a deadlock. Raises `CouldNotRun` if the
         file cannot be loaded, and `NotYetImplemented` if the search reaches a `todo`.
         """
-        self.coverage.activity.has_checked = True
+        activity = self.coverage.activity
+        had_checked = activity.has_checked
+        activity.has_checked = True
         self.coverage.rules.check(self._check_schedules, checks, rules, self.config)
+        if had_checked or self._has_decided_anything([*checks, *rules]):
+            return
+
+        # The story may have led to where the properties have nothing to check. Runs without it
+        # might not suit the case, so they come last, when the program has nothing to lose.
+        options = SearchOptions(self.config, checks, **self.options)
+        if self.story is not None and options.run_properties and not options.prunes:
+            self._check_ordinary_runs(options.run_properties)
+        # With `Stage.reach`, the suite has said that a correct program may miss the situation.
+        if not self._has_decided_anything(checks) and not self.coverage.situations.missed:
+            activity.has_checked = False
+            reason = f"neither a search nor runs could tell ({self.coverage})"
+            activity.undecided_search = NothingToCheck(reason)
+
+    def _has_decided_anything(self, checks: Sequence[str]) -> bool:
+        """Return whether the case has found out anything about what this search demands."""
+        if NO_CHECKS in checks or self.coverage.rules.broken:
+            return True
+        if self.config.separate:  # The first test of the case has settled this.
+            return True
+        if self.story is not None and has_demands(self.story.story):
+            return True
+        options = SearchOptions(self.config, tuple(checks), goals=tuple(self.goals), **self.options)
+        names = {condition.name for condition in options.conditions()}
+        for check in options.run_properties:
+            names.update(list_violation_names(check, self.config))
+        return not names or not names.isdisjoint(self.coverage.judged)
 
     def _check_schedules(self, names: Sequence[str]) -> None:
         """Do the work of `satisfy` for one set of checks, without regard to rules."""
@@ -125,24 +159,18 @@ class Schedules:
         with _guard_search():
             options = self._build_options(checks, ending)
             _, answer = run_search(options)
-        if ending is None and answer.is_stopped_by_draws:
-            self._raise_for_todos(answer.todos)
-            self._sample_schedules(options)
-        else:
-            self._require_success(answer, options, ending)
-            self.coverage.note(_describe_extent(answer, options))
+        self._require_success(answer, options, ending)
+        self.coverage.note(_describe_extent(answer, options))
+        holding = [verdict for verdict in answer.judgements if verdict.outcome == outcomes.HOLDS]
+        self.coverage.judged.update(verdict.name for verdict in holding)
+        if not answer.is_conclusive:
+            self._fall_back_on_runs(options, ending)
 
-        # Report the goals and invariants that could not be evaluated. Skip this if the program has
-        # called `todo`, since its unwritten part may be what sets the attributes that they read.
-        if not answer.todos:
-            for unevaluated in answer.unevaluated.values():
+        # Report the invariants that could not be evaluated. Skip this if the program has called
+        # `todo`, since its unwritten part may be what sets the attributes that they read.
+        for name, unevaluated in answer.unevaluated.items():
+            if not answer.todos and name not in self.coverage.judged:
                 self._report_unevaluated(unevaluated, answer.is_complete)
-        if ending is not None:
-            # The story alone may have given these properties nothing to check.
-            checked_properties = [
-                verdict.name for verdict in answer.judgements if verdict.outcome == outcomes.HOLDS
-            ]
-            self.coverage.add_judgements(checked_properties, unjudged={})
 
         for goal in self.goals:
             self._require_goal(goal, options, ending)
@@ -161,19 +189,19 @@ class Schedules:
         config = situation.build_search_config(self.config.type)
         return SearchOptions(config, checks, save=recording, situation=situation, **self.options)
 
-    def _sample_schedules(self, options: SearchOptions) -> None:
-        """Check random schedules, whose draws are not limited to a search's few outcomes."""
-        options = replace(options, bounds=options.bounds._replace(most=_SAMPLED_OUTCOMES))
+    def _fall_back_on_runs(self, options: SearchOptions, ending: StoryEnding | None) -> None:
+        """Check runs in place of a search that could not tell, for whatever reason."""
+        if CAN_FINISH in options.checks:  # This is as much of it as a single run can show.
+            options = replace(options, checks=(*options.checks, "deadlock"))
         with _guard_search():
-            answer = check_random_schedules(options, _SAMPLED_SCHEDULES)
-        self._require_success(answer, options, ending=None)
-        # Only an ordinary run lasts long enough to show that a program never ends. But it
-        # knows no prunes, and would blame the program for what the case has excluded.
-        if answer.verdict != BOUNDED:
+            answer = check_fallback_runs(options)
+        self._require_success(answer, options, ending)
+        self.coverage.judged.update(answer.checked_in_walks)
+        self.coverage.note(f"then {plural(answer.walks, 'random schedule')}")
+        # Only an ordinary run lasts long enough to show that a program never ends. But it knows
+        # neither the story nor the prunes, and would blame the program for what they rule out.
+        if ending is None and answer.verdict != BOUNDED:
             self._check_ordinary_runs(options.run_properties)
-        self.coverage.add_caveat(
-            f"random draws stopped its search; {answer.walks} random schedules were checked"
-        )
 
     def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
         """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""
@@ -185,6 +213,8 @@ class Schedules:
         if answer.unevaluated is not None and not answer.todos:
             self._report_unevaluated(answer.unevaluated, answer.is_complete)
         if answer.is_reached:
+            [condition] = replace(options, checks=(), invariants=(), goals=(goal,)).conditions()
+            self.coverage.judged.add(condition.name)
             self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
         elif answer.stop_reason in STATE_LIMITS:
             self.coverage.add_caveat(
@@ -247,9 +277,12 @@ class Schedules:
     # -- ordinary runs, for what a search cannot show
 
     def _check_ordinary_runs(self, properties: Sequence[str]) -> None:
-        """Check some ordinary runs instead of a search, as when devices need separate memory."""
-        with contextlib.suppress(CouldNotRun):  # An inconclusive search would pass too.
-            self._build_ordinary_runs().satisfy(*properties)
+        runs = self._build_ordinary_runs()
+        if self.story is not None:
+            configs = [replace(config, max_time=None) for config in runs.configs]
+            runs = replace(runs, configs=configs, may_be_silent=True)
+        with contextlib.suppress(CouldNotRun):  # `satisfy` sees to it that something was checked.
+            runs.satisfy(*properties)
 
     def _build_ordinary_runs(self) -> Runs:
         configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]

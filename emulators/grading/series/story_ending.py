@@ -45,6 +45,11 @@ def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
         if all(run.reached.values()):
             situation = Situation.after_story(run.config, current_runner.drop_filter)
             endings.append(StoryEnding(situation, run.story))
+            # A rule that stays in force may be meant for the messages of the search.
+            lasting_rules = current_runner.drop_filters
+            run.story_faults = [
+                fault for fault in run.story_faults if fault.rule not in lasting_rules
+            ]
 
     # A finished run does not refer to its story's runner, but `record_ending` needs to know which
     # messages that runner was still dropping. So the runner is remembered when it is created.

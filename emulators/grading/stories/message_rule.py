@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from typing import Any
 
+from emulators.base.source_locations import is_engine_file
 from emulators.events.model import Event
 from emulators.grading.stories.story_runner import SendHandler, StoryRunner
 
@@ -40,6 +42,12 @@ class Rule:
         """
         self._active_rules = director.rules if rules is None else rules
         self._active_rules.append(self._apply)
+
+    def __bool__(self) -> bool:
+        # Outside a condition or an `assert`, a story may write `if rule:` to tell it from None.
+        if self._runner.is_in_condition or is_engine_file(sys._getframe(1).f_code.co_filename):
+            raise TypeError("a rule is always true: did you mean its events, as in rule.events?")
+        return True
 
     def end(self) -> None:
         """End the rule, and release any messages that it holds."""

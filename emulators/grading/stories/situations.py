@@ -1,9 +1,10 @@
-"""Tracks the situations that the stories of a case wait for with `Stage.reach`."""
+"""Tracks whether the stories of a case test what they mean to: their situations and faults."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Sized
 from dataclasses import replace
+from typing import NamedTuple
 
 from emulators.runs.config import RunConfig
 
@@ -11,6 +12,14 @@ _MAX_EXTRA_RUNS = 4
 """How many further runs are tried for a situation that has not come about."""
 _SEED_STRIDE = 1_000
 """The seeds of those runs are this far apart, so that they differ from all regular ones."""
+
+
+class StoryFault(NamedTuple):
+    """A fault that a story has ordered, with the devices or messages that it has hit so far."""
+
+    description: str
+    hits: Sized
+    rule: object = None
 
 
 class Situations:

@@ -148,12 +148,19 @@ class Stage:
         if not callable(until):
             raise TypeError("a condition is a function, as in lambda devices: devices[0].done")
         while True:
-            result = until(self.devices)
-            if _is_true_or_index(result):
+            result = self._evaluate(until)
+            if result is not None or scheduler.now >= end:
                 return result
-            if scheduler.now >= end:
-                return None
-            self._runner.suspend(end, condition=lambda: _is_true_or_index(until(self.devices)))
+            self._runner.suspend(end, condition=lambda: self._evaluate(until) is not None)
+
+    def _evaluate(self, condition: Callable[[Devices], _Result]) -> _Result | None:
+        """Return the value of a condition if it holds, and otherwise None."""
+        self._runner.is_in_condition = True
+        try:
+            result = condition(self.devices)
+            return result if _is_true_or_index(result) else None
+        finally:
+            self._runner.is_in_condition = False
 
     def until(
         self,
@@ -246,7 +253,7 @@ class Stage:
         if isinstance(holds, Iterator):
             raise TypeError("a generator is always true: is all(…) missing?")
         if callable(holds):
-            is_true = _is_true_or_index(call_predicate(holds, self.devices))
+            is_true = self._evaluate(partial(call_predicate, holds)) is not None
         else:
             is_true = bool(holds)
         if not is_true:
@@ -302,19 +309,19 @@ class Stage:
         """Crash devices. They stay down until you `restart` them."""
         for device in devices:
             self._runner.crash(_get_index(device))
-        self._finish_fault(devices, singular="crashes", plural="crash")
+        self._finish_fault("crash", devices, singular="crashes", plural="crash")
 
     def restart(self, *devices: DeviceOrIndex) -> None:
         """Restart crashed devices. Only their `stable` attributes survive."""
         for device in devices:
             self._runner.restart(_get_index(device))
-        self._finish_fault(devices, singular="restarts", plural="restart")
+        self._finish_fault("restart", devices, singular="restarts", plural="restart")
 
     def time_out(self, *devices: DeviceOrIndex) -> None:
         """Make devices time out early. Each device's own clock runs ahead until the device acts."""
         for device in devices:
             self._runner.time_out(_get_index(device))
-        self._finish_fault(devices, singular="times out early", plural="time out early")
+        self._finish_fault("time_out", devices, singular="times out early", plural="time out early")
 
     def cut(self, *groups: Iterable[DeviceOrIndex]) -> None:
         """Start a partition, as in `story.cut([0, 1], [2, 3, 4])`: all messages between the groups
@@ -327,7 +334,7 @@ class Stage:
         cut_off = "cut off"
         if other_names:
             cut_off += f" from {' and from '.join(other_names)}"
-        self._finish_fault(first_side, singular=f"is {cut_off}", plural=f"are {cut_off}")
+        self._finish_fault("cut", first_side, singular=f"is {cut_off}", plural=f"are {cut_off}")
 
     def heal(self) -> None:
         """End all partitions and all rules, except those of `set_latency` and `set_loss`."""
@@ -338,9 +345,12 @@ class Stage:
         self.tell("the network heals")
         self._runner.step()
 
-    def _finish_fault(self, devices: Iterable[DeviceOrIndex], singular: str, plural: str) -> None:
+    def _finish_fault(
+        self, method: str, devices: Iterable[DeviceOrIndex], singular: str, plural: str
+    ) -> None:
         """Report a fault of some devices with the verb that fits, and wait for it to happen."""
         indices = _list_indices(devices)
+        self._runner.note_fault(method, indices)
         if indices:
             verb = singular if len(indices) == 1 else plural
             self.tell(f"{self.name(*indices)} {verb}")
@@ -354,20 +364,22 @@ class Stage:
         """
         rule = self._start_rule(which, what, fate="lost", action=self._runner.lose)
         self._runner.drop_filters[rule] = which
+        self._runner.note_fault("lose", rule.events, rule)
         return rule
 
     def hold(self, which: MessagePredicate, what: str) -> Rule:
         """Hold back all matching messages from now on, and return the `Rule`. The messages are
         released when the rule ends. `what` describes them, as for `lose`.
         """
-        return self._start_rule(which, what, fate="held back", action=self._runner.hold)
+        rule = self._start_rule(which, what, fate="held back", action=self._runner.hold)
+        self._runner.note_fault("hold", rule.events)
+        return rule
 
     def _start_rule(
         self, which: MessagePredicate, what: str, fate: str, action: Callable[[Event], None]
     ) -> Rule:
         """Start and report a rule that applies `action` to messages. `fate` is its participle."""
         rule = Rule(self._runner, which, action, ending=f"{what} are no longer {fate}")
-        self._runner.affected_messages.append((what, rule.events))
         self._rules_to_heal.append(rule)
         self.tell(f"from now on, {_to_clause(what)} are {fate}")
         return rule
@@ -388,6 +400,7 @@ class Stage:
 
         ending = f"devices no longer crash after {_to_clause(what)}"
         rule: Rule = Rule(self._runner, is_first_match, crash_sender, ending)
+        self._runner.note_fault("crash_after", rule.events)
         self._rules_to_heal.append(rule)
         return rule
 
@@ -395,7 +408,9 @@ class Stage:
         """Send duplicates of earlier messages. Pass the messages as events returned by `sent`, and
         describe them in `what`.
         """
-        for event in events:
+        originals = list(events)
+        self._runner.note_fault("repeat", originals)
+        for event in originals:
             self._runner.repeat(event)
         self.tell(f"copies of {_to_clause(what)} are in transit")
         self._runner.step()
@@ -427,7 +442,10 @@ class Stage:
 
         self.tell(f"from now on, {messages} take {latency}")
         ending = f"{messages} no longer take {latency}"
-        return Rule(runner, predicate, delay, ending, runner.latency_rules)
+        rule = Rule(runner, predicate, delay, ending, runner.latency_rules)
+        if which is not None:
+            runner.note_fault("set_latency", rule.events)
+        return rule
 
     def set_loss(self, rate: float, which: MessagePredicate | None = None, what: str = "") -> Rule:
         """Lose each message that is sent from now on with the probability `rate`, and return the
@@ -449,7 +467,10 @@ class Stage:
 
         self.tell(f"from now on, {loss.describe(messages)}")
         ending = loss.describe_end(messages)
-        return Rule(runner, predicate, lose_at_random, ending, runner.loss_rules)
+        rule = Rule(runner, predicate, lose_at_random, ending, runner.loss_rules)
+        if which is not None:
+            runner.note_fault("set_loss", rule.events)
+        return rule
 
     # -- the report
 

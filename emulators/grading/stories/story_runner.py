@@ -8,14 +8,18 @@ alone therefore repeats the run, and a replay needs no suite.
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterator
+import sys
+from collections.abc import Callable, Iterator, Sized
 from contextlib import contextmanager
 from dataclasses import replace
+from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 
+from emulators.base.source_locations import location_of_frame
 from emulators.base.time_units import seconds
 from emulators.Device import Device
 from emulators.events.model import Event, RawEvent, as_event
+from emulators.grading.stories.situations import StoryFault
 from emulators.inspection.check_code import returns_only_truth_values
 from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.thread_state import thread_state
@@ -71,6 +75,7 @@ class StoryRunner(Adversary):
         """Whether the story has returned, rather than being cut short."""
         self.reached: dict[str, bool] = {}
         """For each situation that the story has waited for, whether it came about."""
+        self.faults: list[StoryFault] = []
         self.expects_since = 0
         """When the story last began to wait for something that has to happen."""
         self.deadlines: dict[int, int] = {}
@@ -80,8 +85,6 @@ class StoryRunner(Adversary):
         self.sent: list[Event] = []
         self.rules: list[SendHandler] = []
         """The rules that lose or hold messages, or crash their senders. All of them apply."""
-        self.affected_messages: list[tuple[str, list[Event]]] = []
-        """The description of each `lose` and `hold` so far, with the messages that it has met."""
         self.latency_rules: list[SendHandler] = []
         self.loss_rules: list[SendHandler] = []
         self.drop_filters: dict[object, MessageFilter] = {}
@@ -95,6 +98,7 @@ class StoryRunner(Adversary):
         self._steps: list[_Step] = []
 
         # The state of the coroutine.
+        self.is_in_condition = False
         self._is_over = False
         self._error: BaseException | None = None
         self._wake_condition: Callable[[], object] | None = None
@@ -245,6 +249,12 @@ class StoryRunner(Adversary):
     def spare(self, message: Event) -> None:
         """Exempt the message that is being sent from the random losses of the scenario."""
         self._injector.spare(self._message_name(message))
+
+    def note_fault(self, method: str, hits: Sized, rule: object = None) -> None:
+        """Record a call of a `method` of the stage, so that one which hits nothing is reported."""
+        location = location_of_frame(sys._getframe())
+        line = f" in line {location.line} of {Path(location.file).name}" if location else ""
+        self.faults.append(StoryFault(f"story.{method}{line}", hits, rule))
 
     def report_step(self, words: str) -> None:
         """Add a line to the story in the report, unless the story `is_silent` for the moment."""

@@ -145,7 +145,8 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
             coverage.add_caveat(str(slip))
 
     if verdict.outcome is Outcome.PASSED:
-        verdict = replace(verdict, notes=_list_notes_on_pass(verdict.case, submission))
+        notes = _list_notes_on_pass(verdict.case, submission)
+        verdict = replace(verdict, notes=(*notes, *_warn_of_idle_faults(case, submission)))
     if verdict.outcome in (Outcome.PASSED, Outcome.FAILED):
         verdict = replace(verdict, looked_at=str(coverage))
     return verdict
@@ -159,6 +160,26 @@ def _list_notes_on_pass(case: Case, submission: Submission) -> tuple[str, ...]:
         file_name = Path(warning.place.file).name
         notes.append(f"in line {warning.place.line} of {file_name}, {warning.problem}")
     return tuple(notes)
+
+
+def _warn_of_idle_faults(case: Case, submission: Submission) -> list[str]:
+    """Return a warning, for the suite's author, on each fault that hits nothing in the solution."""
+    warnings = [
+        f"the story may miss its situation: {fault} hits nothing in the solution's runs"
+        for fault in submission.coverage.idle_faults
+    ]
+    course = current_course()
+    lecture = submission.lecture
+    if not warnings or lecture not in course or course.has_provided_suite(lecture):
+        return []
+    if submission.file.resolve() == course.solution_path(lecture).resolve():
+        return warnings
+    if submission.sound_cases is not None or not submission.evidence:
+        return []
+    # Another program need not send what the solution does.
+    reference_verdict = _grade_reference(case, submission)
+    reference_notes = reference_verdict.notes if reference_verdict else ()
+    return [warning for warning in warnings if warning in reference_notes]
 
 
 def _call_case(case: Case, submission: Submission) -> Verdict:
@@ -292,16 +313,22 @@ def _is_passed_by_reference(case: Case, submission: Submission) -> bool:
         return case.name in submission.sound_cases
     course = current_course()
     lecture = submission.lecture
-    if lecture not in course or not course.suite_path(lecture).is_file():
-        return False
-    same_name_cases = [other for other in load_cases(lecture) if other.name == case.name]
-    if not same_name_cases:
-        return False
-
-    solution = course.solution_path(lecture)
-    if not solution.is_file():
+    if lecture in course and not course.solution_path(lecture).is_file():
         # A handout has no solutions. Its suites were tested before they were handed out.
-        return course.has_provided_suite(lecture)
+        return _find_in_suite(case, lecture) is not None and course.has_provided_suite(lecture)
+    verdict = _grade_reference(case, submission)
+    return verdict is not None and verdict.outcome is Outcome.PASSED
+
+
+def _grade_reference(case: Case, submission: Submission) -> Verdict | None:
+    """Return the verdict on the reference solution, if the course has one, and has this case."""
+    lecture = submission.lecture
+    suite_case = _find_in_suite(case, lecture)
+    if suite_case is None:
+        return None
+    solution = current_course().solution_path(lecture)
+    if not solution.is_file():
+        return None
     reference = Submission(
         lecture,
         solution.parent,
@@ -311,4 +338,11 @@ def _is_passed_by_reference(case: Case, submission: Submission) -> bool:
         evidence=False,
         sound_cases=(),  # An exception in this test must not lead to yet another one.
     )
-    return grade_case(same_name_cases[0], reference).outcome is Outcome.PASSED
+    return grade_case(suite_case, reference)
+
+
+def _find_in_suite(case: Case, lecture: int) -> Case | None:
+    course = current_course()
+    if lecture not in course or not course.suite_path(lecture).is_file():
+        return None
+    return next((other for other in load_cases(lecture) if other.name == case.name), None)

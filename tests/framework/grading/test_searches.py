@@ -223,7 +223,7 @@ def test_an_attribute_of_a_placeholder_has_just_not_come_about(search, timers):
     options = {"algorithm": "Keeps", "timers": timers}
     text = "device[2].letter.text == 'a'"
     assert search(held("ab"), goals=[text], **options).outcome is Outcome.FAILED
-    verdict = search(held("ab"), invariants=[text], **options)
+    verdict = search(held("ab"), "none", invariants=[text], **options)
     assert verdict.outcome is Outcome.PASSED
     assert "nothing ever had an attribute 'text'" in verdict.notes[0]
 
@@ -235,7 +235,7 @@ def test_a_goal_fails_if_its_value_never_comes_about(search):
 
 @pytest.mark.slow
 def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
-    verdict = search(held("a"), invariants=["device[1].heard[5] == 'a'"])
+    verdict = search(held("a"), "none", invariants=["device[1].heard[5] == 'a'"])
     assert verdict.outcome is Outcome.PASSED
     assert "device[1].heard[5] does not exist" in verdict.notes[0]
 
@@ -244,7 +244,11 @@ def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 def test_an_attribute_that_a_stopped_search_has_not_seen_costs_nothing(search, keyword):
     verdict = search(
-        held("abcdef"), states=20, algorithm="Greets", **{keyword: ["device[1].leader == 2"]}
+        held("abcdef"),
+        "none",
+        states=20,
+        algorithm="Greets",
+        **{keyword: ["device[1].leader == 2"]},
     )
     assert verdict.outcome is Outcome.PASSED
     assert "nothing ever had an attribute 'leader'" in verdict.notes[0]
@@ -259,7 +263,7 @@ def test_the_program_is_blamed_if_it_lacks_an_attribute_that_the_reference_has(s
 @pytest.mark.slow
 @pytest.mark.parametrize("keyword", ["goals", "invariants"])
 def test_a_value_that_a_stopped_search_has_not_seen_yet_costs_nothing(search, keyword):
-    verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
+    verdict = search(held("abcdef"), "none", states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
     assert verdict.outcome is Outcome.PASSED
     assert verdict.notes
 
@@ -278,7 +282,7 @@ def test_a_failed_invariant_is_named(search):
 @pytest.mark.slow
 def test_only_an_open_goal_gets_a_note_in_the_brief_report(search):
     assert search(held("abcdef"), "none", states=20).notes == ()
-    assert search(held("abcdef"), goals={"x arrives": heard(1, "x")}, states=20).notes == (
+    assert search(held("abcdef"), "none", goals={"x arrives": heard(1, "x")}, states=20).notes == (
         "“It holds” passed, but the search ran out of states before it reached the goal: x arrives",
     )
 
@@ -300,7 +304,7 @@ def test_a_reached_goal_does_not_end_the_search_for_violations(search):
 
 @pytest.mark.slow
 def test_a_search_that_runs_out_of_states_says_so_and_passes(search):
-    verdict = search(held("abcdef"), goals={"x arrives": heard(1, "x")}, states=20)
+    verdict = search(held("abcdef"), "none", goals={"x arrives": heard(1, "x")}, states=20)
     assert verdict.outcome is Outcome.PASSED
     assert "ran out of states before it reached the goal: x arrives" in verdict.looked_at
 
@@ -310,8 +314,51 @@ def test_a_search_that_runs_out_of_states_at_once_says_so(search):
 
 
 @pytest.mark.slow
+def test_a_goal_may_need_a_draw_that_the_search_has_not_tried(search):
+    assert "some schedule reaches" in search(held("#"), goals=[heard(1, "#5")]).looked_at
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("keyword", ["goals", "invariants"])
+def test_an_undecided_condition_alone_earns_nothing(search, keyword):
+    verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
+    assert (verdict.outcome, verdict.points) == (Outcome.COULD_NOT_RUN, 0)
+    assert "neither a search nor runs could tell" in verdict.happened
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("states", [1, 20])
+def test_a_stopped_search_falls_back_on_schedules_after_the_story(search, states):
+    verdict = search(held("abcdef"), invariants=["len(device[1].heard) < 6"], states=states)
+    assert verdict.outcome is Outcome.FAILED
+
+
+@pytest.mark.slow
+def test_a_search_that_cannot_model_the_program_falls_back_too(search):
+    verdict = search(held("?"), invariants=never_heard(2, "!"), algorithm="Maps")
+    assert verdict.outcome is Outcome.FAILED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("story", ["None", "lambda story: story.wait(0)"])
+@pytest.mark.parametrize("states", [1, 8])
+@pytest.mark.parametrize(
+    ("program", "outcome"),
+    [
+        ("exercises", Outcome.NOT_YET_IMPLEMENTED),
+        ("wrong", Outcome.FAILED),
+        ("right", Outcome.PASSED),
+    ],
+)
+def test_a_search_that_cannot_tell_grades_as_runs_do(example, story, states, program, outcome):
+    search = f"submission.schedules(devices=3, states={states}, story={story})"
+    example.write_case(f"{search}.satisfy('largest_known')")
+    assert example.grade(program).outcome is outcome
+
+
+@pytest.mark.slow
 def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
-    verdict = search(held("#"), goals=[heard(1, "#5")])
+    verdict = search(held("#"), "none", goals=[heard(1, "#x")])
     assert verdict.outcome is Outcome.PASSED
     assert "an incomplete search did not reach the goal" in verdict.looked_at
     assert "an incomplete search did not reach the goal" in verdict.notes[0]
@@ -406,14 +453,14 @@ def test_a_goal_fails_if_the_runs_without_a_limit_on_timers_are_pruned_before_it
 
 @pytest.mark.slow
 def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
-    verdict = search(held("ab"), goals=[heard(1, "c")], timers=0, algorithm="Counts")
+    verdict = search(held("ab"), "none", goals=[heard(1, "c")], timers=0, algorithm="Counts")
     assert "ran out of states" not in verdict.looked_at
     assert "an incomplete search did not reach the goal" in verdict.looked_at
 
 
 @pytest.mark.slow
 def test_the_limit_on_states_also_stops_a_search_whose_states_are_expensive(search):
-    verdict = search(held("abcdefgh"), goals=[heard(1, "x")], states=1, algorithm="Counts")
+    verdict = search(held("abcdefgh"), "none", goals=[heard(1, "x")], states=1, algorithm="Counts")
     assert verdict.outcome is Outcome.PASSED
     assert "ran out of states before it reached the goal" in verdict.looked_at
 
@@ -669,4 +716,4 @@ def test_draws_do_not_bring_back_what_a_case_prunes(example):
     file.write_text(file.read_text().replace("  last = ", draw))
     prune = "lambda devices: hasattr(devices[0], 'is_excluded')"
     example.write_case(f"submission.schedules(prunes=[{prune}]).satisfy('largest_known')")
-    assert example.grade("wrong").outcome is Outcome.PASSED
+    assert example.grade("wrong").outcome is Outcome.COULD_NOT_RUN

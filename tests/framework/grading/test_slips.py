@@ -10,6 +10,7 @@ from emulators.handout.suite_checks import check_own_suites
 from tests.framework.command_line import command
 
 LOOP = "for run in runs(submission): "
+RULE = "rule = story.hold(lambda message: True, 'all messages'); "
 SOUND = "runs(submission).satisfy('termination')\n"
 
 
@@ -63,6 +64,13 @@ SLIPS = {
     story("story.wait(5)", "'largest_known'"): "properties about the end",
     story("yield story.expect(False, 'it holds')"): "cannot use yield",
     story("story.until(lambda devices: [False], 5, 'it holds')"): "all(…)",
+    "def story(story): assert story.devices": "neither makes a run nor looks",
+    "assert submission.with_defaults(seeds=1)": "neither makes a run nor looks",
+    story(RULE + "story.until(lambda devices: rule, 1, 'it is lost')"): "rule is always true",
+    story(RULE + "story.until(lambda devices: rule and 1, 1, 'it is')"): "rule is always true",
+    story(RULE + "story.throughout(lambda devices: rule, 1, 'it is')"): "rule is always true",
+    story(RULE + "story.expect(rule, 'it is lost')"): "rule is always true",
+    story(RULE + "assert rule"): "rule is always true",
     invariant("[device.largest > 0 for device in devices]"): "all(…)",
     invariant("is_safe(devices) or 'no'"): "counts as true",
     "submission.schedules(states=3, invariants=['device[0].largets > 0']).satisfy()": "largets",
@@ -94,6 +102,9 @@ def test_a_slip_is_a_suite_error_with_its_line(example, body):
         SOUND + "runs(submission).satisfy(*[])",
         "runs(submission).satisfy('none')",
         "if 'import os' in submission.text: raise Failed('no')",
+        "assert not submission.constant('LIMIT', 0)",
+        "assert submission.folder.is_dir()",
+        story(RULE + "story.wait(1); rule and rule.end(); assert story.sent()"),
         check("method = run.devices[0].run; assert method"),
         SOUND
         + "class Late(Failed):\n    def __init__(self): super().__init__('no')\nprint(Late())",
@@ -156,7 +167,7 @@ def test_a_case_with_another_parameter_is_a_suite_error(example):
         (check("assert not list(run.messages(of='NumMsg'))"), "has a message class NumMsg"),
         (
             story("story.hold(lambda message: False, 'votes'); story.wait(1)", "'all'"),
-            "meets no message",
+            "hits nothing",
         ),
     ],
 )
@@ -164,6 +175,43 @@ def test_a_handout_warns_of_a_likely_slip(example, body, warning):
     example.write_case(body)
     with using_course(example.folder):
         assert warning in next(check_own_suites([42]))
+
+
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize("program", ["tests/solutions", "right"])
+@pytest.mark.parametrize(
+    "fault",
+    [
+        "crash()",
+        "restart()",
+        "repeat([], 'the votes')",
+        "lose(lambda message: False, 'the votes')",
+        "crash_after(lambda message: False, 'a vote')",
+        "set_latency(1, which=lambda message: False, what='the votes')",
+    ],
+)
+def test_a_fault_that_hits_nothing_gets_a_warning(example, fault, program):
+    example.write_case(story(f"story.{fault}; story.wait(1); assert story.sent()"))
+    [note] = example.grade(program).notes
+    assert re.search(r"story\.\w+ in line 1\d of test_lecture42.py hits nothing", note)
+
+
+def test_a_fault_that_hits_the_solution_gets_no_warning(example):
+    faults = "story.hold(lambda message: message.number > 0, 'the numbers'); story.wait(1)"
+    example.write_case(story(f"{faults}; assert story.sent()"))
+    file = example.folder / "right/exercise42.py"
+    file.write_text(file.read_text().replace(", self.number)", ", 0)"))
+    verdict = example.grade("right")
+    assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
+
+
+def test_a_rule_that_lasts_into_a_search_gets_no_warning(example):
+    example.write_case("""
+        def story(story):
+            story.wait(1)
+            story.lose(lambda message: True, "all later messages")
+        submission.schedules(story=story).satisfy("nothing_invented")""")
+    assert example.grade("tests/solutions").notes == ()
 
 
 def test_a_message_class_that_only_students_may_add_gets_a_note(example):
