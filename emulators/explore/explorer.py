@@ -40,7 +40,11 @@ from emulators.explore.monitors.conditions import describe_condition_bounds
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.monitors.vacuity import always_exempt_devices
-from emulators.explore.search.default_search import RandomPolicy, run_default_search
+from emulators.explore.search.default_search import (
+    FALLBACK_RANDOM_MOVES,
+    RandomPolicy,
+    run_default_search,
+)
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.limitations import (
     describe_device_bounds,
@@ -176,12 +180,14 @@ class Explorer:
         """
         bounds = self.options.bounds._replace(most=_ALL_OUTCOMES)
         explorer = Explorer(replace(self.options, bounds=bounds))
+        moves = 0
         cut_off_count = 0
         for run in explorer.random_runs(_FALLBACK_RUNS, record):
             yield run
+            moves += run.schedule.length
             if run.mismatch:
                 cut_off_count += 1
-            if cut_off_count == _MAX_CUT_OFF_RUNS:
+            if moves >= FALLBACK_RANDOM_MOVES or cut_off_count == _MAX_CUT_OFF_RUNS:
                 return
 
     def _load_fault_model(self) -> None:

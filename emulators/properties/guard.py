@@ -558,7 +558,7 @@ class PropertyGuard(Observer):
         """Return whether the run so far has given the property something to check."""
         if self.error is not None:
             return False
-        if not self.is_over and overrides_end(self.checker):
+        if not self.is_over and self.checker.is_checked_only_at_end():
             return False  # Its `end` has yet to do the checking.
         try:
             outcome, _ = self._outcome_without_violation()

@@ -202,6 +202,9 @@ class Schedules:
         # neither the story nor the prunes, and would blame the program for what they rule out.
         if ending is None and answer.verdict != BOUNDED:
             self._check_ordinary_runs(options.run_properties)
+        if options.timers is not None and not self._has_decided_anything(options.checks):
+            # The limit only keeps a search finite, and a correct program may need more timeouts.
+            self._fall_back_on_runs(replace(options, timers=None), ending)
 
     def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
         """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""

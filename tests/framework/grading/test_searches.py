@@ -13,7 +13,7 @@ from tests.framework.command_line import command
 PROGRAM = """
 import random
 from dataclasses import dataclass
-from emulators.api.students import Device, MessageStub, todo
+from emulators.api.students import Device, MessageStub, invoke, respond, todo
 
 @dataclass
 class Word(MessageStub):
@@ -90,6 +90,15 @@ class Greets(Chat):
 
     def win(self):
         self.leader = self.index
+
+class Reads(Chat):
+    def run(self):
+        self.medium.wait_for_message()
+        invoke(self, "read")
+        respond(self, None)
+        while True:
+            self.say(self.index, "x")
+            self.medium.wait_for_message()
 
 class Unfinished(Chat):
     def run(self):
@@ -442,6 +451,21 @@ def test_a_running_timer_fires_unless_timers_are_ruled_out(search, timers, outco
 def test_a_goal_may_need_more_timeouts_than_the_search_allows(search, text):
     verdict = search(running_timer, goals=[heard(1, text)], timers=0)
     assert "some schedule reaches the goal" in verdict.looked_at
+
+
+@pytest.mark.slow
+def test_an_invariant_may_need_more_timeouts_than_the_search_allows(search):
+    verdict = search(running_timer, invariants=["device[1].heard[1] != 'x'"], timers=0)
+    assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
+
+
+@pytest.mark.slow
+def test_random_schedules_that_are_cut_off_still_check_linearizability(search):
+    def story(stage):
+        stage.cue(0, "say", 1, "a")
+
+    verdict = search(story, "linearizable", algorithm="Reads", states=0, moves=300)
+    assert verdict.looked_at.endswith("random schedules of 3 devices after the story")
 
 
 @pytest.mark.slow
