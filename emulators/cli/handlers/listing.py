@@ -12,7 +12,7 @@ from emulators.base.usage_error import missing_folder_error
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.course.roles import roles_in
+from emulators.course.roles import role_tables, roles_in
 from emulators.inspection.device_classes import find_algorithms
 
 if TYPE_CHECKING:
@@ -119,7 +119,10 @@ def _print_classes(lecture: Lecture, path: str) -> None:
         print(f"    {file_name}, line {error.lineno}: {error.msg}")
         return
 
-    algorithms, helpers_by_label = _group_classes(lecture, class_names, algorithm_by_role)
+    label_by_role = {role: f"roles in {name}" for role, name in algorithm_by_role.items()}
+    if len(role_tables(path)) > 1:  # Several systems may share a role.
+        label_by_role = dict.fromkeys(algorithm_by_role, "roles")
+    algorithms, helpers_by_label = _group_classes(lecture, class_names, label_by_role)
     if algorithms:
         print(f"    {file_name}: {', '.join(algorithms)}")
     elif helpers_by_label:
@@ -131,7 +134,7 @@ def _print_classes(lecture: Lecture, path: str) -> None:
 
 
 def _group_classes(
-    lecture: Lecture, class_names: list[str], algorithm_by_role: dict[str, str]
+    lecture: Lecture, class_names: list[str], label_by_role: dict[str, str]
 ) -> tuple[list[str], dict[str, list[str]]]:
     """Separate the classes that can be run as algorithms from base classes and roles.
 
@@ -143,9 +146,8 @@ def _group_classes(
         declaration = lecture.algorithms.get(name)
         if declaration is not None and declaration.only_extended:
             helpers_by_label.setdefault("base classes only", []).append(name)
-        elif name in algorithm_by_role:
-            label = f"roles in {algorithm_by_role[name]}"
-            helpers_by_label.setdefault(label, []).append(name)
+        elif name in label_by_role:
+            helpers_by_label.setdefault(label_by_role[name], []).append(name)
         else:
             algorithms.append(name)
     return algorithms, helpers_by_label

@@ -56,6 +56,14 @@ def test_a_class_that_extends_a_role_is_no_algorithm(tmp_path):
     ]
 
 
+def test_roles_that_systems_share_are_not_listed_under_one_of_them(tmp_path):
+    source = "class Node(Device): pass\n"
+    for name in ("Ring", "Star"):
+        source += f"class {name}(System): roles = {{Node: ...}}\n"
+    (tmp_path / "exercise1.py").write_text(source)
+    assert "  roles: Node\n" in command("--list", "--lecture", 1, "--exercises", tmp_path).out
+
+
 def test_every_declared_role_and_base_is_a_class_of_its_exercise():
     listed = command("--list").out.replace(",", "").split()
     for lecture in BUILTIN_COURSE.values():
