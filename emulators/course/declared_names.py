@@ -90,6 +90,9 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
         in_code.update(re.findall(r"(?:`|class |--algorithm )(\w+)", text))
     in_code |= {name.lstrip("_") for name in in_code if not name.endswith("__")}
 
+    classes = {"Device", "WorkerDevice", *(node.name for node in find_nodes(ast.ClassDef, *trees))}
+    imported = {node.name for node in find_nodes(ast.alias, *trees)}
+
     yield "harness", lecture.harness, parts
     members = {name for name in lecture.editable if in_code.issuperset(name.split("."))}
     yield "editable", lecture.editable, parts | members
@@ -101,7 +104,9 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
         assumptions = algorithm.assumes or lecture.assumes
         yield "constants", assumptions.constants, in_code
         if not callable(assumptions.victims):
-            yield "victims", assumptions.victims or (), in_code
+            # An imported name may be a class too. If it is not, a case with `stress` says so.
+            victims = [name for name in assumptions.victims or () if name not in imported]
+            yield "victims", victims, classes
 
     with suppress(UsageError):  # Properties and workloads that do not load are reported when used.
         yield from _list_property_names(lecture, algorithms, in_code)

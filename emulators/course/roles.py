@@ -19,6 +19,10 @@ if TYPE_CHECKING:
     from types import ModuleType
 
 
+class MissingVictims(UsageError):
+    """Raised if no device has one of the classes that are to crash, lie or be cut off."""
+
+
 def roles_in(lecture: Lecture, path: Path | str) -> dict[str, str]:
     """Map each role in an exercise file to the algorithm that it belongs to.
 
@@ -118,8 +122,8 @@ def is_system(kind: object) -> TypeGuard[type[System]]:
 def devices_with_roles(kind: object, devices: int, names: Iterable[str]) -> list[int]:
     """Return the indices of the devices whose class, or one of its bases, has one of the `names`.
 
-    `kind` is the algorithm's class, and `devices` is the number of devices. Raises `UsageError` if
-    there are names but no device matches.
+    `kind` is the algorithm's class, and `devices` is the number of devices. Raises `MissingVictims`
+    if there are names but no device matches.
     """
     # A `System` chooses a class for each device. Otherwise all devices have the algorithm's class.
     classes: Sequence[object] = kind.classes(devices) if is_system(kind) else [kind] * devices
@@ -129,7 +133,7 @@ def devices_with_roles(kind: object, devices: int, names: Iterable[str]) -> list
         if any(base.__name__ in wanted for base in getattr(device_class, "__mro__", ())):
             indices.append(index)
     if wanted and not indices:
-        raise UsageError(
+        raise MissingVictims(
             f"the victims must be {', '.join(sorted(wanted))}, but there is no such device"
         )
     return indices

@@ -7,6 +7,7 @@ base class `StudentProgram` reads the file, and the package `series` does the ch
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -16,6 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from emulators.base.errors import UsageError
 from emulators.course.property_registry import promised
+from emulators.course.roles import MissingVictims
 from emulators.course.templates.unchanged import UNTOUCHED, has_unfinished_parts, open_parts
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.current_case import CurrentCase
@@ -41,6 +43,7 @@ from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import MAX_STORY_SECONDS, StoryRunner
 from emulators.grading.student_program import StudentProgram
 from emulators.inspection.class_source import source_with_dependencies
+from emulators.properties.mistakes import mistake_in_frame
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import constant_of
@@ -288,6 +291,10 @@ class Submission(StudentProgram):
             models = build_limited_models(config, **bounds)
         except UnknownAlgorithm:  # With a star import in the file, only loading it can show this.
             raise build_missing_class_error(self.file, config.algorithm) from None
+        except MissingVictims as error:
+            slip = mistake_in_frame(str(error), sys._getframe(1))
+            self.coverage.activity.possible_slips.append(slip)
+            raise CouldNotRun(str(error)) from None
         except UsageError as error:
             raise CouldNotRun(str(error)) from None
         return Stress(
