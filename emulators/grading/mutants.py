@@ -3,32 +3,43 @@
 A mutant is the reference solution or the template with one small edit. It has to fail the cases
 that are meant to catch it, and for the right reason. Each mutant is a TOML file in
 ``tests/mutants/lectureN``.
+
+``grade --mutants`` and `handout` both test a mutant with `Mutant.open_grader`, on all the seeds that
+a student's file gets. The stored seed is only a shortcut for quick tests: see `find_misses`.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
-from emulators.base.files import write_atomically
+from emulators.base.files import temporary_folder, write_atomically
 from emulators.base.input_limits import read_text, read_toml
+from emulators.base.phrases import listed
+from emulators.base.source_locations import SourceLocation, display_path
+from emulators.base.usage_error import closest_match, warn
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
+from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
+from emulators.runs.signal_handlers import handle_signals
+from emulators.runs.stuck_code import on_stuck_code
 
 MUTANTS = Path(PROVIDED_COURSE_DIR, "tests", "mutants")
 """The folder with the mutants of the lectures that come with the framework."""
 SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
 """The folder with the reference solutions of these lectures."""
-_REQUIRED_KEYS = {"mistake", "edits", "old", "new", "caught_by", "reason"}
+_REQUIRED_KEYS = ("mistake", "edits", "old", "new", "caught_by", "reason")
 _FINAL_SEED_LINE = re.compile(r"\nseed = \d+\s*\Z")
 
 
@@ -69,15 +80,65 @@ class Mutant:
         for old_text, new_text in self.replacements:
             count = text.count(old_text)
             if count != 1:
-                raise UsageError(f"mutant {self}: {old_text!r} is found {count} times in {source}")
+                raise UsageError(
+                    f"mutant {self}: {old_text!r} has to occur once in "
+                    f"{display_path(str(source))}, but is found {count} times"
+                )
             text = text.replace(old_text, new_text)
         folder.mkdir(parents=True, exist_ok=True)
         (folder / source.name).write_text(text, encoding="utf-8")
         return folder
 
+    def select_cases(self, cases: Iterable[Case]) -> list[Case]:
+        """Return the cases that `caught_by` names. Raises `UsageError` for an unknown name."""
+        cases_by_name = {case.name: case for case in cases}
+        for name in self.caught_by:
+            if name not in cases_by_name:
+                problem = _describe_unknown("case", name, cases_by_name)
+                raise UsageError(f"mutant {self}: caught_by has {problem}")
+        return [case for name, case in cases_by_name.items() if name in self.caught_by]
+
+    @contextmanager
+    def open_grader(self, cases: Sequence[Case], seeds: int | None = None) -> Iterator[Grader]:
+        """Provide a grader whose submission is the mutant. Raises `UsageError` as `write` does.
+
+        `seeds` is how many seeds each case tries, or None for its default.
+        """
+        is_interrupted = False
+
+        def interrupt(_signal_number: int, _frame: object) -> None:
+            nonlocal is_interrupted
+            is_interrupted = True
+            raise KeyboardInterrupt
+
+        def report_stuck_code(location: SourceLocation) -> None:
+            warn(
+                f"mutant {self} loops in line {location.line} and catches every exception, "
+                "so nothing more can be tested"
+            )
+
+        with (
+            temporary_folder() as folder,
+            on_stuck_code(report_stuck_code),
+            handle_signals({"SIGINT": interrupt}),
+        ):
+            self.write(folder)
+            yield Grader(cases, Submission(self.lecture, folder, seeds=seeds, evidence=False))
+        if is_interrupted:  # A search swallows Ctrl-C, and its case would seem to miss the mutant.
+            raise KeyboardInterrupt
+
     def is_caught(self, verdict: Verdict) -> bool:
         """Return whether a verdict is a failure for the reason that this mutant expects."""
         return verdict.outcome is Outcome.FAILED and self.reason in verdict.happened
+
+    def describe_miss(self, verdict: Verdict, case_title: str) -> str:
+        """Say in one line why a verdict does not count as catching the mutant."""
+        if verdict.outcome is Outcome.PASSED:
+            return f"mutant {self} passes {case_title}: {' '.join(self.mistake.split())}"
+        happened = " ".join(verdict.happened.split())
+        if verdict.outcome is Outcome.FAILED:
+            return f"mutant {self} fails {case_title}, but not with {self.reason!r}: {happened}"
+        return f"mutant {self} is not caught by {case_title}; {verdict.outcome.label}: {happened}"
 
     def find_misses(
         self, cases: Iterable[Case], folder: Path, seed: int, kind: type[Submission] = Submission
@@ -88,8 +149,7 @@ class Mutant:
         `kind` is the class of the submission that the cases receive.
         """
         submission = kind(self.lecture, folder, seeds=1, first=seed, in_turns=True, evidence=False)
-        cases_by_name = {case.name: case for case in cases}
-        verdicts = [grade_case(cases_by_name[name], submission) for name in self.caught_by]
+        verdicts = [grade_case(case, submission) for case in self.select_cases(cases)]
         return [verdict for verdict in verdicts if not self.is_caught(verdict)]
 
 
@@ -101,7 +161,7 @@ def load_mutants(lecture: int | None = None, folder: Path | None = None) -> Iter
     lectures = list(current_course()) if lecture is None else [lecture]
     for number in lectures:
         for path in find_paths(_find_lecture_folder(number, folder), "*.toml"):
-            yield _read_mutant(number, path)
+            yield read_mutant(number, path)
 
 
 def write_seed(mutant: Mutant, seed: int, folder: Path | None = None) -> None:
@@ -121,15 +181,11 @@ def _find_lecture_folder(lecture: int, mutants_folder: Path | None) -> Path:
     return mutants_folder / f"lecture{lecture}"
 
 
-def _read_mutant(lecture: int, path: Path) -> Mutant:
-    """Read the TOML file of a mutant. Raises `UsageError` if it has the wrong keys."""
+def read_mutant(lecture: int, path: Path) -> Mutant:
+    """Read the TOML file of a mutant. Raises `UsageError` if it is invalid."""
     table = read_toml(path, "mutant")
-    has_right_keys = set(table) - {"seed"} == _REQUIRED_KEYS
-    if not has_right_keys or table["edits"] not in ("template", "solution"):
-        raise UsageError(
-            f"{path}: a mutant has {', '.join(sorted(_REQUIRED_KEYS))} and optionally a seed; "
-            "edits must be template or solution"
-        )
+    if problem := _find_problem(table):
+        raise UsageError(f"{display_path(str(path))}: {problem}")
     replacements = zip(_as_list(table["old"]), _as_list(table["new"]), strict=True)
     return Mutant(
         lecture,
@@ -137,11 +193,41 @@ def _read_mutant(lecture: int, path: Path) -> Mutant:
         mistake=table["mistake"],
         edited_file=table["edits"],
         replacements=tuple(replacements),
-        caught_by=tuple(table["caught_by"]),
+        caught_by=tuple(_as_list(table["caught_by"])),
         reason=table["reason"],
         seed=table.get("seed", 1),
     )
 
 
-def _as_list(value: str | list[str]) -> list[str]:
-    return [value] if isinstance(value, str) else value
+def _find_problem(table: dict[str, Any]) -> str | None:
+    known_keys = (*_REQUIRED_KEYS, "seed")
+    for key in table:
+        if key not in known_keys:
+            return f"the mutant has {_describe_unknown('key', key, known_keys)}"
+    if missing_keys := [key for key in _REQUIRED_KEYS if key not in table]:
+        return f"the mutant lacks {listed(map(repr, missing_keys))}"
+
+    for key in ("mistake", "reason"):
+        if not isinstance(table[key], str):
+            return f"{key} must be a text"
+    for key in ("old", "new", "caught_by"):
+        if not all(isinstance(item, str) for item in _as_list(table[key])):
+            return f"{key} must be a text, or a list of texts"
+    if len(_as_list(table["old"])) != len(_as_list(table["new"])):
+        return "old and new must have the same number of texts"
+    if table["edits"] not in ("template", "solution"):
+        return "edits must be template or solution"
+    if not isinstance(table.get("seed", 1), int):
+        return "seed must be an integer"
+    return None
+
+
+def _describe_unknown(kind: str, name: str, known_names: Collection[str]) -> str:
+    problem = f"the unknown {kind} {name!r}"
+    if suggestion := closest_match(name, known_names):
+        problem += f"; did you mean {suggestion}?"
+    return problem
+
+
+def _as_list(value: Any) -> list[Any]:
+    return value if isinstance(value, list) else [value]

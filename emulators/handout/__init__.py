@@ -10,7 +10,7 @@ markdown          finds the links, anchors and code in a text
 links             resolves the links in the texts, and finds dead ones
 front_pages       generates files for the handout, such as its README
 template_points   checks whether a template is a solution, of its lecture or of another
-suite_checks      tests a course's own suites with the solution, and with small edits to it
+suite_checks      tests a course's own suites with its solutions and mutants
 missing_files     finds files that a lecture uses but students would not get
 task_texts        extracts the tasks from the text of a lecture
 template_lines    finds the line of a template at which the work on a task begins

@@ -11,9 +11,11 @@ from typing import Any, NoReturn
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder
 from emulators.base.phrases import plural
+from emulators.base.usage_error import warn
 from emulators.bootstrap.progress import Progress, with_progress
+from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
-from emulators.grading.grader import Grader
+from emulators.grading.grader import prepare_data
 from emulators.grading.mutants import Mutant, load_mutants, write_seed
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
@@ -40,12 +42,15 @@ def print_mutant_table(lecture: int, seeds: int | None) -> int:
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
     print("\n  X failed, - not tested, t not implemented yet, . passed; [X] is meant to catch it\n")
+    prepare_data(lecture)
     survivors = []
     with Progress("Grading", len(mutants), "mutants") as progress:
         for mutant in mutants:
-            outcomes = _grade_mutant(mutant, seeds, progress)
-            print(_format_row(mutant, outcomes), flush=True)
-            is_caught = all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
+            try:
+                is_caught = _print_row(mutant, cases, seeds, progress)
+            except UsageError as error:
+                warn(str(error))
+                is_caught = False
             if not is_caught:
                 survivors.append(mutant)
             progress.update()
@@ -53,31 +58,26 @@ def print_mutant_table(lecture: int, seeds: int | None) -> int:
     return _report_survivors(mutants, survivors)
 
 
-def _grade_mutant(
-    mutant: Mutant, seeds: int | None, progress: Progress
-) -> dict[str, Outcome | None]:
-    """Return the outcome of each case for a mutant, by name and in the order of the suite.
-
-    The outcome is None for a case that the grader has skipped.
-    """
+def _print_row(mutant: Mutant, cases: list[Case], seeds: int | None, progress: Progress) -> bool:
+    """Grade a mutant with all cases, print its row, and return whether those that it names fail."""
+    named_cases = mutant.select_cases(cases)
     outcomes: dict[str, Outcome] = {}
-    with temporary_folder() as folder:
-        submission = Submission(mutant.lecture, mutant.write(folder), seeds=seeds, evidence=False)
-        grader = Grader(load_cases(mutant.lecture), submission)
-        progress.details = lambda: f"{len(outcomes)} of {len(grader.cases)} cases"
+    progress.details = lambda: f"{len(outcomes)} of {len(cases)} cases"
+    with mutant.open_grader(cases, seeds) as grader:
         for verdict in grader.grade_all():
             outcomes[verdict.case.name] = verdict.outcome
-    return {name: outcomes.get(name) for name in grader.cases}
+        verdicts = [grader.grade(case) for case in named_cases]
 
-
-def _format_row(mutant: Mutant, outcomes: dict[str, Outcome | None]) -> str:
-    """Format a mutant's row: a symbol for each case, in brackets if it should catch the mutant."""
     cells = []
-    for case_name, outcome in outcomes.items():
-        symbol = " " if outcome is None else _SYMBOL_BY_OUTCOME[outcome]
-        cell = f"[{symbol}]" if case_name in mutant.caught_by else f" {symbol} "
-        cells.append(cell)
-    return f"  {''.join(cells)}  {mutant.name}"
+    for case in cases:
+        symbol = _SYMBOL_BY_OUTCOME[outcomes[case.name]] if case.name in outcomes else " "
+        cells.append(f"[{symbol}]" if case.name in mutant.caught_by else f" {symbol} ")
+    print(f"  {''.join(cells)}  {mutant.name}", flush=True)
+    for verdict in verdicts:
+        if not mutant.is_caught(verdict):
+            warn(mutant.describe_miss(verdict, f"test_{verdict.case.name}"))
+    # A failure in other words gets only the warning, since a release may reword a report.
+    return all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
 
 
 def write_seeds(lecture: int) -> int:

@@ -52,8 +52,9 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     _write_all_or_none(folder, new_files)
 
     print_unless_quiet(options, f"Lecture {number}, {title}, is in {folder}:")
+    width = max(map(len, new_files))
     for name, file in new_files.items():
-        print_unless_quiet(options, f"  {name:<36}{file.purpose}")
+        print_unless_quiet(options, f"  {name:<{width}}  {file.purpose}")
     if replaced_lecture is not None:
         print_unless_quiet(options, f"It replaces {replaced_lecture}, {replaced_lecture.title}.")
     if number not in Course(str(folder), PROVIDED_COURSE_DIR):
@@ -129,6 +130,14 @@ def _render_files(number: int, title: str) -> dict[str, _LectureFile]:
         f"lectures/lecture{number}.py": _LectureFile("what it promises", declaration),
         f"tests/solutions/exercise{number}.py": _LectureFile("the solution", solution),
         f"tests/lectures/test_lecture{number}.py": _LectureFile("the suite", suite),
+        f"tests/mutants/lecture{number}/ignores_result.toml": _LectureFile(
+            "a mistake that the first case must catch",
+            _render_template("ignores_result.toml", number),
+        ),
+        f"tests/mutants/lecture{number}/extra_message.toml": _LectureFile(
+            "a mistake that the second case must catch",
+            _render_template("extra_message.toml", number),
+        ),
         _CONFTEST: _LectureFile("lets pytest grade", conftest),
     }
 
