@@ -133,12 +133,17 @@ class Mutant:
 
     def describe_miss(self, verdict: Verdict, case_title: str) -> str:
         """Say in one line why a verdict does not count as catching the mutant."""
+        miss = f"{case_title} does not catch mutant {self}"
         if verdict.outcome is Outcome.PASSED:
-            return f"mutant {self} passes {case_title}: {' '.join(self.mistake.split())}"
+            return f"{miss}: {' '.join(self.mistake.split())}"
+
         happened = " ".join(verdict.happened.split())
+        # The temporary folder of the mutant's file means nothing to the reader.
+        file_name = current_course().solution_path(self.lecture).name
+        happened = re.sub(rf"\S*[/\\](?={re.escape(file_name)})", "", happened)
         if verdict.outcome is Outcome.FAILED:
-            return f"mutant {self} fails {case_title}, but not with {self.reason!r}: {happened}"
-        return f"mutant {self} is not caught by {case_title}; {verdict.outcome.label}: {happened}"
+            return f"{case_title} fails mutant {self}, but not with {self.reason!r}: {happened}"
+        return f"{miss}; {verdict.outcome.label}: {happened}"
 
     def find_misses(
         self, cases: Iterable[Case], folder: Path, seed: int, kind: type[Submission] = Submission

@@ -99,7 +99,7 @@ def _check_mutants(number: int, cases: list[Case], faulty_cases: Collection[str]
             yield str(error)
 
     if names := [case.name for case in cases if not case.given and case.name not in named_cases]:
-        yield f"no mutant tests these cases of lecture {number}: {', '.join(names)}"
+        yield f"these cases of lecture {number} have no mutant: {', '.join(names)}"
 
 
 def _describe_misses(mutant: Mutant, cases: list[Case], faulty_cases: Collection[str]) -> list[str]:

@@ -9,7 +9,6 @@ from __future__ import annotations
 from typing import Any, NoReturn
 
 from emulators.base.errors import UsageError
-from emulators.base.files import temporary_folder
 from emulators.base.phrases import plural
 from emulators.base.usage_error import warn
 from emulators.bootstrap.progress import Progress, with_progress
@@ -99,8 +98,8 @@ def write_seeds(lecture: int) -> int:
 def _find_catching_seed(mutant: Mutant) -> int | None:
     """Return a seed with which a mutant is caught, or None. Its current seed is preferred."""
     cases = load_cases(mutant.lecture)
-    with temporary_folder() as scratch_folder:
-        folder = mutant.write(scratch_folder)
+    with mutant.open_grader(cases) as grader:
+        folder = grader.submission.folder
         seeds: list[int] = [mutant.seed, *_CANDIDATE_SEEDS]
         for seed in seeds:
             misses = mutant.find_misses(cases, folder, seed, _RunsOnlySubmission)

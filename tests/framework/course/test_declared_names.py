@@ -76,6 +76,13 @@ def test_a_name_need_not_be_defined_by_the_template(declare, fields):
         assert check_declared_names(42) == []
 
 
+@pytest.mark.parametrize("name", ["Echoes", "echoes"])
+def test_victims_are_compared_with_classes_only(declare, name):
+    fields = f"assumes=Assumptions(victims=('{name}',)), properties=(lambda echoes: echoes,)"
+    with declare(fields), pytest.raises(UsageError, match=r"did you mean Echo\?"):
+        check_declared_names(42)
+
+
 def test_a_name_that_students_may_define_is_only_a_warning(declare):
     with declare("algorithms={'Gossip': Algorithm()}"):
         (warning,) = check_declared_names(42)

@@ -166,6 +166,19 @@ def test_a_handout_warns_of_a_likely_slip(example, body, warning):
         assert warning in next(check_own_suites([42]))
 
 
+def test_victims_that_the_solution_lacks_are_a_suite_error(example):
+    example.write_case("submission.stress(runs=1, victims=('Server',)).satisfy()")
+    assert example.grade("right").outcome is Outcome.SUITE_ERROR
+
+
+def test_victims_that_only_a_submission_lacks_leave_it_untested(example):
+    example.write_case("submission.stress(runs=1, victims=('Base',)).satisfy()")
+    solution = example.folder / "tests/solutions/exercise42.py"
+    with_base = "class Base(Device): ...\nclass Largest(Base):"
+    solution.write_text(solution.read_text("utf-8").replace("class Largest(Device):", with_base))
+    assert example.grade("right").outcome is Outcome.COULD_NOT_RUN
+
+
 def test_a_message_class_that_only_students_may_add_gets_a_note(example):
     example.write_case(check("assert not list(run.messages(of='AckMessage'))"))
     [note] = example.grade("right").notes

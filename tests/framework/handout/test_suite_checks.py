@@ -1,8 +1,11 @@
-"""`handout` tests a course's own suites with the solution, and with small edits to it."""
+"""`handout` tests a course's own suites with the solution, and with their mutants."""
+
+import json
 
 import pytest
 
 from emulators.course.catalog import using_course
+from emulators.grading.mutants import load_mutants
 from emulators.handout import suite_checks
 from tests.framework.command_line import ROOT, command
 from tests.framework.handout.courses import append, own_course
@@ -11,6 +14,7 @@ pytestmark = pytest.mark.slow
 
 SUITE = "tests/lectures/test_lecture43.py"
 SOLUTION = "tests/solutions/exercise43.py"
+MUTANT = "tests/mutants/lecture43/twice.toml"
 CASE = '''from emulators.api.suites import Failed, case
 
 @case("Greeter", {options})
@@ -28,21 +32,30 @@ def tight(run):
 
 
 @pytest.fixture
-def course(tmp_path, monkeypatch):
-    monkeypatch.setattr(suite_checks, "BUDGET", 600)
-    monkeypatch.setattr(suite_checks, "_SPARE_SECONDS", 5)
+def course(tmp_path):
     return own_course(tmp_path / "course")
 
 
-def check(course, body="runs.satisfy(loose)", options="", lecture=43):
+def check(course, body="runs.satisfy(tight)", options="", lecture=43):
     (course / SUITE).write_text(CASE.format(body=body, options=options))
     with using_course(course):
         return "\n".join(suite_checks.check_own_suites([lecture]))
 
 
-def begin_run_with(course, line):
-    text = (course / SOLUTION).read_text()
-    (course / SOLUTION).write_text(text.replace("after =", f"{line}\n        after ="))
+def add_mutant(course, line="self.medium.send(Greeting(self.index, 0, ''))", **keys):
+    """Write a mutant whose `run` begins with `line`. A key that is None is left out."""
+    table = {
+        "mistake": "It greets twice.",
+        "edits": "solution",
+        "old": "after =",
+        "new": f"{line}\n        after =",
+        "caught_by": ["it"],
+        "reason": "too many",
+        **keys,
+    }
+    for key, value in table.items():
+        if value is not None:
+            append(course / MUTANT, f"{key} = {json.dumps(value)}\n")
 
 
 def test_the_example_lecture_gets_no_warning(course, monkeypatch):
@@ -64,59 +77,126 @@ def test_a_missing_solution_gets_one_line_and_the_handout_is_written(course, tmp
     "body",
     [
         "runs.satisfy(tight)",
-        "runs.satisfy('termination')",
-        "runs.satisfy(tight, rules=[lambda run: tight(run)])",
+        "runs.satisfy(loose, rules=[tight])",
         "if tight(runs.first_run()): raise Failed('too many')",
     ],
 )
-def test_a_case_that_can_fail_gets_no_warning(course, body):
+def test_a_case_that_catches_its_mutant_gets_no_warning(course, body):
+    add_mutant(course)
     assert check(course, body) == ""
 
 
 @pytest.mark.parametrize(
     ("body", "text"),
     [
-        ("runs.satisfy(loose)", "small edits to the solution failed none of its own checks"),
-        ("runs.satisfy(loose, 'termination')", "failed only termination, never loose"),
-        ("runs.satisfy(loose, rules=[tight])", "failed only a rule, never loose"),
+        ("runs.satisfy(loose)", "does not catch mutant 43-twice: It greets twice."),
         ("runs.satisfy(lambda run: tight(run) and typo)", "name 'typo' is not defined"),
         ("runs.satisfy(lambda run: tight(run) and 'sent ' + 4)", "can only concatenate"),
+        ("runs.satisfy(lambda run: tight(run) and 'bad')", "but not with 'too many': bad"),
         ("runs.satisfy(lambda run: 'no good')", "does not pass with the solution; failed: no good"),
         ("runs.satisfy('typo')", "there is no property 'typo'"),
     ],
 )
 def test_a_faulty_case_is_named_with_its_line_even_if_hidden(course, body, text):
-    warning = check(course, body, "hidden=True")
+    add_mutant(course)
+    (warning,) = check(course, body, "hidden=True").splitlines()
     assert warning.startswith("test_it (line 3 of ")
     assert text in warning
 
 
-def test_a_case_of_provided_code_gets_no_edits(course):
+@pytest.mark.parametrize(
+    ("seeds", "stored", "is_caught"), [(3, None, True), (3, 2, True), (2, 3, False)]
+)
+def test_a_mutant_gets_the_seeds_of_a_student_not_its_own(course, seeds, stored, is_caught):
+    add_mutant(course, seed=stored)
+    only_third = "lambda run: tight(run) if run.config.seed == 3 else None"
+    body = f"submission.runs(devices=(4,), seeds={seeds}).satisfy({only_third})"
+    assert (check(course, body) == "") is is_caught
+
+
+@pytest.mark.parametrize(
+    ("keys", "text"),
+    [
+        ({"reason": None}, "twice.toml: the mutant lacks 'reason'"),
+        ({"reason": None, "resaon": "x"}, "unknown key 'resaon'; did you mean reason?"),
+        ({"reason": 3}, "reason must be a text"),
+        ({"old": [3]}, "old must be a text, or a list of texts"),
+        ({"old": ["a", "b"]}, "old and new must have the same number of texts"),
+        ({"edits": "suite"}, "edits must be template or solution"),
+        ({"seed": "one"}, "seed must be an integer"),
+        ({"reason": {"a": 1}}, "is not valid TOML"),
+        ({"old": "long\ngone"}, "but is found 0 times"),
+        ({"caught_by": ["itt"]}, "unknown case 'itt'; did you mean it?"),
+        ({"caught_by": []}, "names no case"),
+        ({"line": "def ("}, "not tested: exercise43.py, line"),
+        ({"line": "while True: pass"}, "waits, at exercise43.py, line"),
+        ({"line": "raise SystemExit"}, "but not with 'too many'"),
+        ({"line": "import os; os._exit(0)"}, "os._exit() would end all devices"),
+    ],
+)
+def test_a_broken_mutant_gets_one_line(course, keys, text):
+    add_mutant(course, **keys)
+    (warning,) = (line for line in check(course).splitlines() if "have no mutant" not in line)
+    assert text in warning
+
+
+def test_a_broken_mutant_does_not_hide_the_next(course):
+    append(course / "tests/mutants/lecture43/empty.toml", "")
+    add_mutant(course)
+    assert "does not catch mutant 43-twice" in check(course, "runs.satisfy(loose)")
+
+
+@pytest.mark.parametrize(
+    ("keys", "status", "text"),
+    [
+        ({"line": "pass"}, 1, "does not catch mutant 43-twice"),
+        ({"caught_by": ["itt"]}, 1, "did you mean it?"),
+        ({"old": "gone"}, 1, "found 0 times"),
+        ({"reason": "other"}, 0, "but not with 'other'"),
+    ],
+)
+def test_the_table_of_mutants_gives_the_same_warnings(course, keys, status, text):
+    add_mutant(course, **keys)
+    assert text in check(course)
+    answer = command("grade", "--course", course, "--lecture", 43, "--mutants")
+    assert answer.status == status
+    assert text in answer.err
+
+
+def test_an_interrupt_that_a_case_swallows_ends_the_test(course):
+    add_mutant(course)
+    body = """if not runs.passes(tight):
+        import contextlib, signal
+        with contextlib.suppress(KeyboardInterrupt): signal.raise_signal(signal.SIGINT)
+    runs.satisfy(loose)"""
+    with pytest.raises(KeyboardInterrupt):
+        check(course, body)
+
+
+def test_cases_without_a_mutant_are_listed_in_one_line(course):
+    assert check(course, lecture=42) == (
+        "these cases of lecture 42 have no mutant: all_learn_the_largest, few_messages_are_enough"
+    )
+
+
+def test_a_case_of_provided_code_needs_no_mutant(course):
     assert check(course, options="given=True") == ""
 
 
-def test_a_built_in_lecture_is_tested_only_if_its_suite_is_replaced(course, monkeypatch):
-    monkeypatch.setattr(suite_checks, "BUDGET", -1)
+def test_a_copied_suite_needs_mutants_only_for_its_new_cases(course):
     (course / "course.toml").unlink()
     assert check(course, lecture=1) == ""
     suite = "tests/lectures/test_lecture1.py"
     append(course / suite, (ROOT / suite).read_text("utf-8"))
-    assert check(course, lecture=1).startswith("the time ran out too early to tell")
+    new_case = CASE.format(body="runs.satisfy(loose)", options="").replace("Greeter", "Gossip")
+    append(course / suite, new_case)
+    (warning,) = check(course, lecture=1).splitlines()
+    assert warning.endswith(" it")
+    assert next(load_mutants(1)).caught_by[0] not in warning
 
 
-def test_a_solution_that_does_not_load_is_named(course):
+def test_a_solution_that_does_not_load_is_named_once(course):
+    add_mutant(course)
     append(course / SOLUTION, "def (")
-    assert "does not pass with the solution" in check(course)
-
-
-def test_an_edited_solution_changes_no_file(course, monkeypatch):
-    monkeypatch.chdir(course)
-    for name in ("notes.txt", str(course / "notes.txt")):
-        begin_run_with(course, f"if self.index < 0: open({name!r}, 'w').close()")
-    assert "may pass wrong programs" in check(course)
-    assert not (course / "notes.txt").exists()
-
-
-def test_a_solution_that_writes_elsewhere_gets_no_edits(course):
-    begin_run_with(course, f"open({str(course / 'log.txt')!r}, 'w').close()")
-    assert "does not pass in a scratch folder" in check(course)
+    (warning,) = check(course).splitlines()
+    assert "does not pass with the solution" in warning
