@@ -222,7 +222,6 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
         gist=error.gist,
         place=error.place,
         failure_kind=error.failure_kind,
-        check=error.check if isinstance(error, Failed) else None,
     )
 
 
@@ -258,8 +257,7 @@ def _build_harmful_rule_verdict(
     """
     verdict = _build_verdict(case, broken_rule)
     consequence = _describe_consequence(broken_rule, error, submission)
-    check = error.check if isinstance(error, Failed) else None
-    return replace(verdict, details=(*verdict.details, consequence), check=check)
+    return replace(verdict, details=(*verdict.details, consequence))
 
 
 def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Submission) -> str:

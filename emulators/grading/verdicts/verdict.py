@@ -52,8 +52,6 @@ class Verdict:
     notes: tuple[str, ...] = ()
     """Remarks about the program that cost no points. Several cases may make the same remark."""
     failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)
-    check: str | None = field(default=None, compare=False)
-    """The `check` of the `Failed` that cost the points, which may be empty. None without one."""
 
     def __post_init__(self) -> None:
         """Make the texts safe to display, because they quote the student's values and output."""
