@@ -4,7 +4,7 @@ A mutant is the reference solution or the template with one small edit. It has t
 that are meant to catch it, and for the right reason. Each mutant is a TOML file in
 ``tests/mutants/lectureN``.
 
-``grade --mutants`` and `handout` both test a mutant with `Mutant.open_grader`, on all the seeds that
+``grade --mutants`` and `handout` both test a mutant with `Mutant.open_grader`, on the seeds that
 a student's file gets. The stored seed is only a shortcut for quick tests: see `find_misses`.
 """
 
