@@ -117,7 +117,7 @@ def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
         if not reasons:
             continue
         heading = f"{concern.value} ({len(reasons)}):"
-        if concern in (Concern.UNTESTED, Concern.CHANGED, Concern.RESUBMITTED):
+        if concern in (Concern.UNTESTED, Concern.CHANGED, Concern.RESUBMITTED, Concern.NEW_MAXIMUM):
             yield heading
             yield from (f"  {name}: {reason}" for name, reason in reasons.items())
         else:

@@ -17,11 +17,11 @@ from emulators.course.course_errors import format_course_error
 from emulators.course.declaration import Algorithm, Lecture
 from emulators.course.property_registry import available_properties
 from emulators.course.templates.editions import template_edition_paths, template_editions
-from emulators.course.templates.harness import identifiers
 from emulators.course.templates.provided_code import (
     ALL_FINISHED_CODE,
     ProvidedCode,
     per_run_sources,
+    used_names,
 )
 from emulators.course.workloads import load_workload
 from emulators.events.model import is_framework_class
@@ -80,7 +80,9 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
     paths = [course.template_path(number), course.solution_path(number), course.suite_path(number)]
     sources += [path.read_bytes() for path in (*paths, *files) if path.is_file()]
     trees: list[ast.AST] = [syntax_tree_or_empty(source) for source in sources]
-    in_code = {"Device", "WorkerDevice", *identifiers(trees)}
+    in_code = {"Device", "WorkerDevice", *used_names(*trees)}
+    in_code.update(node.name for node in find_nodes(ast.ClassDef, *trees))
+    in_code.update(node.name for node in find_nodes(ast.FunctionDef, *trees))
     in_code.update(part.rpartition(".")[2] for part in parts)
     # A name that only students define is in a call, as in `case("Bonus")` or `getattr(x, "age")`.
     for call in find_nodes(ast.Call, *trees):

@@ -28,7 +28,7 @@ from emulators.grading.given_classes import BriefTest, find_unchanged_classes
 from emulators.grading.outcome import NotPassed, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.leftover_todos import name_leftover_todos
-from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
+from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
 
@@ -93,8 +93,7 @@ class Grader:
     @property
     def note(self) -> str:
         """A sentence about the provided code that the student has changed, or an empty string."""
-        note = describe_provided_changes(self.submission, self.cases.values())
-        return add_misfit_note(note, self.known_verdicts.values())
+        return describe_provided_changes(self.submission, self.cases.values())
 
     # -- what front ends call
 

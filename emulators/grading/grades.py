@@ -75,6 +75,7 @@ class Concern(Enum):
     ORIGINAL_TASKS = "Graded by the original tasks"
     CHANGED = "Changed since the last grading"
     RESUBMITTED = "Resubmitted since your decision"
+    NEW_MAXIMUM = "New maximum since your decision"
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
+from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.templates.choice import choose_template
 from emulators.course.templates.unchanged import (
@@ -151,9 +152,17 @@ class StudentProgram:
     def with_stand_ins(self, stand_ins: Mapping[str, str], ungraded: Sequence[str]) -> Self:
         """Return a copy in which `stand_ins` maps published algorithms to the student's classes.
 
-        `ungraded` are the student's classes that stand in for no algorithm.
+        `ungraded` are the student's classes that stand in for no algorithm. Nothing can stand in
+        for a class of the lecture's harness, because it might demand less.
         """
-        return replace(self, stand_ins=tuple(stand_ins.items()), ungraded_classes=tuple(ungraded))
+        harness = current_course().get(self.lecture, Lecture()).harness
+        allowed = {
+            algorithm: name for algorithm, name in stand_ins.items() if algorithm not in harness
+        }
+        refused = [name for name in stand_ins.values() if name not in allowed.values()]
+        return replace(
+            self, stand_ins=tuple(allowed.items()), ungraded_classes=(*ungraded, *refused)
+        )
 
     def with_best_fits(
         self, published: Iterable[str], tried: Callable[[str], dict[str, int]]

@@ -508,15 +508,17 @@ class Submission(StudentProgram):
     # -- rules of the lecture's text
 
     @contextmanager
-    def only_a_rule(self) -> Iterator[None]:
+    def only_a_rule(self, *, because: str | None = None) -> Iterator[None]:
         """Return a context manager for a part of a case that checks nothing but a rule of the text.
 
         Use it for a story, or for a loop over runs with an `assert`. A failure in the block
         counts like one of the `rules` of `Runs.satisfy`, and the case goes on after the block. An
-        exception or an endless loop in a device still fails the case.
+        exception or an endless loop in a device still fails the case. If the block excuses a broken
+        guarantee, give the reason in `because`. It completes the report's sentence "The case keeps
+        three quarters of its points, because …".
         """
         with (
-            self.coverage.rules.treat_failure_as_rule(),
+            self.coverage.rules.treat_failure_as_rule(because),
             self.coverage.activity.blaming_assertions(),
         ):
             yield

@@ -46,7 +46,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import build_error_verdict
-from emulators.grading.verdicts.provided_changes import add_misfit_note, describe_provided_changes
+from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.simulation import watchdog
@@ -127,8 +127,7 @@ def _grade_and_exit(
 
     confinement.enforce()
     send("begun", None)
-    note = describe_provided_changes(submission, cases, job["solution_edits"])
-    send("note", note)
+    send("note", describe_provided_changes(submission, cases, job["solution_edits"]))
     # Further runs of unfinished code could use up the limits, and cost the points of later tasks.
     grader = Grader(cases, submission, grade_confined, full=job["full"], tries_without_todos=False)
     send("remark", grader.submission.stand_in_note)
@@ -156,7 +155,6 @@ def _grade_and_exit(
         # The loop has found no tampering, so it is safe to run student code once more.
         send("load_error", diagnosis.find_load_error(grader, grade_confined))
 
-    send("note", add_misfit_note(note, grader.known_verdicts.values()))
     if hindrances:
         send("hindered", hindrances[-1])
     send("uses", _list_used_files(file_tracker))

@@ -33,6 +33,7 @@ from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
 
 _NO_GRADE = "no grade"
+_HOW_TO_CONFIRM = "the decision still counts: remove it, or edit its reason to confirm it"
 
 
 class _Basis(msgspec.Struct):
@@ -50,6 +51,10 @@ class _Basis(msgspec.Struct):
     options: str | None = None
     template: str | None = None
     """The template that course.toml has declared. Here, None means that it has declared none."""
+    maximum: str | None = None
+    """The points of a full grade. Earlier releases did not store them."""
+    decided_maximum: str | None = None
+    """The points of a full grade when the decision was made."""
 
 
 class _HistoryFile(msgspec.Struct):
@@ -121,10 +126,15 @@ class GradeHistory:
             points=self._points,
             options=repr((store.seeds, store.limits, store.rests_on, sys.version_info[:2])),
             template=declared_template(store.lecture),
+            maximum=_format_total(grade.most),
+            decided_maximum=_format_total(grade.most),
         )
         old = self._previous.get(name)
         if old is None:
             return grade
+        if old.maximum is None:
+            old.maximum = new.maximum if old.points == new.points else self._read_maximum(name)
+            old.decided_maximum = old.maximum
 
         concerns = dict(grade.concerns)
         if change := self._describe_change(grade, old, new):
@@ -137,10 +147,27 @@ class GradeHistory:
             earned = sum(grade.by_case.values())
             result = "cannot be graded" if grade.points is None else f"now earns {earned:g}"
             concerns[Concern.RESUBMITTED] = (
-                f"{verb} resubmitted since your decision, and {result}; "
-                "the decision still counts: remove it, or edit its reason to confirm it"
+                f"{verb} resubmitted since your decision, and {result}; {_HOW_TO_CONFIRM}"
+            )
+
+        if decision and decision.total is not None:
+            new.decided_maximum = _find_decided_maximum(old, new)
+        if new.decided_maximum != new.maximum:
+            origin = "may have been set for another maximum"
+            if new.decided_maximum is not None:
+                origin = f"was set for a maximum of {new.decided_maximum}"
+            concerns[Concern.NEW_MAXIMUM] = (
+                f"your total {origin}, and the maximum is now {new.maximum}; {_HOW_TO_CONFIRM}"
             )
         return replace(grade, concerns=concerns)
+
+    def _read_maximum(self, name: str) -> str | None:
+        """Return the maximum in the old gradebook, if that has a row for the submission."""
+        if name not in self._rows:
+            return None
+        # The cell is empty if the program has never run, but all rows have the same maximum.
+        numbers = (parse_number(row.get("of", "")) for row in self._rows.values())
+        return next((_format_total(number) for number in numbers if number is not None), None)
 
     def _describe_change(self, grade: Grade, old: _Basis, new: _Basis) -> str | None:
         row = self._rows.get(grade.student.submission, {})
@@ -152,11 +179,10 @@ class GradeHistory:
         elif before != old.total:
             reasons.append("replacing an edited or outdated entry")
 
-        old_maximum = parse_number(row.get("of", ""))
-        has_numbers = _NO_GRADE not in (before, after) and old_maximum is not None
-        if has_numbers and _format_total(old_maximum) != _format_total(grade.most):
-            before += f" of {old_maximum:g}"
-            after += f" of {grade.most:g}"
+        has_numbers = _NO_GRADE not in (before, after) and old.maximum is not None
+        if has_numbers and old.maximum != new.maximum:
+            before += f" of {old.maximum}"
+            after += f" of {new.maximum}"
         if before == after:
             return None
 
@@ -198,6 +224,14 @@ def _find_decided_files(decision: Decision, old: _Basis, new: _Basis) -> str | N
     if old.files != new.files and (decision.total is not None or decision.add > 0):
         return None
     return new.files
+
+
+def _find_decided_maximum(old: _Basis, new: _Basis) -> str | None:
+    """Return the maximum for which a total was set, or None if that is unknown."""
+    if not _has_new_decision(old, new):
+        return old.decided_maximum
+    # If the maximum is new too, either may have come first.
+    return new.maximum if old.maximum in (None, new.maximum) else None
 
 
 def _list_reasons(old: _Basis, new: _Basis) -> list[str]:

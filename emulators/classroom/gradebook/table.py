@@ -38,7 +38,7 @@ LEADING_COLUMNS = ("submission", "points", "of", "bonus", *map(str, _COUNTED_OUT
 """The headers before those of the cases."""
 _STUDENT_FIELDS = ("name", "number", "login", "email", "group", "attempt", "late", "time")
 _TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture", "to check")
-_LISTED_CONCERNS = (Concern.RESUBMITTED, Concern.UNTESTED, Concern.REVIEW)
+_LISTED_CONCERNS = (Concern.RESUBMITTED, Concern.NEW_MAXIMUM, Concern.UNTESTED, Concern.REVIEW)
 _SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
 _CODE_PAGES = ("cp1252", "cp1250", "cp1251", "cp850", "mac_roman")
 """The encodings in which spreadsheets save plain CSV. Such a file does not say which it has."""

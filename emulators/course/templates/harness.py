@@ -16,10 +16,9 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.templates.choice import choose_template
 from emulators.course.templates.inputs import RandomInput
-from emulators.course.templates.provided_code import ProvidedCode, load_provided_code, used_names
+from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
-from emulators.inspection.syntax_trees import find_nodes
 
 _IMPORTS = (ast.Import, ast.ImportFrom)
 
@@ -41,30 +40,17 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
     return [] if harness is None else harness.changed_parts
 
 
-def can_restore_harness(lecture: int, file: Path) -> bool:
-    """Return whether a file still has the names that tie the template's harness to the rest.
-
-    If a student has renamed one of them, or replaced a provided message class, even a correct
-    solution would fail with that harness.
-    Raises SyntaxError and OSError.
-    """
-    harness = _load_harness(current_course().roots, lecture, file, read_source(file))
-    return harness is None or harness.can_be_restored
-
-
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
     """Return the syntax tree of a file, with its harness restored to that of the template.
 
-    Return None if the harness is unchanged, or if the template's harness no longer fits the file.
-    `template` is as for `changed_harness_parts`. The tree is cached, so do not modify it.
+    Return None if the harness is unchanged. `template` is as for `changed_harness_parts`. The tree
+    is cached, so do not modify it.
     Raises SyntaxError and OSError.
     """
     if not changed_harness_parts(lecture, file, template):
         return None
     harness = _load_harness(current_course().roots, lecture, file, read_source(file))
-    if harness is None or not harness.can_be_restored:
-        return None
-    return harness.restored_tree
+    return None if harness is None else harness.restored_tree
 
 
 @lru_cache(maxsize=16)
@@ -94,17 +80,6 @@ class _Harness:
         return list(dict.fromkeys(in_harness + self._provided.changed_inputs(self._file)))
 
     @cached_property
-    def can_be_restored(self) -> bool:
-        changed_inputs = self._provided.changed_inputs(self._file)
-        if changed_inputs and changed_inputs == self.changed_parts:  # Only draws are put back.
-            return True
-        if self._provided.has_own_messages(self._file):  # The harness would send the wrong classes.
-            return False
-        if self._file.classes_extending_template:  # It gets the names from the template.
-            return True
-        return _harness_interface_names(self._provided).issubset(identifiers([self._file.tree]))
-
-    @cached_property
     def restored_tree(self) -> ast.Module:
         # The source is parsed again, because the tree of `self._file` is shared.
         file = FileParts(parse_source(self._source), self._provided.template_name)
@@ -117,34 +92,6 @@ class _Harness:
                 restorer.restore(part)
         restorer.restore_imports()
         return file.tree
-
-
-def _harness_interface_names(provided: ProvidedCode) -> set[str]:
-    """Return the names that connect the template's harness to the rest of the template.
-
-    These are the names that the template defines, and that occur both inside and outside the
-    harness.
-    """
-    inside: list[ast.AST] = []
-    outside: list[ast.AST] = []
-    for statement in provided.template.tree.body:
-        if getattr(statement, "name", None) in provided.harness:
-            inside.append(statement)
-        else:
-            outside.append(statement)
-    return identifiers(inside) & identifiers(outside) & _defined_names(provided.template.tree)
-
-
-def identifiers(trees: list[ast.AST]) -> set[str]:
-    """Return every name that some code uses or defines, including attribute names."""
-    return used_names(*trees).union(*map(_defined_names, trees))
-
-
-def _defined_names(tree: ast.AST) -> set[str]:
-    names = {node.name for node in find_nodes(ast.ClassDef, tree)}
-    names |= {node.name for node in find_nodes(ast.FunctionDef, tree)}
-    attributes = find_nodes(ast.Attribute, tree)
-    return names | {node.attr for node in attributes if isinstance(node.ctx, ast.Store)}
 
 
 class _Restorer:

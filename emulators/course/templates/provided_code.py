@@ -32,7 +32,6 @@ from emulators.inspection.lineage import classes_in_lineage, lineage_names
 from emulators.inspection.slicing import Slice
 from emulators.inspection.source import read_source
 from emulators.inspection.syntax_trees import find_nodes
-from emulators.MessageStub import MessageStub
 from emulators.System import System
 
 ALL_FINISHED_CODE = "*"
@@ -152,8 +151,12 @@ class ProvidedCode:
         if is_class_member:
             # A class that extends the template's class inherits the member.
             return owner in file.classes and owner not in file.classes_extending_template
-        # A top-level name is missed only if the file still uses it, and cannot get it by import.
-        return not file.imports_template and part in _names_read_by(file, file.bindings)
+        # A top-level name is missed only if the file still uses it, and cannot get it by import. A
+        # name in the harness is also missed if the file has put something else in its place.
+        needed = _names_read_by(file, file.bindings)
+        if part in self._declaration.harness:
+            needed |= _names_read_by(self.template, file.bindings)
+        return not file.imports_template and part in needed
 
     def _attribute_names(self, name: str) -> set[str]:
         """Return the names that a class of the template defines or inherits."""
@@ -300,7 +303,19 @@ class ProvidedCode:
         is_patched = any(binding.is_patch for binding in file.bindings.get(part, ()))
         if is_patched and _is_listed(part, self._harness_in_modules):
             return True
-        return self._overrides_harness(part, file)
+        return self._overrides_harness(part, file) or self._bypasses_harness(part, file)
+
+    def _bypasses_harness(self, part: str, file: FileParts) -> bool:
+        """Return whether a part, such as `Store.roles`, no longer uses a name in the harness."""
+        named = _names_read_by(self.template, [part]).intersection(self._declaration.harness)
+        if not named or not file.definitions(part):
+            return False
+        if _member(part) and not self._has_no_task(_owner(part), graded=()):
+            return False  # The template's version would undo the student's work.
+        used = used_names(*file.definitions(part))
+        used |= _names_read_by(file, _dependencies(file, [part]))
+        inherited = {base for name in used for base in file.bases(name)}
+        return not named <= used | inherited
 
     def _overrides_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a subclass replaces a member of the harness without calling it."""
@@ -322,18 +337,6 @@ class ProvidedCode:
             if definition.name not in self.template.classes:
                 members += _members_of(definition)
         return members
-
-    def has_own_messages(self, file: FileParts) -> bool:
-        """Return whether a file replaces a message class that a harness in a module uses."""
-        used: set[str] = set()
-        for module in self._modules:
-            used |= _names_read_by(module, self._harness_in_modules)
-        for name in used & file.bindings.keys():
-            if not file.bindings[name][-1].is_import:
-                provided = self._import_class(name)
-                if isinstance(provided, type) and issubclass(provided, MessageStub):
-                    return True
-        return False
 
     # -- the inputs
 

@@ -187,7 +187,7 @@ def build_classroom_result(report: Report) -> dict[str, Any]:
 def _build_classroom_test(verdict: Verdict) -> dict[str, Any]:
     if verdict.has_full_points:
         status = "pass"
-    elif verdict.outcome in (Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR):
+    elif verdict.is_grader_error:
         status = "error"
     else:
         status = "fail"

@@ -200,7 +200,10 @@ def format_total(report: Report) -> str:
         parts.append(f"{report.points - bonus:g} of {report.max_points:g} points")
     if report.max_bonus:
         parts.append(f"{bonus:g} of {report.max_bonus:g} bonus points")
-    return ", ".join(parts)
+    total = ", ".join(parts)
+    if any(verdict.is_grader_error for verdict in report.verdicts):
+        return f"{total} (not final)"
+    return total
 
 
 def format_outcome_counts(report: Report) -> str:

@@ -28,6 +28,8 @@ class RuleTracker:
 
     broken: Failed | None = None
     """The first failure of a rule in the case."""
+    excuse: str | None = None
+    """The suite's reason for counting a failure only as a broken rule, if it has given one."""
 
     def check(
         self,
@@ -75,7 +77,7 @@ class RuleTracker:
             satisfy([*fallback, *pure_guarantees])
 
     @contextmanager
-    def treat_failure_as_rule(self) -> Iterator[None]:
+    def treat_failure_as_rule(self, excuse: str | None = None) -> Iterator[None]:
         """Context manager: a check that fails in the block only counts as a broken rule."""
         try:
             yield
@@ -84,6 +86,8 @@ class RuleTracker:
                 raise
             if self.broken is None:
                 self.broken = failure
+            if self.excuse is None:
+                self.excuse = excuse
 
 
 def list_violation_names(check: Judgement, config: RunConfig) -> list[str]:

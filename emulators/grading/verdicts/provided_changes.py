@@ -15,7 +15,6 @@ from emulators.course.templates.provided_code import ProvidedCode, load_provided
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
-from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.source import read_source
 
 _MAX_LISTED_PARTS = 8
@@ -37,13 +36,6 @@ def describe_provided_changes(
     note = f"Provided code was changed: {', '.join(parts[:_MAX_LISTED_PARTS])}"
     if len(parts) > _MAX_LISTED_PARTS:
         note += f" and {len(parts) - _MAX_LISTED_PARTS} more"
-    return note
-
-
-def add_misfit_note(note: str, verdicts: Iterable[Verdict]) -> str:
-    """Extend the note on changed code, if a case could not be tested with the template's code."""
-    if note and any(verdict.harness_misfits for verdict in verdicts):
-        return f"{note} (graded as submitted, because the template's version does not fit the rest)"
     return note
 
 

@@ -10,8 +10,7 @@ from dataclasses import replace
 
 from emulators.base.phrases import listed
 from emulators.course.catalog import current_course
-from emulators.course.templates.harness import can_restore_harness, changed_harness_parts
-from emulators.grading.execution.builtin_checks import NO_FAILURE
+from emulators.course.templates.harness import changed_harness_parts
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
@@ -33,9 +32,9 @@ def retest_with_separate_memory(
 
     `verdict` is from the first test, in which the devices shared the variables. It is returned
     unless the second test loses points. In that case the result is a failure that names the
-    variables which the program relies on.
+    variables which the program relies on, or else the error that has ended the second test.
     """
-    if not variables or not _has_held_guarantees(verdict):
+    if not variables or not _has_points_to_confirm(verdict):
         return verdict
     # The case has just worked, so an exception in it is now the program's doing.
     submission = replace(submission, sound_cases=[verdict.case.name])
@@ -49,9 +48,8 @@ def retest_with_separate_memory(
     if verdict.only_rule and not fails_when_separated(suspects):
         return verdict
     retest = test(_separate_variables(submission, suspects))
-    if retest.outcome is Outcome.FRAMEWORK_ERROR:  # Our bug costs no points, but must be seen.
-        note = f"not checked whether it relies on sharing {listed(suspects)}: {retest.happened}"
-        return replace(verdict, notes=(*verdict.notes, note))
+    if retest.is_grader_error:
+        return retest
     if not _is_worse(retest, verdict):
         return verdict
 
@@ -79,13 +77,6 @@ def _separate_variables(submission: Submission, names: Sequence[str]) -> Submiss
     return replace(submission, run_options={**submission.run_options, "separate": tuple(names)})
 
 
-def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
-    """Return whether a second test loses points that the first `verdict` has awarded."""
-    if retest.only_rule:
-        return not verdict.only_rule
-    return retest.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN, Outcome.NOT_YET_IMPLEMENTED)
-
-
 # -- an edited harness
 
 
@@ -95,11 +86,11 @@ def retest_with_provided_harness(
     """Test a case again with the template's harness, if the student has changed that code.
 
     The harness is the provided code that drives the student's algorithm. `verdict` is from the
-    first test, with the harness as submitted. It becomes a failure only if the second test proves a
-    mistake. If the template's harness does not fit the program, the verdict keeps its points and is
-    marked with `harness_misfits`.
+    first test, with the harness as submitted. It is returned unless the second test loses points.
+    An exception is no excuse: it may show that the template's harness does not fit the program, but
+    it may as well be the very bug that the change has hidden.
     """
-    if not _has_held_guarantees(verdict):
+    if not _has_points_to_confirm(verdict):
         return verdict
     try:
         parts = changed_harness_parts(submission.lecture, submission.file, submission.rests_on)
@@ -107,17 +98,13 @@ def retest_with_provided_harness(
         return verdict
     if not parts:
         return verdict
-    if not can_restore_harness(submission.lecture, submission.file):
-        return replace(verdict, harness_misfits=True)
 
     run_options = {**submission.run_options, "provided_harness": True}
     retest = test(replace(submission, run_options=run_options, sound_cases=[verdict.case.name]))
-    if retest.has_full_points or (retest.only_rule and verdict.only_rule):
+    if retest.is_grader_error:
+        return retest
+    if not _is_worse(retest, verdict):
         return verdict
-    if not _is_proof_of_mistake(retest):
-        note = f"not tested with the template's {listed(parts)}: {retest.happened}"
-        looked_at = f"{verdict.looked_at}; {note}" if verdict.looked_at else note
-        return replace(verdict, looked_at=looked_at, harness_misfits=True)
 
     shortcut = f"it passes only because provided code was changed ({listed(parts)})"
     hint = "undo your changes to the provided code: your solution has to work with it as it is"
@@ -126,22 +113,18 @@ def retest_with_provided_harness(
     return _blame_shortcut(retest, shortcut, "with the template's version", hint)
 
 
-def _is_proof_of_mistake(retest: Verdict) -> bool:
-    """Return whether a check has failed, or the harness has called code that is not written yet.
-
-    An exception proves nothing: the student's code may need an attribute or a message format that
-    the template's version of the harness lacks.
-    """
-    if retest.outcome is Outcome.FAILED:
-        return retest.expected != NO_FAILURE
-    return retest.outcome is Outcome.NOT_YET_IMPLEMENTED
-
-
 # -- what both retests share
 
 
-def _has_held_guarantees(verdict: Verdict) -> bool:
+def _has_points_to_confirm(verdict: Verdict) -> bool:
     return verdict.outcome is Outcome.PASSED or verdict.only_rule
+
+
+def _is_worse(retest: Verdict, verdict: Verdict) -> bool:
+    """Return whether a second test fails to confirm the points of the first `verdict`."""
+    if retest.only_rule:
+        return not verdict.only_rule
+    return not retest.has_full_points
 
 
 def _blame_shortcut(retest: Verdict, shortcut: str, circumstance: str, hint: str) -> Verdict:

@@ -184,7 +184,7 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
 
     if broken_rule := submission.coverage.rules.broken:
-        return _build_harmless_rule_verdict(case, broken_rule)
+        return _build_rule_verdict(case, broken_rule, submission.coverage.rules.excuse)
     return Verdict(case, Outcome.PASSED)
 
 
@@ -234,13 +234,14 @@ def _is_case_hint_relevant(error: NotPassed) -> bool:
     return error.expected not in GENERAL_EXPECTATIONS
 
 
-def _build_harmless_rule_verdict(case: Case, broken_rule: Failed) -> Verdict:
-    """Return the verdict on a case in which a rule is broken, but all guarantees have held."""
+def _build_rule_verdict(case: Case, broken_rule: Failed, excuse: str | None) -> Verdict:
+    """Return the verdict on a case that has broken a rule, and has then run to its end.
+
+    It does not claim that the guarantees have held, since a suite may have excused a broken one.
+    """
     verdict = _build_verdict(case, broken_rule)
-    detail = (
-        "The guarantees that this case checks held in all its runs, so it keeps three quarters of "
-        "its points."
-    )
+    reason = f", because {excuse}" if excuse else ""
+    detail = f"The case keeps three quarters of its points{reason}."
     return replace(
         verdict,
         happened=f"only a rule of the text is broken: {verdict.happened}",

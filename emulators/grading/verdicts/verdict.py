@@ -44,11 +44,9 @@ class Verdict:
     blocker: str = field(default="", compare=False)
     """The name of the earlier case that has caused this outcome, and has no blocker itself."""
     only_rule: bool = False
-    """Whether the case has failed only by a rule of the text, while its guarantees have held."""
+    """Whether the case has failed only by what its suite counts as a rule of the text."""
     shortcut: str = ""
     """Why the case passed at first and failed when tested again, such as a shared variable."""
-    harness_misfits: bool = False
-    """Whether the submission's changed harness was used, because the template's does not fit it."""
     notes: tuple[str, ...] = ()
     """Remarks about the program that cost no points. Several cases may make the same remark."""
     failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)
@@ -69,6 +67,11 @@ class Verdict:
         if self.outcome is Outcome.NOT_ASKED:
             return not self.case.bonus
         return self.outcome is Outcome.PASSED
+
+    @property
+    def is_grader_error(self) -> bool:
+        """Whether a bug in the framework or the suite has left open what the case earns."""
+        return self.outcome in (Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR)
 
     @property
     def points(self) -> float:

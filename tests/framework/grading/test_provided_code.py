@@ -1,17 +1,14 @@
 """Changes to provided code are noted, and a declared harness cannot be edited to demand less."""
 
 import ast
+from dataclasses import replace
 
 import pytest
 
 from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
 from emulators.course.templates.editions import template_editions
-from emulators.course.templates.harness import (
-    can_restore_harness,
-    changed_harness_parts,
-    tree_with_provided_harness,
-)
+from emulators.course.templates.harness import changed_harness_parts, tree_with_provided_harness
 from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.suites import load_cases
@@ -21,7 +18,9 @@ from emulators.grading.reports import student_page
 from emulators.grading.reports.json_report import format_json
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.report import Report
+from emulators.grading.verdicts.retests import retest_with_provided_harness
 from emulators.grading.verdicts.single_case import grade_case
+from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.file_parts import split_into_parts
 from tests.contract.make_released_templates import write_editions
 from tests.framework.command_line import command
@@ -255,7 +254,7 @@ def test_a_harness_that_demands_less_hides_no_bug(hand_in, way):
 def test_a_correct_program_keeps_its_points_with_a_changed_harness(hand_in, way):
     old, new, _ = DEMANDS_LESS[way]
     verdict, _ = graded(hand_in(edited(old, new), HARNESS))
-    assert (verdict.points, verdict.harness_misfits) == (1, False)
+    assert verdict.points == 1
 
 
 def test_a_search_is_repeated_with_the_templates_harness(hand_in):
@@ -289,18 +288,62 @@ def test_a_harness_cannot_be_edited_to_avoid_a_todo(hand_in):
     assert verdict.outcome is Outcome.FAILED
 
 
-def test_the_points_stay_if_the_templates_harness_does_not_fit(hand_in):
-    text = edited("random.choice([0]), value)", "0, [value])")
-    verdict, note = graded(hand_in(edited(".value or", ".value[0] or", text), HARNESS))
-    assert verdict.points == 1
-    assert "the template's version does not fit" in note
+@pytest.mark.slow
+@pytest.mark.parametrize("declared", [HARNESS, "harness=('*',)"])
+def test_an_exception_does_not_excuse_a_changed_harness(hand_in, declared):
+    fails_to_write = TEMPLATE.replace(TODO, SERVE.format("message.value and {}['key']"))
+    verdict, _ = graded(hand_in(without_writes(fails_to_write), declared))
+    assert verdict.points == 0
+    assert "with the template's version" in verdict.happened
+    assert "KeyError" in verdict.happened
 
 
-def test_the_note_says_that_a_renamed_interface_has_prevented_the_second_test(hand_in):
-    renamed = without_writes(FORGETFUL).replace("Note", "Letter")
-    verdict, note = graded(hand_in(renamed, HARNESS))
+@pytest.mark.slow
+@pytest.mark.parametrize(("old", "new"), [("Note", "Letter"), ("Client", "Asker")])
+def test_a_renamed_class_does_not_excuse_a_changed_harness(hand_in, old, new):
+    verdict, _ = graded(hand_in(without_writes(FORGETFUL).replace(old, new), HARNESS))
+    assert verdict.points == 0
+    assert verdict.shortcut
+
+
+@pytest.mark.slow
+def test_a_correct_program_keeps_its_points_with_a_renamed_harness(hand_in):
+    verdict, _ = graded(hand_in(RIGHT.replace("Client", "Asker"), HARNESS))
     assert verdict.points == 1
-    assert "graded as submitted" in note
+
+
+@pytest.mark.slow
+def test_a_copy_of_the_harness_hides_no_bug(hand_in):
+    copy = without_writes(CLIENT_CODE).replace("Client", "Lazy").replace("def operations", "def _")
+    text = edited(STORE, copy + STORE, edited("Client: 1", "Lazy: 1", FORGETFUL))
+    verdict, _ = graded(hand_in(text, HARNESS))
+    assert verdict.shortcut.endswith("(Store.roles)")
+
+
+@pytest.mark.parametrize(
+    "roles", ["{Mine: 1, Client: 1}", "{Mine: 1, Chatty: 1}", "with_client(Mine)"]
+)
+def test_roles_that_still_use_the_harness_may_have_own_classes(hand_in, roles):
+    own_code = (
+        "class Mine(Server): ...\nclass Chatty(Client): ...\n"
+        "def with_client(server): return {server: 1, Client: 1}\n"
+    )
+    text = edited(STORE, own_code + STORE, edited("{Server: 1, Client: 1}", roles))
+    assert changed_harness_parts(42, hand_in(text, HARNESS).file) == []
+
+
+def test_no_class_stands_in_for_one_in_the_harness(hand_in):
+    submission = hand_in(RIGHT.replace("Store", "Mine"), "harness=('Store',)")
+    grader = Grader(load_cases(42), submission)
+    assert [verdict.points for verdict in grader.grade_all()] == [0]
+    assert grader.submission.ungraded_classes == ("Mine",)
+
+
+def test_a_framework_error_with_the_templates_harness_is_the_verdict(hand_in):
+    submission = hand_in(without_writes(RIGHT), HARNESS)
+    passed = Verdict(load_cases(42)[0], Outcome.PASSED)
+    error = replace(passed, outcome=Outcome.FRAMEWORK_ERROR)
+    assert retest_with_provided_harness(passed, submission, lambda _: error) == error
 
 
 @pytest.mark.slow
@@ -412,14 +455,13 @@ def test_a_name_that_the_provided_module_also_has_is_no_change(hand_in_with_modu
     assert (verdict.points, note) == (1, "")
 
 
-def test_a_provided_harness_does_not_fit_a_file_with_its_own_messages(
-    hand_in_with_module, tmp_path
-):
+@pytest.mark.slow
+def test_an_own_message_class_does_not_excuse_a_changed_harness(hand_in_with_module, tmp_path):
     note_class = TEMPLATE[TEMPLATE.index("class Note") : TEMPLATE.index("class Server")]
     template = edited(note_class, f"from {MODULE} import Note\n", with_harness_in_module(TEMPLATE))
     (tmp_path / "exercises/exercise42.py").write_text(template)
-    submission = hand_in_with_module(RIGHT, "")
-    assert not can_restore_harness(42, submission.file)
+    verdict, _ = graded(hand_in_with_module(FORGETFUL, next(iter(PATCHES))))
+    assert verdict.shortcut
 
 
 def test_a_harness_from_an_earlier_edition_is_restored_with_todays_base_class(hand_in, tmp_path):

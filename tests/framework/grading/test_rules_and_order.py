@@ -98,6 +98,23 @@ def test_with_a_block(submission):
 
 
 BLOCK = test_with_a_block
+
+
+def test_a_block_does_not_claim_that_the_guarantees_have_held(tmp_path):
+    (verdict,) = graded(tmp_path, BLOCK)
+    assert verdict.details == ("The case keeps three quarters of its points.",)
+
+
+def test_the_reason_of_a_block_is_shown_even_after_another_broken_rule(tmp_path):
+    def judge(submission):
+        """A sentence."""
+        runs = submission.runs(devices=(2,), seeds=1)
+        runs.satisfy(holds, rules=[rule])
+        with submission.only_a_rule(because="it is rare"):
+            runs.satisfy(guarantee)
+
+    (verdict,) = graded(tmp_path, case("PingPong")(judge))
+    assert verdict.details == ("The case keeps three quarters of its points, because it is rare.",)
 del test_with_a_block
 
 

@@ -226,13 +226,14 @@ HARMLESS = {
 }
 
 
-def test_a_framework_error_in_the_retest_is_noted_and_costs_nothing(tmp_path):
-    verdict = verdict_on(program(), tmp_path, evidence=False)
-    error = replace(verdict, outcome=Outcome.FRAMEWORK_ERROR)
+@pytest.mark.parametrize("only_rule", [False, True])
+@pytest.mark.parametrize("outcome", [Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR])
+def test_an_error_in_the_retest_is_the_verdict(tmp_path, outcome, only_rule):
+    passed = verdict_on(program(), tmp_path, evidence=False)
+    first = replace(passed, outcome=Outcome.FAILED, only_rule=True) if only_rule else passed
+    error = replace(passed, outcome=outcome)
     submission = handed_in(tmp_path, source=program())
-    verdict = retest_with_separate_memory(verdict, ["BOARD"], submission, lambda _: error)
-    assert verdict.outcome is Outcome.PASSED
-    assert verdict.notes[-1].startswith("not checked whether it relies on sharing BOARD")
+    assert retest_with_separate_memory(first, ["BOARD"], submission, lambda _: error) == error
 
 
 def test_a_long_chain_of_objects_can_be_retested(tmp_path):

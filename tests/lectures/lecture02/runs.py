@@ -99,7 +99,8 @@ def treating_late_offers_as_a_rule(submission):
         )
         if not runs.passes(ShortestRoutes(build_ring), until_failure=True):
             raise
-        with submission.only_a_rule():  # This records the failure, and the case goes on.
+        reason = "the routes are right when the best offer comes first"
+        with submission.only_a_rule(because=reason):  # This records the failure, and goes on.
             raise
 
 

@@ -5,6 +5,7 @@ A submission here says in its last line which cases pass, so that no process has
 
 import csv
 import io
+import json
 import os
 import re
 import shutil
@@ -683,6 +684,64 @@ def test_a_total_that_arrives_together_with_a_new_file_is_flagged():
     regrade({"gus.py": ONE})
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
     assert "gus: may have resubmitted" in regrade({"gus.py": ALL})
+
+
+LINK = {"gus/link.txt": "https://example.org/gus"}
+BY_HAND = '[students.gus]\ntotal = 11\nreason = "full marks"\n'
+MORE_POINTS = "[weights]\nfifty_devices = 10\n"
+OUTDATED_TOTAL = "your total was set for a maximum of 11, and the maximum is now 20"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("files", [LINK, {"gus.py": ONE}], ids=["never ran", "ran"])
+def test_a_total_for_another_maximum_is_flagged_until_it_is_confirmed(files):
+    decide(BY_HAND)
+    regrade(files)
+    decide(BY_HAND + MORE_POINTS)
+    assert "gus: from 11 of 11 to 11 of 20, after new points" in grade().out
+    assert f"gus: {OUTDATED_TOTAL}" in grade().out
+    assert OUTDATED_TOTAL in rows()["gus"]["to check"]
+    decide(BY_HAND.replace("full", "half") + MORE_POINTS)
+    assert "maximum" not in grade().out
+
+
+@pytest.mark.slow
+def test_a_total_that_arrives_together_with_a_new_maximum_is_flagged():
+    regrade(LINK)
+    decide(BY_HAND + MORE_POINTS)
+    grade()
+    assert "gus: your total may have been set for another maximum" in grade().out
+
+
+@pytest.mark.slow
+def test_a_deduction_is_not_flagged_for_a_new_maximum():
+    late = '[students.gus]\nadd = -1\nreason = "late"\n'
+    decide(late)
+    regrade({"gus.py": ALL})
+    decide(late + MORE_POINTS)
+    assert "maximum" not in grade().out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("others", "weights", "flag"),
+    [
+        ({}, "", ""),
+        ({}, MORE_POINTS, "your total may have been set for another maximum"),
+        ({"ivo.py": ALL}, MORE_POINTS, "your total was set for a maximum of 11"),
+    ],
+)
+def test_a_history_without_maxima_still_shows_an_outdated_total(others, weights, flag):
+    decide(BY_HAND)
+    regrade(LINK | others)
+    file = Path("grades.results/.history")
+    history = json.loads(file.read_bytes())
+    for student in history["students"].values():
+        del student["maximum"], student["decided_maximum"]
+    file.write_text(json.dumps(history), "utf-8")
+    decide(BY_HAND + weights)
+    grade()
+    assert rows()["gus"]["to check"].partition(",")[0] == flag
 
 
 @pytest.mark.slow
