@@ -15,6 +15,7 @@ from pathlib import Path
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.templates.choice import choose_template
+from emulators.course.templates.detection import detect_template
 from emulators.course.templates.inputs import RandomInput
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
 from emulators.inspection.file_parts import Binding, FileParts, names_read
@@ -32,12 +33,14 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
     course = current_course()
     if lecture not in course or not course[lecture].harness:
         return []
-    if choose_template(lecture, file, template) == ORIGINAL:
-        # The original course's code cannot be restored, and its tasks often ask for changes to
-        # clients.
-        return []
     harness = _load_harness(course.roots, lecture, file, read_source(file))
-    return [] if harness is None else harness.changed_parts
+    if harness is None or not harness.changed_parts:
+        return []
+    if ORIGINAL in (choose_template(lecture, file, template), detect_template(lecture, file)):
+        # The original course's tasks often ask for changes to clients. Its code cannot be restored
+        # either, even if the file is graded by our tasks.
+        return []
+    return harness.changed_parts
 
 
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:

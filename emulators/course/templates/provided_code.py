@@ -155,7 +155,8 @@ class ProvidedCode:
         # name in the harness is also missed if the file has put something else in its place.
         needed = _names_read_by(file, file.bindings)
         if part in self._declaration.harness:
-            needed |= _names_read_by(self.template, file.bindings)
+            bypasses = [other for other in file.bindings if self._bypasses_harness(other, file)]
+            needed |= _names_read_by(self.template, bypasses)
         return not file.imports_template and part in needed
 
     def _attribute_names(self, name: str) -> set[str]:
@@ -310,7 +311,7 @@ class ProvidedCode:
         named = _names_read_by(self.template, [part]).intersection(self._declaration.harness)
         if not named or not file.definitions(part):
             return False
-        if _member(part) and not self._has_no_task(_owner(part), graded=()):
+        if not self._has_no_task(_owner(part), graded=()):
             return False  # The template's version would undo the student's work.
         used = used_names(*file.definitions(part))
         used |= _names_read_by(file, _dependencies(file, [part]))

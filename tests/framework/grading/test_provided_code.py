@@ -2,6 +2,7 @@
 
 import ast
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -332,11 +333,18 @@ def test_roles_that_still_use_the_harness_may_have_own_classes(hand_in, roles):
     assert changed_harness_parts(42, hand_in(text, HARNESS).file) == []
 
 
-def test_no_class_stands_in_for_one_in_the_harness(hand_in):
-    submission = hand_in(RIGHT.replace("Store", "Mine"), "harness=('Store',)")
-    grader = Grader(load_cases(42), submission)
-    assert [verdict.points for verdict in grader.grade_all()] == [0]
-    assert grader.submission.ungraded_classes == ("Mine",)
+@pytest.mark.slow
+@pytest.mark.parametrize(("declared", "points"), [(HARNESS, 1), ("harness=('Store',)", 0)])
+def test_no_class_stands_in_for_one_in_the_harness(hand_in, declared, points):
+    text = edited(STORE, "class Mine(System):", edited("Server: 1", "Server: ..."))
+    verdict, _ = graded(hand_in(text, declared))
+    assert verdict.points == points
+
+
+@pytest.mark.parametrize("lecture", [9, 11, 12])
+def test_an_original_file_keeps_its_harness_when_it_is_graded_by_our_tasks(lecture):
+    file = Path(__file__).with_name("originals") / f"exercise{lecture}.py"
+    assert changed_harness_parts(lecture, file, "ours") == []
 
 
 def test_a_framework_error_with_the_templates_harness_is_the_verdict(hand_in):

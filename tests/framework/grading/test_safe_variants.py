@@ -89,6 +89,14 @@ def test_a_safe_variant_breaks_only_a_rule(lecture, edits, name, tmp_path):
     assert verdict_on(name, edited(lecture, edits, tmp_path)).only_rule
 
 
+def test_routes_that_keep_the_old_next_hop_get_the_true_reason_for_their_points(tmp_path):
+    accept = "or offer < merged[destination][1]:\n                merged[destination] = "
+    old_hop = {f"{accept}(src,": f"{accept}(merged.get(destination, [src])[0],"}
+    verdict = verdict_on("the_tables_are_right", edited(2, old_hop, tmp_path))
+    assert verdict.points == 2.25
+    assert verdict.details[-1].endswith("the routes are right when the best offer comes first.")
+
+
 def test_a_king_without_rounds_may_decide_any_proposal(tmp_path):
     smallest = {"most_common(values.values())": "min(values.values()), self.number_of_devices"}
     assert verdict_on("a_king_without_rounds", edited(6, smallest, tmp_path)).has_full_points

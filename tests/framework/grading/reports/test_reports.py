@@ -13,6 +13,7 @@ from emulators.base.errors import UsageError
 from emulators.export.html_page import encode_json_for_html, render_player
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import REPORT_FORMATS, write_report
+from emulators.grading.reports.text_report import format_summary
 from tests.framework.command_line import command
 from tests.framework.grading.small_submissions import handed_in, report
 
@@ -148,6 +149,14 @@ def test_a_hidden_case_keeps_its_points_for_breaking_only_a_rule(failed, form):
         return [test["score"] for test in tests]
 
     assert scores(hidden=True) == scores(hidden=False) != [0]
+
+
+@pytest.mark.parametrize("outcome", [Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR])
+def test_the_total_is_not_final_after_an_error_of_the_grader(passed, outcome):
+    first, *others = passed.verdicts
+    with_error = replace(passed, verdicts=(replace(first, outcome=outcome), *others))
+    assert "not final" in format_summary(with_error)
+    assert "not final" not in format_summary(passed)
 
 
 def test_classroom50_has_all_fields_and_no_other(passed, monkeypatch):
