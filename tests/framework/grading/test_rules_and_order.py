@@ -98,6 +98,7 @@ def test_with_a_block(submission):
 
 
 BLOCK = test_with_a_block
+del test_with_a_block
 
 
 def test_a_block_does_not_claim_that_the_guarantees_have_held(tmp_path):
@@ -115,7 +116,6 @@ def test_the_reason_of_a_block_is_shown_even_after_another_broken_rule(tmp_path)
 
     (verdict,) = graded(tmp_path, case("PingPong")(judge))
     assert verdict.details == ("The case keeps three quarters of its points, because it is rare.",)
-del test_with_a_block
 
 
 @pytest.mark.parametrize(("then", "points"), [("pass", 0.75), ("1 / 0", 0)])
