@@ -3,6 +3,9 @@
 The cases check what the clients see, and what a node knows when it answers them. Their checks, runs
 and stories are in the package `lecture15` beside this file. The gateway and three clients come
 before the nodes, so 7 devices include 3 nodes.
+
+A bug that shows only in an edge case costs one case. So only one case has seven nodes, and only one
+case of each class awards points for runs in rounds.
 """
 
 from functools import partial
@@ -23,13 +26,14 @@ from tests.lectures.lecture15.checks import (
 from tests.lectures.lecture15.game import TAKEOVER_ROUNDS
 from tests.lectures.lecture15.leader_stories import the_leader_is_cut_off
 from tests.lectures.lecture15.runs import (
+    ASYNC,
     BOTH_TYPES,
     LOSSY,
     LOSSY_WITH_DUPLICATES,
     OVERTAKING,
     SYNC,
     VERY_LATE,
-    build_full_games,
+    build_full_game,
     build_hostile_runs,
     build_short_games,
     check_story,
@@ -81,8 +85,8 @@ def test_the_gateway_hands_on_requests(submission):
 @case(GAME, task="1", hint="what does an endpoint return, and when?")
 def test_without_faults_clients_are_answered(submission):
     """Without faults, reads and writes are answered."""
-    games = build_full_games(submission, level=1, devices=(7,))
-    games.satisfy(answers_at_least(0.9), written_values_are_read)
+    game = build_full_game(submission, level=1, devices=(7,))
+    game.satisfy(answers_at_least(0.9), written_values_are_read)
     require_answers(submission)
 
 
@@ -119,9 +123,7 @@ def test_concurrent_writes_leave_one_value(submission):
     for larger_first in (False, True):
         story = partial(an_overtaken_write_arrives, larger_first=larger_first)
         check_story(submission, story, *CONSISTENT_COPIES, mix=())
-    calm_games = build_short_games(submission, level=1, devices=(7,), operations=20, types=SYNC)
-    calm_games.satisfy(*CONSISTENT_COPIES)
-    runs = build_short_games(submission, network=OVERTAKING, devices=(8, 11), operations=10, mix=())
+    runs = build_short_games(submission, network=OVERTAKING, devices=(8,), operations=10, mix=())
     runs.satisfy(*CONSISTENT_COPIES)
 
 
@@ -138,7 +140,7 @@ def test_concurrent_writes_leave_one_value(submission):
 def test_no_read_misses_a_finished_write(submission):
     """A read finds the last completed write, even when messages are late and reordered."""
     check_story(submission, operations_are_overtaken, *QUORUMS, devices=(7, 8))
-    build_short_games(submission, level=2, devices=range(7, 12), operations=3).satisfy(*QUORUMS)
+    build_short_games(submission, level=2, devices=range(7, 11), operations=3).satisfy(*QUORUMS)
     check_story(submission, values_travel_in_messages, *FRESH_READS)
     require_crash_tolerance(submission)
     require_answers(submission)
@@ -155,8 +157,7 @@ def test_nothing_is_answered_without_a_majority(submission):
     """Every answer rests on a majority, even when writes collide or nodes are cut off for long."""
     check_story(submission, writes_meet, *QUORUMS, devices=(7, 9))
     check_story(submission, a_write_reaches_few, *QUORUMS, devices=(8,))
-    games = build_short_games(submission, network=VERY_LATE, devices=(7, 8), types=SYNC, seeds=2)
-    games.satisfy(*QUORUMS)
+    build_short_games(submission, network=VERY_LATE, devices=(7, 8), seeds=2).satisfy(*QUORUMS)
     # Exactly half of the nodes can be enough with a tie-breaker, so a majority is only a rule.
     check_story(
         submission, the_nodes_split_in_halves, *FRESH_READS, rules=["majorities"], devices=(8,)
@@ -189,7 +190,7 @@ def test_the_register_is_linearizable(submission):
     hint="while an operation waits, others change its node's copy: which value does it go on with?",
 )
 def test_overtaken_operations_are_linearizable(submission):
-    """The register is linearizable, even when operations overtake each other."""
+    """The register is linearizable, even when operations overtake each other or nodes are many."""
     check_story(submission, operations_are_overtaken, *ATOMICITY, devices=(7, 9))
     for larger_first in (False, True):
         slow_read = partial(writes_arrive_during_a_read, larger_first=larger_first)
@@ -197,6 +198,8 @@ def test_overtaken_operations_are_linearizable(submission):
         slow_write = partial(an_overtaken_write_is_read, larger_first=larger_first)
         check_story(submission, slow_write, *ATOMICITY, mix=())
     require_atomicity_despite_delays(submission)
+    runs = build_short_games(submission, network=OVERTAKING, devices=(11,), operations=10, mix=())
+    runs.satisfy(*ATOMICITY)
 
 
 # -- task 3, continued: a node crashes
@@ -229,8 +232,8 @@ def test_a_node_may_crash(submission):
 )
 def test_lost_messages_are_sent_again(submission):
     """When 30% of the messages between nodes are lost, many operations are still answered."""
-    games = build_full_games(submission, network=LOSSY, devices=(8,))
-    games.satisfy(answers_at_least(0.4), *QUORUMS)
+    game = build_full_game(submission, network=LOSSY, devices=(8,))
+    game.satisfy(answers_at_least(0.4), *QUORUMS)
     require_replication(submission)
 
 
@@ -242,14 +245,20 @@ def test_lost_messages_are_sent_again(submission):
     hint="what do you do when too few nodes have answered?",
 )
 def test_all_levels_are_linearizable(submission):
-    """The register stays linearizable despite loss, a crash, partitions and duplicates."""
+    """Despite all kinds of faults, the register answers and stays linearizable, also in rounds."""
     check_story(submission, a_write_is_lost, *ATOMICITY, devices=(8, 9))
     games = build_short_games(submission, network=LOSSY_WITH_DUPLICATES, devices=(9,), seeds=2)
     games.satisfy(*ATOMICITY)
     build_hostile_runs(submission, runs=6, devices=(7, 8), longest_delay=4).satisfy(*ATOMICITY)
-    build_short_games(submission, level=5, devices=(8,), types=SYNC, mix=()).satisfy(*ATOMICITY)
     build_short_games(submission, level=6, devices=(8,), mix=()).satisfy(*ATOMICITY)
     require_replication(submission)
+
+    calm_games = build_short_games(submission, level=1, devices=(7,), operations=20, types=SYNC)
+    calm_games.satisfy(answers_at_least(0.9), *ATOMICITY)
+    build_short_games(submission, level=5, devices=(8,), types=SYNC, mix=()).satisfy(*ATOMICITY)
+    # A register that never resends is safe too, so this case also has to ask for answers.
+    lossy_game = build_full_game(submission, network=LOSSY, devices=(8,), types=SYNC)
+    lossy_game.satisfy(answers_at_least(0.4), *QUORUMS)
 
 
 # -- task 6 (bonus): a leader
@@ -258,8 +267,8 @@ def test_all_levels_are_linearizable(submission):
 @case(LEADER, bonus=True, task="6", hint="how does a node become leader, and whom does it tell?")
 def test_a_leader_gets_the_requests(submission):
     """A leader announces itself to the gateway and answers the clients."""
-    games = build_full_games(submission, level=1, devices=(7,), settings=LEADER_ROUTING)
-    games.satisfy(one_node_gets_all, answers_at_least(0.8))
+    game = build_full_game(submission, level=1, devices=(7,), settings=LEADER_ROUTING)
+    game.satisfy(one_node_gets_all, answers_at_least(0.8))
 
 
 @case(
@@ -271,10 +280,13 @@ def test_a_leader_gets_the_requests(submission):
     hint="how do the others learn that the leader has crashed, and who tells the gateway?",
 )
 def test_another_leader_takes_over(submission):
-    """Reads and writes continue when the leader or any other node crashes."""
+    """Reads and writes continue when the leader or any other node crashes, also in rounds."""
     availability = answers_at_least(0.3, since=TAKEOVER_ROUNDS)
-    for game in generate_crash_games(submission, settings=LEADER_ROUTING):
+    types_by_victim = (ASYNC, SYNC, SYNC, ASYNC)
+    for game in generate_crash_games(submission, types_by_victim, settings=LEADER_ROUTING):
         game.satisfy(availability, *ATOMICITY)
+    game = build_full_game(submission, level=1, devices=(7,), types=SYNC, settings=LEADER_ROUTING)
+    game.satisfy(one_node_gets_all, answers_at_least(0.8))
 
 
 @case(

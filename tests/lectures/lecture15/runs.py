@@ -91,8 +91,8 @@ def build_short_games(submission, *, operations=6, seeds=1, **options):
     return build_runs(submission, settings=workload, seeds=seeds, **options)
 
 
-def build_full_games(submission, *, network=None, settings=(), **options):
-    """Return two games with the usual workload, one synchronous and one asynchronous."""
+def build_full_game(submission, *, network=None, settings=(), **options):
+    """Return `Runs` with one game that has the usual workload."""
     # A failure is reported with a small run if possible. That run's network loses nothing, so
     # its story imitates a lossy network with a short outage, in seconds.
     outage = 0.3 if network is LOSSY else 0
@@ -100,7 +100,6 @@ def build_full_games(submission, *, network=None, settings=(), **options):
     small_run_options = build_story_options(story, devices=(7,), network=OVERTAKING)
     return build_runs(
         submission,
-        types=BOTH_TYPES,
         seeds=1,
         network=network,
         settings=settings,
@@ -110,7 +109,7 @@ def build_full_games(submission, *, network=None, settings=(), **options):
     )
 
 
-def generate_crash_games(submission, settings=()):
+def generate_crash_games(submission, types_by_victim=(ASYNC,) * 4, settings=()):
     """Yield a full game for each of four nodes, in which that node crashes.
 
     No message is very late, so a correct register can go on answering.
@@ -118,8 +117,7 @@ def generate_crash_games(submission, settings=()):
     small_run_options = build_story_options(
         partial(a_write_and_a_read, start_round=TAKEOVER_ROUNDS)
     )
-    # Two of the games are asynchronous, and two are synchronous.
-    for node, types in enumerate((ASYNC, SYNC, SYNC, ASYNC), start=FIRST_NODE):
+    for node, types in enumerate(types_by_victim, start=FIRST_NODE):
         yield build_runs(
             submission,
             types=types,
