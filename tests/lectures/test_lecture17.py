@@ -3,8 +3,13 @@
 The tasks are a client that retries, a server that executes once, a server that forgets and, as a
 bonus, primary-backup replication.
 
+A bug that shows only in an edge case costs one case of a task. So in each task, only one case has a
+single client, only one has more than ten, and only one has runs in rounds.
+
 The stories, checks and runs that these cases use are in the package `lecture17` beside this file.
 """
+
+from functools import partial
 
 from emulators.api.suites import case
 from tests.lectures.lecture17.call_stories import (
@@ -36,12 +41,14 @@ from tests.lectures.lecture17.replication_stories import (
     two_replicas_crash,
 )
 from tests.lectures.lecture17.runs import (
+    ASYNC,
     CALL_RULES,
     CLIENT_GUARANTEES,
     ECHOING_NETWORK,
     SERVER_GUARANTEES,
     SHORT,
     STORE_GUARANTEES,
+    SYNC,
     build_long_run,
     build_short_run,
     check_replication,
@@ -50,7 +57,7 @@ from tests.lectures.lecture17.runs import (
     require_duplicate_detection,
     require_single_execution,
 )
-from tests.lectures.lecture17.settings import BUSY_CLIENTS, MANY_CALLS, SLOW_CLIENTS
+from tests.lectures.lecture17.settings import BUSY_CLIENTS, MANY_CALLS, RETRY_TIME, SLOW_CLIENTS
 from tests.lectures.lecture17.view_change_search import search_change_of_view
 
 # -- task 1: retry
@@ -61,7 +68,7 @@ def test_a_call_returns_its_result(submission):
     """Without faults, a call sends one request and returns its result."""
     rules = (*CALL_RULES, nothing_is_sent_twice, few_messages)
     for settings in (BUSY_CLIENTS, SLOW_CLIENTS):
-        runs = submission.runs(devices=(2, 3), seeds=1, settings=settings, limits=SHORT)
+        runs = submission.runs(types=ASYNC, devices=(3,), seeds=1, settings=settings, limits=SHORT)
         runs.satisfy("all", all_calls_are_made, by_hand, rules=rules)
 
 
@@ -69,8 +76,7 @@ def test_a_call_returns_its_result(submission):
 def test_the_client_asks_until_it_is_answered(submission):
     """A client retries, neither too often nor too rarely, until it is answered."""
     guarantees = (*CLIENT_GUARANTEES, a_retry_keeps_its_number)
-    types = ("sync", "async")
-    check_story(submission, the_server_is_cut_off, guarantees, settings=BUSY_CLIENTS, types=types)
+    check_story(submission, the_server_is_cut_off, guarantees, settings=BUSY_CLIENTS)
 
 
 @case("Retrying", points=1.5, task="1", after=[test_the_client_asks_until_it_is_answered])
@@ -90,8 +96,12 @@ def test_an_old_reply_changes_nothing(submission):
     after=[test_an_old_reply_changes_nothing],
 )
 def test_calls_survive_an_adversary(submission):
-    """Despite losses, delays and duplicates, every call returns its own result."""
+    """Despite faults, every call returns its own result, also in rounds or with a single client."""
     submission.stress(runs=16, devices=(2, 3)).satisfy(rules=CALL_RULES)
+    runs = submission.runs(types=SYNC, devices=(2, 3), seeds=1, settings=SLOW_CLIENTS, limits=SHORT)
+    runs.satisfy("all", all_calls_are_made, rules=(*CALL_RULES, nothing_is_sent_twice))
+    short_outage = partial(the_server_is_cut_off, outage=RETRY_TIME)
+    check_story(submission, short_outage, CLIENT_GUARANTEES, settings=BUSY_CLIENTS, types=SYNC)
 
 
 # -- task 2: exactly once
@@ -100,17 +110,19 @@ def test_calls_survive_an_adversary(submission):
 @case("ExactlyOnce", points=2.5, task="2", after=[test_calls_survive_an_adversary])
 def test_a_copy_is_answered_but_not_executed(submission):
     """A retried request is not executed and gets the original result."""
-    runs = submission.runs(devices=(2, 4), seeds=1, settings=BUSY_CLIENTS, limits=SHORT)
+    runs = build_short_run(submission, devices=4)
     runs.satisfy("all", all_calls_are_made, rules=(*CALL_RULES, few_messages))
     require_duplicate_detection(submission)
 
 
 @case("ExactlyOnce", points=1.5, task="2", after=[test_a_copy_is_answered_but_not_executed])
 def test_the_store_is_linearizable(submission):
-    """Despite losses, delays and duplicates, the store is linearizable and every call returns."""
+    """The store is linearizable and answers: under faults, in rounds, with one client or many."""
     require_single_execution(submission)
     submission.stress(runs=24, devices=(2, 3, 4)).satisfy(rules=CALL_RULES)
     check_story(submission, equal_calls_and_their_duplicates, STORE_GUARANTEES)
+    runs = submission.runs(types=SYNC, devices=(2, 4), seeds=1, settings=BUSY_CLIENTS, limits=SHORT)
+    runs.satisfy("all", all_calls_are_made, rules=CALL_RULES)
 
 
 # -- task 3: forget
@@ -118,9 +130,10 @@ def test_the_store_is_linearizable(submission):
 
 @case("Forgetful", points=2, task="3", after=[test_calls_survive_an_adversary])
 def test_the_memory_is_bounded(submission):
-    """The server's state does not grow with the number of requests."""
+    """The server's state does not grow with the number of requests, from one client or two."""
     require_duplicate_detection(submission)
     guarantees = ("all_answered", "bounded_memory")
+    # The state may grow a little for each client, so a single client shows a slow leak best.
     build_long_run(submission, devices=2).satisfy(*SERVER_GUARANTEES, *guarantees, each=True)
     # Executing a late duplicate costs only the last case of this task.
     build_long_run(submission, devices=3, network=ECHOING_NETWORK).satisfy(*guarantees, each=True)
@@ -128,8 +141,8 @@ def test_the_memory_is_bounded(submission):
 
 @case("Forgetful", task="3", after=[test_the_memory_is_bounded])
 def test_answers_that_have_arrived_are_forgotten(submission):
-    """Once all clients have terminated, the server holds none of their answers."""
-    runs = submission.runs(devices=(2, 5), seeds=2, settings=BUSY_CLIENTS, limits=SHORT)
+    """Once all clients have terminated, the server holds none of their answers, also in rounds."""
+    runs = submission.runs(devices=(3, 5), seeds=2, settings=BUSY_CLIENTS, limits=SHORT)
     guarantees = (*STORE_GUARANTEES, "termination", "answers_forgotten", all_calls_are_made)
     runs.satisfy(*guarantees, rules=(*CALL_RULES, few_messages), each=True)
     run_without_done = build_short_run(submission, devices=4, adversary=LosesDone)
@@ -139,12 +152,12 @@ def test_answers_that_have_arrived_are_forgotten(submission):
 
 @case("Forgetful", points=2, task="3", after=[test_calls_survive_an_adversary])
 def test_what_is_forgotten_is_not_executed_again(submission):
-    """A duplicate is not executed even after its answer is forgotten, and every call returns."""
+    """Even with many clients, a forgotten call is not executed again, and every call returns."""
     require_single_execution(submission)
     check_story(submission, equal_calls_and_their_duplicates, SERVER_GUARANTEES)
     echoing_run = build_short_run(submission, devices=4, network=ECHOING_NETWORK)
     echoing_run.satisfy(*SERVER_GUARANTEES, "answers_forgotten", rules=CALL_RULES)
-    runs = submission.stress(runs=24, devices=(2, 3, 4), constants={"OPERATIONS": (3, 8)})
+    runs = submission.stress(runs=16, devices=(3, 4), constants={"OPERATIONS": (3, 8)})
     guarantees = (*STORE_GUARANTEES, "all_answered", "termination", "answers_forgotten")
     runs.satisfy(*guarantees, rules=CALL_RULES, each=True)
 
@@ -160,7 +173,7 @@ def test_what_is_forgotten_is_not_executed_again(submission):
     hint="a new backup needs the store and the table of results before the view is confirmed",
 )
 def test_the_store_survives_crashes(submission):
-    """When two replicas crash, one after the other, no operation is lost or executed twice."""
+    """The store works in rounds too. If two replicas crash in turn, each call counts once."""
     runs = submission.runs(devices=(6,), seeds=1, settings=BUSY_CLIENTS, limits=SHORT)
     check_replication(runs, "answered_unless_stuck", "termination", all_calls_are_made)
     check_replication_story(submission, two_replicas_crash(PRIMARY, BACKUP, write="append"))

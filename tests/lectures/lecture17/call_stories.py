@@ -40,19 +40,19 @@ MESSAGES_TO_REPEAT = 5
 # -- task 1
 
 
-def the_server_is_cut_off(story):
-    """The first call has to outlast a long partition."""
+def the_server_is_cut_off(story, outage=OUTAGE):
+    """The first calls have to outlast a partition of `outage` seconds."""
     story.cut([SERVER])
-    story.wait(OUTAGE)
+    story.wait(outage)
     story.heal()
     # A timeout that has kept doubling may now be as long as the outage.
-    wait_for_all_clients(story, answer_count=1, seconds_per_call=OUTAGE + CALL_TIME)
+    wait_for_all_clients(story, answer_count=1, seconds_per_call=outage + CALL_TIME)
 
 
 def old_replies_keep_coming(story):
     """While the requests of a call are lost, copies of the previous reply arrive all the time."""
     wait_for_all_clients(story, answer_count=1)
-    old_replies = story.sent(is_reply)
+    old_replies = story.sent(is_reply_to_client)
     story.lose(is_request, "all requests")
     call = start_call(story, CLIENT, "append", "x", "z")
     # A burst exposes a client that retries after every message. The trickle after it exposes one
@@ -68,15 +68,14 @@ def old_replies_keep_coming(story):
 
 
 def the_first_replies_are_lost(story):
-    """Each call loses a reply. Meanwhile, old messages return, and another client may append."""
+    """Each call loses a reply. Meanwhile, old messages return, and another client appends."""
     wait_for_all_clients(story, answer_count=1)
     for operation in TRICKY_OPERATIONS:
         exchange = story.sent(lambda message: CLIENT in (message.source, message.destination))
         lost_replies = lose_replies_to_client(story)
         call = start_call(story, CLIENT, *operation)
         wait_for_match(story, lost_replies, RETRY_TIME, "a reply is lost")
-        if len(story.devices) > OTHER_CLIENT:
-            start_call(story, OTHER_CLIENT, "append", "x", "q").wait()
+        start_call(story, OTHER_CLIENT, "append", "x", "q").wait()
         story.repeat(exchange[-MESSAGES_TO_REPEAT:], "the last messages of the previous call")
         story.wait(0.2)
         story.heal()
@@ -166,12 +165,13 @@ class LosesDone(Adversary):
             self.lose(event)
 
 
-# -- a part of several stories
+# -- parts of several stories
+
+
+def is_reply_to_client(message):
+    return is_reply(message) and message.destination == CLIENT
 
 
 def lose_replies_to_client(story):
     """Drop the replies to `CLIENT` from now on, and return the rule."""
-    return story.lose(
-        lambda message: is_reply(message) and message.destination == CLIENT,
-        f"the replies to device {CLIENT}",
-    )
+    return story.lose(is_reply_to_client, f"the replies to device {CLIENT}")

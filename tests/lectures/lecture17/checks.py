@@ -76,13 +76,12 @@ def find_likely_needless_send(run):
 
 def a_retry_keeps_its_number(run):
     """A request is resent with the same number, or no server could tell that it is a duplicate."""
-    # With a single client, all requests before the first response belong to the same call.
+    # Before the first response, all requests of a client belong to the same call.
     first_response_time = min((event.time for event in run.trace.of("respond")), default=0)
     sends = [send for send, _ in run.messages(of="Request") if send.time < first_response_time]
-    if not sends:
-        return None
-    first_send, *retries = sends
-    for retry in retries:
+    first_sends = {}  # by client
+    for retry in sends:
+        first_send = first_sends.setdefault(retry.device, retry)
         if retry.message.number != first_send.message.number:
             return run.wrong(
                 f"device {retry.device} sends its first request again with the number "

@@ -19,6 +19,7 @@ from tests.lectures.lecture17.settings import (
 )
 
 ASYNC = ("async",)
+SYNC = ("sync",)
 SHORT = Limits(rounds=300, time=30, messages=5_000)
 LONG = Limits(rounds=3000, time=300, messages=5_000)
 ECHOING_NETWORK = {"duplicate": 0.5, "latency": "0.05s:0.6s"}
@@ -46,7 +47,7 @@ LONG_RUN_CALLS = 256
 # -- tasks 1 to 3: a single server
 
 
-def check_story(submission, story, guarantees, *, devices=2, settings=CALLS_ON_CUE, types=ASYNC):
+def check_story(submission, story, guarantees, *, devices=3, settings=CALLS_ON_CUE, types=ASYNC):
     """Run a story with one server and `devices - 1` clients, and check guarantees and rules."""
     runs = submission.runs(story=story, devices=(devices,), types=types, seeds=1, settings=settings)
     runs.satisfy(*guarantees, rules=CALL_RULES)
@@ -54,17 +55,15 @@ def check_story(submission, story, guarantees, *, devices=2, settings=CALLS_ON_C
 
 def require_duplicate_detection(submission):
     """Fail a server that ignores numbers, saves no results, or forgets after a fixed time."""
-    check_story(submission, only_the_latest_request_comes_again, STORE_GUARANTEES, devices=3)
+    check_story(submission, only_the_latest_request_comes_again, STORE_GUARANTEES)
 
 
 def require_single_execution(submission):
     """Require that the server never executes a duplicate request, however late it arrives."""
-    check_story(submission, the_first_replies_are_lost, STORE_GUARANTEES, devices=3)
+    check_story(submission, the_first_replies_are_lost, STORE_GUARANTEES)
     late_duplicates = old_messages_are_repeated(OPERATIONS, pauses=(1, 1, 300))
     check_story(submission, late_duplicates, STORE_GUARANTEES, settings=BUSY_CLIENTS)
-    check_story(
-        submission, one_client_gets_no_reply, STORE_GUARANTEES, devices=3, settings=BUSY_CLIENTS
-    )
+    check_story(submission, one_client_gets_no_reply, STORE_GUARANTEES, settings=BUSY_CLIENTS)
     # Indices and numbers with two digits expose a server that joins them into an ambiguous key.
     many_duplicates = old_messages_are_repeated(MANY_OPERATIONS, pauses=(1,))
     check_story(submission, many_duplicates, SERVER_GUARANTEES, devices=12, settings=MANY_CALLS)
