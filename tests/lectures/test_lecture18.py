@@ -8,6 +8,8 @@ Where the order of the next few messages decides, a search takes over at the end
 A broken rule costs points once, in its own task, whose first case checks only the outcomes. A case
 fails if safety rests on the rule, and otherwise loses a quarter of its points.
 
+A bug that shows only in rounds costs one case of a task, so no other case of the task runs in them.
+
 The stories and the checks are in the package `lecture18` beside this file.
 """
 
@@ -79,7 +81,7 @@ from tests.lectures.lecture18.snapshot_stories import (
 @case("Election", points=2, task="1")
 def test_a_leader_is_elected(submission):
     """The servers elect a leader and keep it, within the message budget."""
-    check_story(submission, nothing_fails, servers=(3,), types=BOTH_TYPES, with_rules=False)
+    check_story(submission, nothing_fails, servers=(3,), with_rules=False)
 
 
 @case("Election", points=2, task="1", after=[test_a_leader_is_elected])
@@ -91,7 +93,6 @@ def test_a_lost_leader_is_replaced(submission):
     with submission.only_a_rule():
         check_story(submission, no_message_arrives, servers=(3,))
     check_story(submission, partitions_come_and_go, servers=(3, 5))
-    check_story(submission, partitions_come_and_go, servers=(3,), types=SYNC)
 
 
 @case("Election", points=2, task="1", after=[test_a_leader_is_elected])
@@ -105,9 +106,11 @@ def test_each_vote_counts_once(submission):
 
 @case("Election", task="1", after=[test_a_lost_leader_is_replaced, test_each_vote_counts_once])
 def test_elections_survive_an_adversary(submission):
-    """No term has two leaders, whatever the network does, and eventually a leader is elected."""
+    """Under any faults, and also in rounds, a leader is elected, and no term has two."""
     check_outcomes_and_rules(submission, submission.stress(runs=7))
     check_story(submission, the_leader_crashes, servers=(3,))
+    check_story(submission, nothing_fails, servers=(3,), types=SYNC, with_rules=False)
+    check_story(submission, partitions_come_and_go, servers=(3,), types=SYNC)
 
 
 # -- task 2: replicate the log
@@ -117,15 +120,12 @@ def test_elections_survive_an_adversary(submission):
 def test_commands_are_applied(submission):
     """All servers apply the leader's commands in the same order, within the message budget."""
     check_story(
-        submission,
-        commands_in_a_calm_network,
-        servers=(3,),
-        types=BOTH_TYPES,
-        network=FIFO,
-        with_rules=False,
+        submission, commands_in_a_calm_network, servers=(3,), network=FIFO, with_rules=False
     )
-    fewer_servers = {"devices": (3,), "seeds": 3, "types": ASYNC}
-    runs = submission.runs(devices=(4,), seeds=1, network=FIFO, smaller=[fewer_servers])
+    fewer_servers = {"devices": (3,), "seeds": 3}
+    runs = submission.runs(
+        types=ASYNC, devices=(4,), seeds=1, network=FIFO, smaller=[fewer_servers]
+    )
     runs.satisfy(*list_outcomes(submission))
 
 
@@ -139,15 +139,23 @@ def test_only_a_majority_agrees(submission):
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_a_follower_catches_up(submission):
     """A follower that has missed entries is not elected, and it catches up on all of them."""
-    check_story(submission, followers_miss_entries, servers=(3,), types=BOTH_TYPES, network=FIFO)
+    check_story(submission, followers_miss_entries, servers=(3,), network=FIFO)
     check_story(submission, only_the_old_leader_can_win, servers=(3,), network=FIFO)
 
 
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_a_leader_rejoins(submission):
-    """A leader that was cut off cannot win with its longer log, and drops its extra entries."""
+    """A leader that was cut off cannot win, and drops its extra entries, also in rounds."""
     check_story(submission, a_leader_returns_with_a_longer_log, servers=(3,), types=BOTH_TYPES)
     check_story(submission, a_leader_returns_with_a_partly_right_log, servers=(5,))
+    check_story(
+        submission,
+        commands_in_a_calm_network,
+        servers=(3,),
+        types=SYNC,
+        network=FIFO,
+        with_rules=False,
+    )
 
 
 @case("Replication", points=2, task="2", after=[test_a_leader_rejoins])
@@ -176,7 +184,7 @@ def test_the_log_survives_an_adversary(submission):
 
 @case("Recovery", points=2, task="3", after=[test_commands_are_applied])
 def test_servers_restart(submission):
-    """The term, the vote and the log survive a restart, even if all servers restart at once."""
+    """The term, the vote and the log survive a restart of all servers at once, also in rounds."""
     check_story(submission, all_servers_restart, servers=(3,), types=BOTH_TYPES, with_rules=False)
 
 
@@ -198,7 +206,7 @@ def test_churn(submission):
 
 @case("Store", points=2, task="4", after=[test_commands_are_applied])
 def test_the_store_answers(submission):
-    """All clients receive answers, and the answers are consistent with a single store."""
+    """All clients receive answers that are consistent with a single store, also in rounds."""
     runs = submission.runs(settings={"CLIENTS": 2, "OPERATIONS": 6}, devices=(5,), seeds=1)
     runs.satisfy(*list_outcomes(submission))
 
