@@ -8,6 +8,9 @@ The helpers are in the package `lecture19` beside this file. A case consists of 
 - `require_safety` checks that no bank decides wrongly, in a `story` from `lecture19/stories.py`.
 - `require_promises_under_stress` checks everything in runs with random faults.
 
+A bug that shows only in rounds, or only with five banks, costs one case of tasks 2 to 4:
+`test_against_the_adversary`. Task 5 is stated for rounds.
+
 A story can also slow down a link, with `story.set_latency`. To add a case, copy a short one such as
 `test_a_crash_after_each_send`. The instructors' guide "Write a grading suite" explains cases and
 stories. This command runs one case alone:
@@ -42,7 +45,6 @@ from tests.lectures.lecture19.faults import (
 )
 from tests.lectures.lecture19.runs import (
     BANK_1_TIMES_OUT_FIRST,
-    BOTH_TYPES,
     SAFETY,
     SYNC,
     build_network,
@@ -62,6 +64,8 @@ from tests.lectures.lecture19.stories import (
 )
 
 SCENARIO_HINT = "follow the run without faults: in which round is each message sent and received?"
+UP_TO_FOUR_BANKS = (3, 4, 5)
+"""Numbers of devices. Without them, the adversary sometimes chooses five banks."""
 
 # -- task 2: without faults (task 1 is done on paper)
 
@@ -69,7 +73,7 @@ SCENARIO_HINT = "follow the run without faults: in which round is each message s
 @case("TwoPhaseCommit", task="2")
 def test_all_commit(submission):
     """No bank commits before all have voted, and all commit if they can and nothing fails."""
-    require_promises(submission, types=BOTH_TYPES, devices=(3, 4, 6))
+    require_promises(submission, devices=(3, 4))
     require_promises(submission, devices=(4,), network=build_network(distant_bank=2))
     require_every_vote(submission)
 
@@ -78,13 +82,13 @@ def test_all_commit(submission):
 def test_one_no_aborts_all(submission):
     """If one account refuses, all banks abort."""
     for closed_bank in (1, 2, 3):
-        require_promises(submission, closed=closed_bank, types=BOTH_TYPES, devices=(4,))
+        require_promises(submission, closed=closed_bank, devices=(4,))
     for closed_bank in (1, 2):
         require_promises(submission, closed=closed_bank, network=build_network(distant_bank=1))
         require_promises(submission, closed=closed_bank, network=build_network(distant_bank=2))
     for closed_bank in (1, 2):
         require_safety(submission, story=an_account_is_closed_at_the_start(closed_bank))
-    require_promises_under_stress(submission, runs=6, faults=())
+    require_promises_under_stress(submission, runs=6, faults=(), devices=UP_TO_FOUR_BANKS)
 
 
 # -- task 3: lost and late messages
@@ -114,7 +118,9 @@ def test_a_late_message(submission):
     inject_at_each_message(submission, [copy_and_crash])
     require_safety(submission, story=a_vote_comes_after_the_decision)
     network_faults = ("loss", "duplicate", "delay", "partition")
-    require_promises_under_stress(submission, runs=16, faults=network_faults)
+    require_promises_under_stress(
+        submission, runs=16, faults=network_faults, devices=UP_TO_FOUR_BANKS
+    )
 
 
 @case("TwoPhaseCommit", task="3", after=[test_a_lost_message])
@@ -139,7 +145,6 @@ def test_a_crash_after_each_send(submission):
     """All banks reach the same decision if a device crashes and restarts after any send."""
     inject_at_each_message(submission, [crash_sender(0), crash_sender(SHORT), crash_sender(LONG)])
     inject_at_each_message(submission, [crash_sender(SHORT)], closed=2)
-    inject_at_each_message(submission, [crash_sender(SHORT)], types=SYNC, devices=(4,))
 
 
 @case("TwoPhaseCommit", task="4", after=[test_a_crash_after_each_send])
@@ -169,9 +174,14 @@ def test_a_crash_and_another_fault(submission):
 
 @case("TwoPhaseCommit", task="4", after=[test_a_late_message, test_a_crash_and_another_fault])
 def test_against_the_adversary(submission):
-    """All properties hold under a mix of losses, delays, duplicates, partitions and crashes."""
-    require_promises(submission)  # A program that always aborts would survive any fault.
+    """All properties hold under a mix of all faults, and also in rounds or with five banks."""
+    # Without this step, a program that always aborts would pass, since it survives any fault.
+    require_promises(submission, devices=(3, 6))
     require_promises_under_stress(submission, runs=30)
+    require_promises(submission, types=SYNC, devices=(3, 6))
+    for closed_bank in (1, 2, 3):
+        require_promises(submission, closed=closed_bank, types=SYNC, devices=(4,))
+    inject_at_each_message(submission, [crash_sender(SHORT)], types=SYNC, devices=(4,))
 
 
 # -- task 5: show that it blocks
@@ -194,7 +204,7 @@ def test_blocked_beside_an_abort(submission):
 
 @case("CooperativeCommit", bonus=True, task="6")
 def test_asking_ends_the_wait(submission):
-    """Without the coordinator, all banks decide if one knows the decision or has not voted yes."""
+    """Without the coordinator, all banks decide unless all are uncertain, also in rounds."""
     fatal_crash = crash_sender(FOREVER)
     inject_at_each_message(submission, [fatal_crash], devices=(4,))
     inject_at_each_message(submission, [fatal_crash], devices=(4,), closed=3, types=SYNC)

@@ -14,7 +14,6 @@ from tests.lectures.lecture19.faults import MAX_TARGETS, MessageFaultAdversary
 from tests.lectures.lecture19.stories import a_bank_is_never_asked
 
 SYNC = ("sync",)
-BOTH_TYPES = ("sync", "async")
 NO_BANK = -1
 
 SAFETY = ("validity", "atomicity")
