@@ -329,7 +329,7 @@ class SendOnce(Replica):
     def send_deltas(self) -> None:
         """From now on, send a delta instead of the whole state whenever an update returns one.
 
-        This is meant for test cases with two replicas, in which all messages arrive in order.
+        This is meant for test cases in which all messages arrive in the order of their sending.
         """
         self._sends_deltas = True
 

@@ -1,5 +1,8 @@
 """Lecture 20: three replicated data types, anti-entropy, and sloppy quorums.
 
+A bug that shows only with two replicas costs the last case of its task, and nothing in task 5. In
+task 6, only the first case has a single client, or more than three.
+
 The runs and the stories that these cases use are in the package `lecture20` beside this file.
 """
 
@@ -71,7 +74,7 @@ def test_the_counter_counts(submission):
 
 @case("CounterOnce", task="1", after=[test_the_counter_counts])
 def test_the_counter_in_any_order(submission):
-    """The counter shows the correct sum even if states are delayed, lost or duplicated."""
+    """The sum is correct with 2 to 5 replicas, even if states are late, lost or repeated."""
     require_order_independence(submission, seeds=2)
 
 
@@ -88,12 +91,12 @@ def test_the_last_writer_wins(submission):
     """A write replaces every write its replica has seen, and the old value does not return."""
     writes = script_writes(writers=[0, 0, 0, 1, 0, 1, 1, 0], texts=list("tsrwbzta"))
     require_script(submission, writes)
-    require_replica_story(submission, old_writes_arrive_last, devices=2)
+    require_replica_story(submission, old_writes_arrive_last, devices=3)
 
 
 @case("RegisterOnce", points=0.75, task="2", after=[test_the_last_writer_wins])
 def test_the_register_in_any_order(submission):
-    """The same write wins everywhere, even if states are delayed, lost or duplicated."""
+    """The same write wins at each of 2 to 5 replicas, even if states are late, lost or repeated."""
     repeated_writes = script_writes(writers=[0, 1, 0, 1, 0], texts=["a", "", "a", "a", "b"])
     require_script(submission, repeated_writes)
     build_runs(submission, devices=(2, 3), mix=SIMULTANEOUS_UPDATES).satisfy(*VALUE_CHECKS)
@@ -138,7 +141,7 @@ def test_an_add_wins(submission):
 
 @case("SetOnce", task="3", after=[test_an_add_wins])
 def test_the_set_in_any_order(submission):
-    """The set is correct for any concurrent updates, and if states are late, lost or repeated."""
+    """The set is correct for any updates at 2 to 5 replicas, and late, lost or repeated states."""
     for first, second in ((0, 1), (1, 0)):
         script = [
             ScriptStep([add(second, "tea")], value=["tea"]),
@@ -159,11 +162,11 @@ def test_the_set_in_any_order(submission):
 @case("AntiEntropy", task="4", hint="does each replica keep sending, and merge whatever arrives?")
 def test_updates_spread(submission):
     """Every update reaches every replica, without a flood of messages."""
-    require_operations(submission, devices=2)
-    build_runs(submission, devices=(2, 5)).satisfy("all")
+    require_operations(submission, devices=3)
+    build_runs(submission, devices=(5,)).satisfy("all")
     for network in CONSTANT_LATENCIES:
-        build_runs(submission, devices=(2, 3), network=network).satisfy("all")
-    require_replica_story(submission, elements_are_added_and_removed, devices=2, mix=WITH_DELTAS)
+        build_runs(submission, devices=(3,), network=network).satisfy("all")
+    require_replica_story(submission, elements_are_added_and_removed, devices=3, mix=WITH_DELTAS)
 
 
 @case(
@@ -174,21 +177,23 @@ def test_updates_spread(submission):
 )
 def test_replicas_catch_up(submission):
     """Replicas respond during a long partition and catch up afterward."""
-    require_replica_story(submission, a_replica_is_cut_off_for_long, devices=2)
+    require_replica_story(submission, a_replica_is_cut_off_for_long, devices=3)
     require_replica_story(submission, a_replica_is_cut_off_repeatedly, devices=4, mix=WITH_DELTAS)
-    require_replica_story(submission, an_update_overtakes_the_answers, devices=2)
+    require_replica_story(submission, an_update_overtakes_the_answers, devices=3)
     require_replica_story(submission, an_update_overtakes_the_answers, devices=3, mix=WITH_DELTAS)
     require_replica_story(submission, updates_cross_faulty_links, devices=3, seeds=3)
-    require_replica_story(
-        submission, updates_cross_faulty_links, devices=2, seeds=4, mix=WITH_DELTAS
-    )
 
 
 # The adversary's faults end early, so a replica that stops resending after a while would pass.
 @case("AntiEntropy", task="4", needs=[test_replicas_catch_up])
 def test_anti_entropy_against_an_adversary(submission):
-    """All replicas eventually agree, despite lost, delayed and duplicated messages."""
+    """Two or more replicas eventually agree, despite lost, delayed and duplicated messages."""
     submission.stress(runs=6).satisfy("all")
+    for network in CONSTANT_LATENCIES:
+        build_runs(submission, devices=(2,), network=network).satisfy("all")
+    require_replica_story(
+        submission, updates_cross_faulty_links, devices=2, seeds=4, mix=WITH_DELTAS
+    )
 
 
 # -- task 5: each data type with anti-entropy
@@ -217,7 +222,7 @@ def test_the_shared_set(submission):
 
 @case("Dynamo", bonus=True, task="6")
 def test_concurrent_puts_are_siblings(submission):
-    """A put replaces what its client has read or written, and nothing else."""
+    """A put replaces what its client has read or written and nothing else, with 1 to 7 clients."""
     require_operations(submission, devices=6)
     rules = (*HOME_FIRST, "fresh_reads")  # A get that the stand-ins answer may miss a put.
     build_runs(submission, devices=(6, 7)).satisfy("all", rules=rules)
@@ -232,19 +237,17 @@ def test_stand_ins_hand_off(submission):
     """A client needs two nodes, any two will do, and the stand-ins hand off what they hold."""
     runs = build_runs(submission, devices=(7,), seeds=2, network=isolate_last_client)
     runs.satisfy("all", rules=HOME_FIRST)
-    require_dynamo_story(submission, a_put_overtakes_a_confirmation, clients=1)
-    require_dynamo_story(submission, one_home_node_gets_the_handoff, clients=1)
-    require_dynamo_story(submission, a_get_finds_less_than_the_one_before, clients=2)
-    require_dynamo_story(submission, the_outages_are_long, clients=2)
-    require_dynamo_story(submission, one_node_is_not_enough, clients=1)
-    require_dynamo_story(submission, a_client_puts_and_gets, clients=1, network=SLOW_ANSWERS)
+    require_dynamo_story(submission, a_put_overtakes_a_confirmation)
+    require_dynamo_story(submission, one_home_node_gets_the_handoff)
+    require_dynamo_story(submission, a_get_finds_less_than_the_one_before)
+    require_dynamo_story(submission, the_outages_are_long)
+    require_dynamo_story(submission, one_node_is_not_enough)
+    require_dynamo_story(submission, a_client_puts_and_gets, network=SLOW_ANSWERS)
 
 
 @case("Dynamo", bonus=True, task="6", after=[test_stand_ins_hand_off])
 def test_dynamo_against_an_adversary(submission):
     """No put is lost, even if messages are lost, delayed or duplicated."""
     network = {"duplicate": 0.5}
-    require_dynamo_story(
-        submission, each_call_reaches_two_random_nodes, clients=2, seeds=3, network=network
-    )
+    require_dynamo_story(submission, each_call_reaches_two_random_nodes, seeds=3, network=network)
     submission.stress(runs=3, devices=(7,)).satisfy("all", rules=HOME_FIRST)

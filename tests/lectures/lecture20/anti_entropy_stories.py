@@ -54,7 +54,7 @@ def may_have_merged_removal(data, element):
 
 
 def a_replica_is_cut_off_for_long(story):
-    """Of two replicas, each adds an element during one long partition."""
+    """During one long partition, each side adds an element."""
     update_during_partitions(story, seconds=LONG_OUTAGE, writer_groups=[(0, -1)])
 
 

@@ -6,9 +6,10 @@ All ordinary runs are asynchronous. Rounds would add nothing, and a solution tha
 
 from functools import partial
 
-from emulators.api.lectures import Limits
+from emulators.api.lectures import Limits, about
 from lectures.lecture20_eventual_consistency.given import BUSY_FOR, HOME, STAND_INS
 from tests.lectures.lecture20.data_type_stories import the_replicas_follow_a_script
+from tests.lectures.lecture20.replicas import describe_values, read_value
 
 ASYNC = ("async",)
 WHILE_BUSY = Limits(time=BUSY_FOR + 1)
@@ -67,17 +68,17 @@ def build_runs(submission, devices, seeds=1, **options):
 
 
 def require_script(submission, script):
-    """Fail unless two replicas follow a script, both with whole states and with deltas.
+    """Fail unless three replicas follow a script, both with whole states and with deltas.
 
-    Messages arrive in order, so a delta never precedes anything that its replica had seen.
+    All messages take equally long, so a delta never precedes anything that its replica had seen.
     """
     network = {"latency": "0.1s", "fifo": True}
     state_story = partial(the_replicas_follow_a_script, script=script)
-    state_runs = build_runs(submission, devices=(2,), story=state_story, network=network)
+    state_runs = build_runs(submission, devices=(3,), story=state_story, network=network)
     state_runs.satisfy("right_values", "convergence")
 
     delta_story = partial(the_replicas_follow_a_script, script=script, with_deltas=True)
-    build_runs(submission, devices=(2,), story=delta_story, network=network).satisfy("available")
+    build_runs(submission, devices=(3,), story=delta_story, network=network).satisfy("available")
 
 
 def require_operations(submission, devices):
@@ -110,8 +111,23 @@ def require_order_independence(submission, seeds):
 def require_convergence_despite_faults(submission):
     """Check all promises across a partition, and against the adversary."""
     network = {"partition": [{"groups": "halves", "start": "0.5s", "heal": "2s"}]}
-    build_runs(submission, devices=(4,), network=network, mix=("busy_users",)).satisfy("all")
-    submission.stress(runs=2).satisfy("all")
+    runs = build_runs(submission, devices=(4,), network=network, mix=("busy_users",))
+    runs.satisfy("all", the_replicas_end_up_equal)
+    submission.stress(runs=2, devices=(3, 4)).satisfy("all")
+
+
+def the_replicas_end_up_equal(run):
+    """When nothing more happens, all replicas show the same value."""
+    # Replicas that never resend can end a run before the 10 seconds that `convergence` allows.
+    first, *others = run.devices
+    for other in others:
+        if read_value(other) != read_value(first):
+            return run.wrong(
+                f"in the end, {describe_values([first, other])}",
+                hint="rule 5: who repeats an update that the partition has cut off?",
+                about=about.missing(None, "State"),
+            )
+    return None
 
 
 def require_replica_story(submission, story, devices, seeds=1, mix=()):
@@ -120,8 +136,8 @@ def require_replica_story(submission, story, devices, seeds=1, mix=()):
     runs.satisfy(*SAFETY_CHECKS)
 
 
-def require_dynamo_story(submission, story, clients, **options):
-    """Run a story with Dynamo's nodes and a number of `clients`, and check safety throughout."""
-    devices = len(HOME) + len(STAND_INS) + clients
+def require_dynamo_story(submission, story, **options):
+    """Run a story with Dynamo's nodes and two clients, and check safety throughout."""
+    devices = len(HOME) + len(STAND_INS) + 2
     runs = build_runs(submission, devices=(devices,), story=story, **options)
     runs.satisfy(*DYNAMO_SAFETY_CHECKS, rules=HOME_FIRST)
