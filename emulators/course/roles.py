@@ -81,10 +81,11 @@ def role_tables(path: Path | str) -> Mapping[str, ast.expr]:
 @lru_cache(maxsize=16)
 def _parse_role_tables(source: bytes) -> Mapping[str, ast.expr]:
     """Find ``roles = ...``, with or without a type hint, in each top-level subclass."""
-    tables = {}
+    tables: dict[str, ast.expr] = {}
     for definition in cached_syntax_tree(source).body:
         if not isinstance(definition, ast.ClassDef) or not definition.bases:
             continue
+        tables.pop(definition.name, None)  # This definition replaces any earlier one.
         for statement in definition.body:
             match statement:
                 case ast.Assign(targets=[ast.Name("roles")], value=table):

@@ -90,6 +90,15 @@ def test_the_roles_are_evaluated_once_in_a_run_without_settings(tmp_path):
     assert output.count("drew") == 3
 
 
+def test_a_system_that_is_defined_again_does_not_keep_its_first_roles(tmp_path):
+    file = tmp_path / "shop.py"
+    source = TEMPLATE.replace("from lectures.lecture42_shop.given import Client", GIVEN)
+    source += "class Kiosk(System): roles = {Server: ..., Client: 1}\nclass Shop(Kiosk): pass\n"
+    file.write_text(source)
+    options = ("--algorithm", "Shop", "--devices", 4, "--set", "CLIENTS=2")
+    assert command("--file", file, *options).out.count("drew") == 1
+
+
 def test_the_roles_of_a_system_are_not_offered_as_algorithms():
     assert (
         "Tickets\n        roles in Tickets: Server, Client" in command("--list", *TICKETS[:2]).out
