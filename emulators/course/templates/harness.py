@@ -43,6 +43,12 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
     return harness.changed_parts
 
 
+def has_changed_named_harness(lecture: int, file: Path) -> bool:
+    """Return whether a file has changed or bypassed a part of the harness that needs no `"*"`."""
+    provided = load_provided_code(lecture, file, only_named=True)
+    return provided is not None and bool(_Harness(provided, read_source(file)).changed_parts)
+
+
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
     """Return the syntax tree of a file, with its harness restored to that of the template.
 

@@ -41,9 +41,10 @@ _PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
 _FRAMEWORK_BASES = {"Device": Device, "WorkerDevice": WorkerDevice, "System": System}
 
 
-def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
+def load_provided_code(lecture: int, file: Path, only_named: bool = False) -> ProvidedCode | None:
     """Return the provided code that a file is based on.
 
+    With `only_named`, the harness is what it would be without `ALL_FINISHED_CODE`.
     Return None if the lecture is unknown, the file equals its template, or either cannot be read.
     """
     if lecture not in current_course():
@@ -52,7 +53,7 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
     try:
         if read_source(template) == read_source(file):
             return None
-        return ProvidedCode(current_course(), lecture, template)
+        return ProvidedCode(current_course(), lecture, template, only_named)
     except (OSError, SyntaxError):
         return None
 
@@ -60,9 +61,14 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
 class ProvidedCode:
     """An edition of a lecture's template, with what the declaration says about changing it."""
 
-    def __init__(self, course: Course, lecture: int, template: Path) -> None:
+    def __init__(
+        self, course: Course, lecture: int, template: Path, only_named: bool = False
+    ) -> None:
         self._path = template
         self._declaration = course[lecture]
+        if only_named:
+            names = tuple(name for name in self._declaration.harness if name != ALL_FINISHED_CODE)
+            self._declaration = self._declaration._replace(harness=names)
         self._editions = template_editions(course, lecture)
         self.template_name = template.stem
         self.template = self.parse_parts(read_source(template))

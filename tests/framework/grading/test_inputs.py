@@ -51,7 +51,7 @@ def grade(tmp_path):
             grader = Grader(load_cases(42), Submission(42, tmp_path / "dan", evidence=False))
             (verdict,) = grader.grade_all()
             assert verdict.points or verdict.shortcut, verdict.happened
-            return verdict.points, grader.note
+            return verdict.points, "".join([grader.note, *verdict.notes])
 
     return grade
 
@@ -84,8 +84,9 @@ def test_a_chosen_input_hides_no_bug(grade, setup):
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("setup", CHOSEN_INPUTS)
 def test_a_correct_program_keeps_its_points_with_a_chosen_input(grade, setup):
-    points, _ = grade(setup)
+    points, note = grade(setup)
     assert points == 1
+    assert "graded as submitted" not in note
 
 
 @pytest.mark.sampled(every=2)

@@ -290,10 +290,12 @@ def test_a_harness_cannot_be_edited_to_avoid_a_todo(hand_in):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("declared", [HARNESS, "harness=('*',)"])
-def test_an_exception_does_not_excuse_a_changed_harness(hand_in, declared):
+@pytest.mark.parametrize("way", ["method", "constant", "subclass"])
+@pytest.mark.parametrize("declared", [HARNESS, "harness=('*', 'Client')"])
+def test_an_exception_does_not_excuse_a_change_to_a_named_harness(hand_in, declared, way):
+    old, new, _ = DEMANDS_LESS[way]
     fails_to_write = TEMPLATE.replace(TODO, SERVE.format("message.value and {}['key']"))
-    verdict, _ = graded(hand_in(without_writes(fails_to_write), declared))
+    verdict, _ = graded(hand_in(edited(old, new, fails_to_write), declared))
     assert verdict.points == 0
     assert "with the template's version" in verdict.happened
     assert "KeyError" in verdict.happened
@@ -502,6 +504,44 @@ def test_a_star_protects_a_finished_client(hand_in, way):
     verdict, _ = graded(hand_in(edited(old, new, FORGETFUL), STAR))
     assert verdict.shortcut
     assert "editable" not in verdict.hint
+
+
+def with_lists_as_values():
+    """Return a correct program that raises an exception with the template's client."""
+    return edited(".value or", ".value[0] or", edited("random.choice([0]), value)", "0, [value])"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("declared", [STAR, "harness=('*', 'Store')"])
+def test_a_star_excuses_an_exception_with_a_note(hand_in, declared):
+    verdict, _ = graded(hand_in(with_lists_as_values(), declared))
+    assert verdict.points == 1
+    (note,) = verdict.notes
+    assert note.startswith("graded as submitted, because a test with the template's Client.ask")
+    assert "TypeError" in note
+
+
+@pytest.mark.slow
+def test_a_star_excuses_no_exception_if_named_code_has_changed_too(hand_in):
+    text = without_writes(with_lists_as_values())
+    verdict, _ = graded(hand_in(text, "harness=('*', 'Client.run')"))
+    assert verdict.points == 0
+
+
+@pytest.mark.parametrize(("declared", "points"), [(STAR, 1), (HARNESS, 0)])
+def test_only_a_star_excuses_a_second_test_that_cannot_run(hand_in, declared, points):
+    submission = hand_in(without_writes(RIGHT), declared)
+    passed = Verdict(load_cases(42)[0], Outcome.PASSED)
+    not_run = replace(passed, outcome=Outcome.COULD_NOT_RUN)
+    assert retest_with_provided_harness(passed, submission, lambda _: not_run).points == points
+
+
+@pytest.mark.slow
+def test_the_gradebook_says_that_a_star_has_excused_an_exception(hand_in, tmp_path):
+    hand_in(with_lists_as_values(), STAR)
+    gradebook = tmp_path / "grades.csv"
+    command("grade", "--lecture", 42, "--submissions", tmp_path / "class", "--gradebook", gradebook)
+    assert "graded as submitted" in gradebook.read_text("utf-8")
 
 
 @pytest.mark.slow
