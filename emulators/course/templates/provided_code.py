@@ -315,12 +315,14 @@ class ProvidedCode:
     def _bypasses_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a part, such as `Store.roles`, no longer uses a name in the harness."""
         named = _names_read_by(self.template, [part]).intersection(self._declaration.harness)
-        if not named or not file.definitions(part):
+        definitions = file.definitions(part)
+        if not named or not definitions:
             return False
         if not self._has_no_task(_owner(part), graded=()):
             return False  # The template's version would undo the student's work.
-        used = used_names(*file.definitions(part))
-        used |= _names_read_by(file, _dependencies(file, [part]))
+        if any(node.attr == _member(part) for node in find_nodes(ast.Attribute, *definitions)):
+            return False  # It builds on another version, as in `Base.roles` or `super().__init__`.
+        used = used_names(*definitions) | _names_read_by(file, _dependencies(file, [part]))
         inherited = {base for name in used for base in file.bases(name)}
         return not named <= used | inherited
 

@@ -335,6 +335,24 @@ def test_roles_that_still_use_the_harness_may_have_own_classes(hand_in, roles):
     assert changed_harness_parts(42, hand_in(text, HARNESS).file) == []
 
 
+def test_roles_that_extend_those_of_the_template_still_use_the_harness(hand_in):
+    text = (
+        "import exercises.exercise42 as given\n"
+        "class Store(given.Store):\n    roles = {**given.Store.roles, Logger: 1}\n"
+    )
+    assert changed_harness_parts(42, hand_in(text, HARNESS).file) == []
+
+
+def test_a_constructor_of_a_released_template_may_get_the_harness_from_a_helper(tmp_path):
+    oldest = template_editions(BUILTIN_COURSE, 6)[-1].decode()
+    before, header, after = oldest.partition("class PAXOS(Device):")
+    after = after.replace("SimpleRequester()", "self.create_requester()", 1)
+    helper = "\n    def create_requester(self): return SimpleRequester()\n"
+    file = tmp_path / "exercise6.py"
+    file.write_text(before + header + helper + after, encoding="utf-8")
+    assert changed_harness_parts(6, file) == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("declared", "points"), [(HARNESS, 1), ("harness=('Store',)", 0)])
 def test_no_class_stands_in_for_one_in_the_harness(hand_in, declared, points):
