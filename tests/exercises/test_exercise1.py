@@ -115,8 +115,10 @@ class Knock(MessageStub):
 
 class Gossip(Template):
     def run(self):
-        self.medium.send(Knock(self.index, 1 - self.index))
-        self.medium.wait_for_message()
+        for other in self.medium.neighbors:
+            self.medium.send(Knock(self.index, other))
+        for _ in self.medium.neighbors:
+            self.medium.wait_for_message()
 """
 
 
@@ -124,7 +126,7 @@ def test_a_number_in_a_message_of_the_students_design_is_not_called_a_secret(tmp
     (tmp_path / "exercise1.py").write_text(KNOCKING, encoding="utf-8")
     graded = judging(1, tmp_path, seeds=1, evidence=False)
     verdict = graded.grade(graded.cases["everybody_knows_everything"])
-    assert verdict.happened == "device 0 has only 1 of 2 secrets in _secrets"
+    assert verdict.happened == "device 0 has only 1 of 3 secrets in _secrets"
 
 
 @pytest.mark.parametrize(
@@ -150,7 +152,7 @@ FORGETS_LATE = """
 def test_a_flood_that_forgets_its_secrets_late_in_larger_networks_is_caught(tmp_path):
     load_runaways()["endless_ping_pong"]._replace(new=FORGETS_LATE[1:]).write(tmp_path)
     graded = judging(1, tmp_path, evidence=False)
-    assert "did not keep it" in graded.grade(graded.cases["everybody_knows_everything"]).happened
+    assert "did not keep it" in graded.grade(graded.cases["fifty_devices"]).happened
 
 
 def test_a_report_that_follows_only_a_part_of_a_flood_does_not_claim_to_count_it(tmp_path):

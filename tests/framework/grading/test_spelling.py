@@ -108,7 +108,7 @@ def test_renaming_the_secrets_changes_no_points(text, template, tmp_path):
 
 
 @pytest.mark.content
-@pytest.mark.parametrize(("text", "points"), [(GOSSIP, 5), (FORGETFUL_GOSSIP, 2)], ids=["5", "2"])
+@pytest.mark.parametrize(("text", "points"), [(GOSSIP, 5), (FORGETFUL_GOSSIP, 1)], ids=["5", "1"])
 def test_a_set_of_all_devices_is_not_taken_for_the_renamed_secrets(text, points, tmp_path):
     assert gossip_points(text, tmp_path / "kept", "ours") == points
     text = text.replace("_secrets", "known").replace("everybody", "self.everybody")

@@ -167,7 +167,7 @@ class Gossip(Gossip):
 @pytest.mark.slow
 def test_gossip_that_invents_nothing_does_not_fail_for_inventing(tmp_path):
     verdict = grade_subclass(tmp_path, 1, DEAF_GOSSIP, "no_secret_comes_from_nowhere")
-    assert verdict.outcome is Outcome.COULD_NOT_RUN
+    assert "never received the secret" in verdict.happened
 
 
 GOSSIP_THAT_FAILS_WITH_SIX = """

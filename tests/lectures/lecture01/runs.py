@@ -1,16 +1,19 @@
 """Chooses the runs for the suite of lecture 1, and limits them so that a flood stays cheap.
 
-All runs are asynchronous, because the tasks are stated for that type of network.
+All runs are asynchronous, because the tasks are stated for that type of network. The original
+course does not ask a program to cope with long delays, so its files get milder runs.
 """
 
-from emulators.api.lectures import Limits, frozen, textbook, ticks
+from emulators.api.lectures import Limits, textbook
 from tests.lectures.lecture01.checks import (
     NothingKnownInAdvance,
     NothingKnownInAdvanceInOriginal,
     as_few_as_possible,
     everybody_learns_everything,
     fewer_than_everybody_to_everybody,
+    fewest_between_devices,
     holds,
+    no_extra_message_to_itself,
     only_neighbors_talk,
 )
 
@@ -26,78 +29,33 @@ LONGEST_DELAY = 70
 
 FULL_TIME = 200
 """Virtual seconds for a run."""
-SHORT_TIME = 20
-"""Virtual seconds for a program that spreads all secrets at once, and then does not end."""
-FULL_MESSAGES_PER_PAIR = 4_000
-"""This is generous, because a correct program may tell all others everything in every turn."""
-FLOOD_MESSAGES_PER_PAIR = 300
-"""For a program that does not end even with two devices."""
 MAX_MESSAGES = 100_000
-STUCK = Limits(time=10, messages=3_000)
-"""For a program that does not spread the secrets, and only repeats itself after half this time."""
+MAX_FLOOD_MESSAGES = 12_000
+"""For a run that will not end. A longer one could exceed the grader's limit on bytes."""
 STARVED = Limits(time=FULL_TIME, messages=500)
-"""For a program in which one device uses up all messages of the pilot runs before the others get to
-receive. With fewer messages, a run of 20 devices would not count as a flood."""
-
-LONG_SMALL_RUN = 10_000
-"""A program that is stopped after this many messages among 10 devices may, in a larger network,
-exceed the grader's limit on bytes before it reaches its limit on messages."""
-FIRST_MESSAGE_LIMITS = (4_000, 16_000)
-"""The limits on messages with which such a program is tried first."""
+"""For a program in which one device uses up all messages before the others get to receive."""
 
 MESSAGE_LIMIT_FOR_LARGE_RUN = 300
 """A program may send this many messages among 10 devices, but is then too slow to run with 50."""
 
 
-# -- the budget for floods
+# -- limits
 
 
-def limit_floods(submission):
-    """Return a copy of the submission whose runs are asynchronous, and have suitable limits.
-
-    A program that does not end by itself gets lower limits, so that its runs stay cheap.
-    """
-    return submission.with_defaults(types=ASYNC, limits=measure_budget(submission))
-
-
-def build_budget(seconds, messages_per_pair):
-    """Return a function that chooses the limits for a number of devices."""
-
-    def choose_limits(devices):
-        pairs = max(3, devices) ** 2
-        return Limits(time=seconds, messages=min(messages_per_pair * pairs, MAX_MESSAGES))
-
-    return choose_limits
-
-
-def measure_budget(submission):
+def choose_limits(submission):
     """Return the `limits` for the runs of a program.
 
-    A program that ends by itself gets the full budget. Any other program would use up its limits in
-    every run, so pilot runs find out whether lower limits are enough to judge it. If a device
-    fails in a pilot run, that run is None, and the program gets the full budget too.
+    A program that never ends would use up its limits in every run, so it gets lower ones. One that
+    is merely slow or talkative does not end in the pilot run either, but does with two devices.
     """
-    run = build_brief_run(submission, devices=7).pilot()
+    run = build_pilot_run(submission).pilot()
     if run is None or run.ended == "done":
-        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
-
-    # A program that does not even end with two devices is flooding the network.
+        return generous_limits
     limits = Limits(time=FULL_TIME, messages=8_000)
     pair_run = submission.runs(types=ASYNC, devices=(2,), seeds=1, limits=limits).pilot()
-    if pair_run is None:
-        return build_budget(FULL_TIME, FULL_MESSAGES_PER_PAIR)
-    if is_starved(run) and is_starved(pair_run):
-        return STARVED
-    seconds = SHORT_TIME if is_spread_at_once(run) else FULL_TIME
-    if pair_run.ended == "done":
-        return build_budget(seconds, FULL_MESSAGES_PER_PAIR)
-    if is_stuck(run) and is_stuck(pair_run):
-        # The program may merely be slow, and fail only with two devices.
-        limits = limits._replace(time=LONGEST_DELAY)
-        trio_run = submission.runs(types=ASYNC, devices=(3,), seeds=1, limits=limits).pilot()
-        if trio_run is not None and is_stuck(trio_run):
-            return STUCK
-    return build_budget(seconds, FLOOD_MESSAGES_PER_PAIR)
+    if pair_run is None or pair_run.ended == "done":
+        return generous_limits
+    return STARVED if is_starved(run) and is_starved(pair_run) else flood_limits
 
 
 def is_starved(run):
@@ -105,91 +63,70 @@ def is_starved(run):
     return run.stopped_by == "messages" and run.statistics.received < len(run.devices)
 
 
-def is_stuck(run):
-    """Return whether a run uses up its time in vain, although it soon has nothing new to send."""
-    if run.stopped_by != "time" or holds(everybody_learns_everything, run):
-        return False
-    first_times = {}
-    for event in run.trace.of("send"):
-        first_times.setdefault(frozen(event.envelope.fields), event.time)
-    return all(time < ticks(STUCK.time / 2) for time in first_times.values())
+def generous_limits(devices):
+    """Return limits for a correct program, which may tell all others everything in every turn."""
+    return Limits(time=FULL_TIME, messages=min(4_000 * max(3, devices) ** 2, MAX_MESSAGES))
 
 
-def is_spread_at_once(run):
-    """Return whether all messages are sent in the first two seconds, and spread every secret."""
-    if any(event.time >= ticks(2) for event in run.trace.of("send")):
-        return False
-    return holds(everybody_learns_everything, run)
-
-
-def choose_large_size(small_run):
-    """Return the size of the largest network to test, given a run with 10 devices."""
-    return 50 if small_run.statistics.sent < MESSAGE_LIMIT_FOR_LARGE_RUN else 20
+def flood_limits(devices):
+    """Return limits within which a program that never ends can still spread the secrets."""
+    return Limits(time=FULL_TIME, messages=min(300 * devices**2, MAX_FLOOD_MESSAGES))
 
 
 # -- runs
 
 
-def build_brief_run(submission, devices, limits=BRIEF):
-    """Return `Runs` with a single short run."""
-    return submission.runs(types=ASYNC, devices=(devices,), seeds=1, limits=limits)
+def build_pilot_run(submission):
+    """Return `Runs` with a single short run, which shows what kind of program this is."""
+    return submission.runs(types=ASYNC, devices=(7,), seeds=1, limits=BRIEF)
 
 
-def build_overtaking_runs(submission, devices, seeds=10, **options):
+def build_hostile_runs(submission, devices, seeds=10):
+    """Return runs against the adversary, which holds messages back for up to 20 seconds."""
+    if submission.is_original:
+        return submission.runs(devices=devices, seeds=seeds)
+    return submission.stress(runs=2 * seeds, devices=devices)
+
+
+def build_overtaking_runs(submission, devices, seeds=10):
     """Return runs in which messages overtake each other, and waiting a fixed time is not enough.
 
     Short delays will do for a program that ends quickly in a quick network, so a timeout that it
     has only as a last resort costs nothing here. Any other program gets `build_hostile_runs`.
     """
-    if not submission.is_original:
+    if submission.is_original:
+        has_short_delays = submission.algorithm == "Gossip"
+    else:
         quick_run = submission.aside().runs(devices=(3,), seeds=1, max_time=QUICK_RUN_TIME).pilot()
-        if quick_run is not None and quick_run.ended == "done":
-            return submission.runs(devices=devices, seeds=seeds, latency=ANY_ORDER)
-    return build_hostile_runs(submission, devices, seeds, **options)
+        has_short_delays = quick_run is not None and quick_run.ended == "done"
+    if has_short_delays:
+        return submission.runs(devices=devices, seeds=seeds, latency=ANY_ORDER)
+    return build_hostile_runs(submission, devices, seeds)
 
 
-def build_hostile_runs(submission, devices, seeds=10, **options):
-    """Return runs against the adversary, which delays messages as it likes.
-
-    The original course asks for less, so a file from that course gets ordinary runs with `options`.
-    So does a program that gets stuck or starves its devices without any adversary.
-    """
-    if submission.is_original or submission.defaults.get("limits") in (STUCK, STARVED):
-        return submission.runs(devices=devices, seeds=seeds, **options)
-    return submission.stress(runs=2 * seeds, devices=devices)
-
-
-# -- parts of several cases
-
-
-def require_success_with_any_delay(submission, checks, devices):
-    """Apply the `checks` against the adversary, and in a run in which every message is very late.
-
-    Only one case of each class does so, so that a device which gives up waiting costs one point.
-    """
-    build_hostile_runs(submission, devices).satisfy(*checks)
-    # A program that need not end would use up the limits of so long a run.
-    if submission.is_original or textbook.Termination not in checks:
-        return
+def build_very_late_run(submission):
+    """Return `Runs` with one run of two devices, in which every message takes over a minute."""
+    if submission.is_original:
+        return submission.runs(devices=(2,), seeds=1)
     limits = Limits(time=20 * LONGEST_DELAY, messages=MAX_MESSAGES)
     network = {"latency": f"{LONGEST_DELAY}s"}
-    submission.runs(devices=(2,), seeds=1, network=network, limits=limits).satisfy(*checks)
+    return submission.runs(devices=(2,), seeds=1, network=network, limits=limits)
 
 
-def require_spreading_without_end(submission, runs, small_run):
-    """Check only that the `runs` spread all secrets, for a program whose `small_run` has not ended.
+def build_large_runs(submission):
+    """Return runs with as many devices as the program's number of messages allows.
 
-    A flood may pass with a low limit on messages, or it would fail again for not ending. It must
-    have kept the secrets for all of `small_run`, since a short run hides a bug that appears late.
+    They have to end only if a smaller run does, since never ending is another case's concern.
     """
-    is_flood = small_run.statistics.sent >= LONG_SMALL_RUN
-    if is_flood and holds(everybody_learns_everything, small_run):
-        for messages in FIRST_MESSAGE_LIMITS:
-            short_runs = runs.with_limits(Limits(messages=messages))
-            if short_runs.passes(everybody_learns_everything, until_failure=True):
-                submission.coverage.note(f"the largest runs were stopped at {messages:,} messages")
-                return
-    runs.satisfy(everybody_learns_everything)
+    small_runs = submission.runs(devices=(10,), seeds=1).with_checks(everybody_learns_everything)
+    small_run = small_runs.first_run()
+    size = 50 if small_run.statistics.sent < MESSAGE_LIMIT_FOR_LARGE_RUN else 20
+    if small_run.ended != "done":
+        return submission.runs(devices=(size,), seeds=1, max_messages=MAX_FLOOD_MESSAGES)
+    return submission.runs(devices=(size,), seeds=2).with_checks(textbook.Termination)
+
+
+# -- parts of cases
 
 
 def require_secrets_from_messages(submission):
@@ -198,25 +135,15 @@ def require_secrets_from_messages(submission):
     One run is enough to show that, and inspecting the devices at every event is slow.
     """
     check = NothingKnownInAdvanceInOriginal if submission.is_original else NothingKnownInAdvance
-    pilot = build_brief_run(submission, devices=7).pilot()
-    is_silent = pilot is not None and pilot.stopped_by == "time" and not pilot.statistics.sent
-    may_start_late = is_silent and measure_budget(submission) is not STUCK
-    limits = BRIEF._replace(time=FULL_TIME) if may_start_late else BRIEF
-    build_brief_run(submission, devices=5, limits=limits).satisfy(check)
+    submission.runs(devices=(5,), seeds=1, max_messages=BRIEF.messages).satisfy(check)
 
 
-def list_termination_checks(submission, earlier_tasks):
-    """Return `[Termination]`, or an empty list to avoid deducting twice for the same mistake.
-
-    A student may submit one class for several tasks. If that class also serves for an algorithm in
-    `earlier_tasks` and does not terminate, it has already lost the point in that task.
-    """
-    class_name = submission.name_of(submission.algorithm)
-    if any(submission.name_of(algorithm) == class_name for algorithm in earlier_tasks):
-        runs = limit_floods(submission).runs(devices=(2, 3, 5, 10))
-        if not runs.passes(textbook.Termination):
-            return []
-    return [textbook.Termination]
+def require_fewest_with_two_devices(submission):
+    """Count the messages between two devices. Whatever else fails with two belongs to task 2."""
+    runs = submission.runs(devices=(2,), seeds=1)
+    runs.satisfy_only(fewest_between_devices)
+    with submission.only_a_rule():
+        runs.satisfy_only(no_extra_message_to_itself)
 
 
 def rate_class(submission):
@@ -226,7 +153,7 @@ def rate_class(submission):
     uses the class with the best positive rating. A class that fails to spread all secrets gets no
     ratings.
     """
-    run = build_brief_run(submission, devices=7).first_run()
+    run = build_pilot_run(submission).first_run()
     if not holds(everybody_learns_everything, run):
         return {}
 
