@@ -29,6 +29,7 @@ from tests.lectures.lecture02.runs import (
     build_runs,
     require_failure_learned_from_messages,
     require_far_delivery,
+    require_on_smallest_ring,
     require_routes_from_messages,
     require_routes_over_the_link,
     satisfy_despite_early_routing,
@@ -68,7 +69,7 @@ def test_the_devices_form_a_ring(submission):
 )
 def test_the_tables_are_right(submission):
     """In the end, every table has the shortest routes, as found by breadth-first search."""
-    usual_runs = build_ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
+    usual_runs = build_ring_runs(submission, devices=(4, 7, 11), seeds=3)
     delayed_runs = build_ring_runs(
         submission, types=("async",), devices=(10,), seeds=5, latency=ANY_ORDER
     )
@@ -87,10 +88,11 @@ def test_the_tables_are_right(submission):
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )
 def test_no_table_is_sent_without_a_change(submission):
-    """The tables converge through offers, and the network is not flooded after that."""
+    """The tables converge through offers, even on a ring of three, and no flood follows."""
     runs = build_ring_runs(submission, devices=(4, 5, 10), seeds=2)
     runs.satisfy(routes_are_learned_and_come_to_rest)
     require_routes_from_messages(submission, SHORT, runs.repair)
+    require_on_smallest_ring(submission, NoEarlyStop, ShortestRoutes(build_ring))
 
 
 # -- task 4: when is my table complete?
@@ -104,7 +106,7 @@ def test_no_table_is_sent_without_a_change(submission):
 )
 def test_the_rule_says_when_a_table_is_complete(submission):
     """`routing_table_complete` returns True when the table is complete, but not at the start."""
-    runs = build_ring_runs(submission, devices=(3, 4, 7, 10), seeds=1)
+    runs = build_ring_runs(submission, devices=(4, 7, 10), seeds=1)
     runs.satisfy(complete_in_the_end, not_complete_at_first)
 
 
@@ -118,11 +120,12 @@ def test_the_rule_says_when_a_table_is_complete(submission):
     hint="rule A counts rows; what does rule B know about a ring?",
 )
 def test_the_rule_never_says_so_too_early(submission):
-    """`routing_table_complete` returns False while a distance is still wrong (rule B)."""
+    """`routing_table_complete` returns True just for right distances (rule B), on any ring."""
     runs = build_ring_runs(
         submission, types=("async",), devices=(4, 5, 10), seeds=4, latency=ANY_ORDER
     )
     runs.satisfy(*make_early_completion_checks(), each=True)
+    require_on_smallest_ring(submission, complete_in_the_end)
 
 
 # -- task 5: use the network

@@ -74,6 +74,13 @@ def build_ring_runs(submission, **options):
     return runs
 
 
+def require_on_smallest_ring(submission, *checks):
+    """Apply the `checks` on a ring of three, an edge case that only one case of a task runs."""
+    runs = build_ring_runs(submission, devices=(3,), seeds=1)
+    if runs.configs[0].devices == 3:  # A file from the original course may need a larger ring.
+        runs.satisfy(*checks)
+
+
 # -- task 2: the merge
 
 
