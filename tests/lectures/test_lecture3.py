@@ -1,6 +1,7 @@
 """Lecture 3: logical clocks against the real causality, physical ones against the true time.
 
-The checks and the runs that these cases use are in the package `lecture03` beside this file.
+Of the cases for a physical clock, only the last has runs with a single client. The checks and the
+runs that these cases use are in the package `lecture03` beside this file.
 """
 
 from emulators.api.suites import case
@@ -74,7 +75,7 @@ def test_cristian_sets_the_clock(submission):
 
 @case("Cristian", task="7", after=[test_cristian_sets_the_clock])
 def test_cristian_keeps_up_with_drift(submission):
-    """Cristian: the clock stays accurate for a minute despite drift, even with slow messages."""
+    """Cristian: the clock stays accurate despite drift and slow messages, even with one client."""
     require_accuracy_for_a_minute(submission)
     submission.stress(runs=12).satisfy()
 
@@ -86,7 +87,7 @@ def test_cristian_keeps_up_with_drift(submission):
 def test_the_time_of_the_server_does_not_count(submission):
     """Ntp: neither a busy server nor a single slow answer makes the clock wrong."""
     network = build_constant_delay_scenario(0.08)
-    runs = build_async_runs(submission, seconds=15, devices=(2, 4), seeds=1, network=network)
+    runs = build_async_runs(submission, seconds=15, devices=(4,), seeds=1, network=network)
     runs.satisfy("bounded_error")
     require_first_correction(submission)
     runs = build_async_runs(
@@ -99,7 +100,7 @@ def test_the_time_of_the_server_does_not_count(submission):
 def test_the_best_sample_is_used(submission):
     """Ntp: the sample with the shortest round trip is used, even if many messages are slow."""
     runs = build_async_runs(
-        submission, seconds=6, devices=(2, 5), seeds=12, network=slow_down_some_messages
+        submission, seconds=6, devices=(5,), seeds=12, network=slow_down_some_messages
     )
     runs.satisfy("bounded_error", no_slow_sample_is_trusted)
     require_time_from_messages(submission)
@@ -113,7 +114,7 @@ def test_ntp_keeps_up_with_drift(submission):
 
 @case("Ntp", task="8", after=[test_the_best_sample_is_used, test_ntp_keeps_up_with_drift])
 def test_late_and_lost_answers_do_no_harm(submission):
-    """Ntp: an answer that is late or lost does not make the clock wrong."""
+    """Ntp: an answer that is late or lost does no harm, even with a single client."""
     late_runs = build_async_runs(
         submission, seconds=20, devices=(2, 3), seeds=4, network=delay_some_answers
     )

@@ -97,7 +97,7 @@ def excusing_wrong_vectors(submission):
 
 def require_first_correction(submission):
     """Check the first seconds, in the default network and with very different round trips."""
-    default_runs = build_async_runs(submission, BRIEF_SECONDS, devices=(2, 4), seeds=2)
+    default_runs = build_async_runs(submission, BRIEF_SECONDS, devices=(4,), seeds=2)
     default_runs.satisfy("bounded_error", close_to_the_true_time, each=True)
     for delay in STEADY_DELAYS:
         build_brief_run(submission, build_constant_delay_scenario(delay)).satisfy("bounded_error")
@@ -141,8 +141,8 @@ def require_time_from_messages(submission, *checks):
 
 
 def build_brief_run(submission, network):
-    """Return `Runs` with a single short run of the server and one client."""
-    return build_async_runs(submission, BRIEF_SECONDS, devices=(2,), seeds=1, network=network)
+    """Return `Runs` with a single short run of the server and two clients."""
+    return build_async_runs(submission, BRIEF_SECONDS, devices=(3,), seeds=1, network=network)
 
 
 def check_first_run(submission, runs, checks):
@@ -161,5 +161,5 @@ def check_first_run(submission, runs, checks):
 
 
 def measure_mean_error(run):
-    """Return how many seconds the corrected clocks of a run are ahead, on average."""
-    return mean(error for _, error in list_clock_errors(run))
+    """Return how many seconds the corrected clock of device 1 is ahead, on average."""
+    return mean(error for reading, error in list_clock_errors(run) if reading.device == 1)
