@@ -1,6 +1,7 @@
 """Lecture 7: the Bully algorithm chooses a new primary. All of it is the bonus task.
 
-The checks and the runs that these cases use are in the package `lecture07` beside this file.
+Device 0 crashes in only one case, and only the last case has two devices or an async network. The
+checks and the runs that these cases use are in the package `lecture07` beside this file.
 """
 
 from emulators.api.suites import case
@@ -16,7 +17,7 @@ from tests.lectures.lecture07.runs import (
     crash_two_largest_devices,
     excusing_original_files,
     require_election_despite_crashes,
-    require_election_without_starter,
+    require_election_without_device_0,
     require_that_answers_count,
     stress_election,
     use_async_network,
@@ -35,7 +36,7 @@ def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
     submission = use_sync_network(submission)
     # An election for each question is wasteful but correct. Each device then doubles the messages.
-    runs = submission.runs(devices=(2, 3, 5, 11), seeds=3, max_messages=20_000)
+    runs = submission.runs(devices=(3, 5, 11), seeds=3, max_messages=20_000)
     runs.satisfy(the_leader_is_an_index, the_largest_alive_wins)
 
 
@@ -48,7 +49,7 @@ def test_the_largest_becomes_the_leader(submission):
 )
 def test_every_election_ends(submission):
     """The election ends once all devices know their leader."""
-    runs = use_sync_network(submission).runs(devices=(2, 5, 8), seeds=2)
+    runs = use_sync_network(submission).runs(devices=(5, 8), seeds=2)
     runs.satisfy(all_know_a_leader, followers_fall_silent, rules=["election_ends"])
 
 
@@ -77,7 +78,7 @@ def test_a_leader_that_fails_in_the_election(submission):
     runs = submission.runs(devices=(3, 5), seeds=12, network=crash_two_largest_devices)
     runs.satisfy(the_living_agree, *list_election_checks(submission), rules=["election_rules"])
     require_that_answers_count(submission)
-    require_election_without_starter(submission)
+    require_election_without_device_0(submission)
     stress_election(submission, runs=20, devices=(3, 4), rules=ALL_RULES)
 
 
@@ -89,7 +90,9 @@ def test_a_leader_that_fails_in_the_election(submission):
     hint="how long does a device wait for an answer? In async it may take more than two rounds",
 )
 def test_in_an_async_network(submission):
-    """In an async network, too, the largest live device leads, and the election ends."""
+    """With two devices or in an async network, too, the largest leads, and the election ends."""
+    pair_runs = use_sync_network(submission).runs(devices=(2,), seeds=2)
+    pair_runs.satisfy(the_largest_alive_wins, followers_fall_silent, rules=["election_ends"])
     submission = use_async_network(submission)
     with excusing_original_files(submission):
         runs = submission.runs(devices=(2, 3, 5, 9), seeds=4)

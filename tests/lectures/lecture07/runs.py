@@ -50,14 +50,15 @@ def choose_settings(submission):
     return {"FAILED": NO_DEVICE}
 
 
-def let_device_0_start(submission):
-    """Return a copy of the submission in whose runs device 0 starts the election.
+def let_device_start(submission, starter):
+    """Return a copy of the submission in whose runs the device `starter` starts the election.
 
     A negative `STARTER`, which makes all devices start at once, is left as it is.
     """
     settings = choose_settings(submission)
-    if submission.constant("STARTER", 0) > 0:
-        settings["STARTER"] = 0
+    own_starter = submission.constant("STARTER", starter)
+    if own_starter >= 0 and own_starter != starter:
+        settings["STARTER"] = starter
     return submission.with_defaults(settings=settings)
 
 
@@ -100,11 +101,11 @@ def crash_two_largest_devices(devices, seed):
 def crash_starter_or_larger_half(devices, seed):
     """Return one of two scenarios with several crashes, depending on the seed.
 
-    For an odd seed, the largest device is down, and the starter (device 0) crashes once it has
+    For an odd seed, the largest device is down, and the starter (device 1) crashes once it has
     asked the others. For an even seed, the larger half of the devices is down from the start.
     """
     if seed % 2:
-        return schedule_crashes({devices - 1: 0, 0: 2})
+        return schedule_crashes({devices - 1: 0, 1: 2})
     larger_half = range(devices // 2, devices)
     return schedule_crashes(dict.fromkeys(larger_half, 0))
 
@@ -118,7 +119,7 @@ def require_election_despite_crashes(submission):
     runs = submission.runs(devices=(3, 5, 8), seeds=3, network=crash_one_large_device)
     runs.satisfy(*checks, rules=["election_rules"])
     if not submission.is_original:
-        harder_runs = let_device_0_start(submission).runs(
+        harder_runs = let_device_start(submission, 1).runs(
             devices=(7,), seeds=2, network=crash_starter_or_larger_half
         )
         harder_runs.satisfy(*checks, rules=["election_rules"])
@@ -129,18 +130,23 @@ def require_that_answers_count(submission):
     """Fail a program whose starter, device 0, ignores an answer from a larger device.
 
     Two runs are compared: device 1 answers and then crashes, or it is down from the start. After an
-    answer, device 0 must wait for an announcement, so it cannot act alike in both runs.
+    answer, device 0 must wait for an announcement, so it cannot act alike in both runs. An
+    exception in such a lone survivor is left to the case in which a leader fails.
     """
     if submission.is_original:
         return
     answered_runs = build_lone_survivor_run(submission, crash_round=5)
-    run = answered_runs.first_run()
+    run = answered_runs.pilot()
+    if run is None:
+        return
     answers = [event for event in list_received_votes(run, 0) if event.envelope.sender == 1]
     # The last device alive has nobody to tell, so only its end shows when it has won.
     if not answers or find_leader(run, 0) != 0 or run.ended != "done":
         return
-    unanswered_run = build_lone_survivor_run(submission, crash_round=0).first_run()
-    if list_starter_actions(run) == list_starter_actions(unanswered_run):
+    unanswered_run = build_lone_survivor_run(submission, crash_round=0).pilot()
+    if unanswered_run is not None and list_starter_actions(run) == list_starter_actions(
+        unanswered_run
+    ):
         violation = run.wrong(
             "device 1 has answered, but device 0 acts exactly as it does without that answer",
             answers[0],
@@ -152,7 +158,7 @@ def require_that_answers_count(submission):
 
 def build_lone_survivor_run(submission, crash_round):
     """Return `Runs` with one run in which device 2 is down, and device 1 crashes in some round."""
-    submission = let_device_0_start(use_sync_network(submission))
+    submission = let_device_start(use_sync_network(submission), 0)
     network = schedule_crashes({2: 0, 1: crash_round})
     return submission.runs(devices=(3,), seeds=1, network=network, mix=())
 
@@ -163,12 +169,15 @@ def list_starter_actions(run):
     return [(event.kind, event.time) for event in events if event.device == 0]
 
 
-def require_election_without_starter(submission):
-    """Check that an election takes place even if the starter is down from the beginning."""
+def require_election_without_device_0(submission):
+    """Check the election if the starter, device 0, crashes once it has asked, or even before."""
     if submission.is_original:  # The original course does not ask for this.
         return
-    network = schedule_crashes({0: 0})
-    runs = let_device_0_start(submission).runs(devices=(4,), seeds=1, network=network, mix=())
+    submission = let_device_start(submission, 0)
+    runs = submission.runs(devices=(7,), seeds=1, network=schedule_crashes({6: 0, 0: 2}))
+    runs.satisfy(the_largest_alive_wins)
+
+    runs = submission.runs(devices=(4,), seeds=1, network=schedule_crashes({0: 0}), mix=())
     # Runs that belong to a case fail with a general reason if nothing is sent. Detach these runs
     # from the case, so that the check can give its more specific reason.
     replace(runs, case=None).satisfy(somebody_else_starts)
