@@ -24,6 +24,7 @@ from tests.contract.published import (
 from tests.framework.command_line import ROOT, command
 
 COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
+LATEST = "6409a664"
 OF_THE_RELEASE = "the release that made this recording was at fault"
 READ_TWICE = "more was read than sent"
 # The status of a new run where the recorded one is a wrong result. The recording replays as it was.
@@ -190,6 +191,19 @@ def test_an_example_runs(commit, name, unpacked):
 @pytest.mark.slow
 @pytest.mark.parametrize(("commit", "name"), distinct_suites())
 def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_path):
+    assert_that_suite_passes(commit, name, unpacked / commit / "tests/lectures", unpacked, tmp_path)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", [name for name in FILES[LATEST] if "/test_lecture" in name])
+def test_a_copy_of_a_suite_works_without_a_copy_of_its_helpers(name, unpacked, tmp_path):
+    suites = tmp_path / "tests/lectures"
+    suites.mkdir(parents=True)
+    (tmp_path / name).write_bytes(FILES[LATEST][name])
+    assert_that_suite_passes(LATEST, name, suites, unpacked, tmp_path)
+
+
+def assert_that_suite_passes(commit, name, suites, unpacked, tmp_path):
     from emulators.grading import Submission
     from emulators.grading.cases.suites import load_cases
     from emulators.grading.grader import Grader
@@ -197,7 +211,7 @@ def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_
     folder = unpacked / commit / "tests"
     lecture = int(Path(name).stem.removeprefix("test_lecture"))
     with published(f"{name} of {commit}"):
-        cases = load_cases(lecture, folder / "lectures")
+        cases = load_cases(lecture, suites)
         few_seeds, all_seeds = (
             Grader(cases, Submission(lecture, folder / "solutions", out=tmp_path, **runs))
             for runs in ({"seeds": 2, "in_turns": True}, {})
