@@ -20,7 +20,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader, prepare_data
-from emulators.grading.mutants import MUTANTS, Mutant, read_mutant
+from emulators.grading.mutants import MUTANTS, Mutant, load_mutants, read_mutant
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.inspection.source import syntax_tree_or_empty
@@ -74,15 +74,13 @@ def _check_mutants(number: int, cases: list[Case], faulty_cases: Collection[str]
     """
     folder = current_course().mutants_folder(number)
     # A copy of a built-in suite inherits our mutants, which its author is not responsible for.
-    is_inherited = folder.is_relative_to(MUTANTS.resolve())
-    paths = find_paths(folder, "*.toml")
-    named_cases: set[str] = set()
+    named_cases = {name for mutant in load_mutants(number, MUTANTS) for name in mutant.caught_by}
+    paths = [] if folder.is_relative_to(MUTANTS.resolve()) else find_paths(folder, "*.toml")
     for path in with_progress(f"Grading the mutants of lecture {number}", paths, "mutants"):
         try:
             mutant = read_mutant(number, path)
             named_cases.update(mutant.caught_by)
-            if not is_inherited:
-                yield from _describe_misses(mutant, cases, faulty_cases)
+            yield from _describe_misses(mutant, cases, faulty_cases)
         except UsageError as error:
             yield str(error)
 

@@ -195,6 +195,15 @@ def test_a_copied_suite_needs_mutants_only_for_its_new_cases(course):
     assert next(load_mutants(1)).caught_by[0] not in warning
 
 
+def test_our_mutants_still_count_once_a_copied_suite_has_its_own(course):
+    (course / "course.toml").unlink()
+    name = next(load_mutants(1)).caught_by[0]
+    suite = CASE.format(body="runs.satisfy(loose)", options="").replace("Greeter", "Gossip")
+    append(course / "tests/lectures/test_lecture1.py", suite.replace("test_it", f"test_{name}"))
+    (course / "tests/mutants/lecture1").mkdir(parents=True)
+    assert check(course, lecture=1) == ""
+
+
 def test_a_solution_that_does_not_load_is_named_once(course):
     add_mutant(course)
     append(course / SOLUTION, "def (")
