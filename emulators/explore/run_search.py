@@ -125,11 +125,10 @@ def check_fallback_runs(options: SearchOptions) -> ExploreAnswer:
             example = run.to_counterexample(run.violations[0])
             answer = _confirm(options, replace(answer, verdict=VIOLATED, counterexample=example))
             break
-        else:
-            answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
-            for condition in run.checks.conditions:
-                if condition.missing_values.is_evaluated:
-                    answer.checked_in_walks.add(condition.name)
+        answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
+        for condition in run.checks.conditions:
+            if condition.missing_values.is_evaluated:
+                answer.checked_in_walks.add(condition.name)
     if answer.counterexample is not None and options.save is not None:
         save_recording(answer.counterexample, options.run_properties, options.save)
     return answer

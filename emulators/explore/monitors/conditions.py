@@ -108,6 +108,7 @@ class StateCondition:
         Raises `UsageError` if the user's code fails.
         """
         if self._function is not None:
+            self.missing_values.has_had_value = True  # A function raises if it misses something.
             try:
                 return self._call(self._function, list(devices.values()))
             except (Exception, SystemExit, Unresponsive) as error:

@@ -34,7 +34,7 @@ class MissingValues:
 
     def __init__(self, text: str) -> None:
         self._text = text
-        self._has_had_value = False
+        self.has_had_value = False
         self._found_attributes: set[str] = set()
         self._owners: dict[str, Any] = {}
         """For each missing attribute, an object that lacked it, preferably not a placeholder."""
@@ -47,7 +47,7 @@ class MissingValues:
             if name not in self._owners or not is_placeholder(owner):
                 self._owners[name] = owner
         if evaluation.missing_node is None:
-            self._has_had_value = True
+            self.has_had_value = True
         else:
             self._last_failure = evaluation
 
@@ -59,7 +59,7 @@ class MissingValues:
     @property
     def is_evaluated(self) -> bool:
         """Whether the condition has had a value, and no attribute in it looks like a typo."""
-        return self._has_had_value and not self.unknown_attributes
+        return self.has_had_value and not self.unknown_attributes
 
     def explain(self, devices: Iterable[Device]) -> UnevaluatedCondition | None:
         """Return why the condition could never be evaluated, or None if it could or was not tried.
@@ -72,7 +72,7 @@ class MissingValues:
             typos = [name for name in names if not is_placeholder(self._owners[name])]
             name = typos[0] if typos else names[0]
             return self._explain_attribute(name, devices)
-        if self._has_had_value or self._last_failure is None:
+        if self.has_had_value or self._last_failure is None:
             return None
         node = self._last_failure.missing_node
         assert node is not None

@@ -72,10 +72,11 @@ def _require_checks(case: Case, submission: Submission, result: object) -> None:
     if activity.has_checked or case.given:
         return
 
-    if activity.undecided_search is not None and not activity.has_looked_at_runs:
+    names = find_reachable_names(case.function)
+    may_fail_on_a_run = "with_checks" in names or not names.isdisjoint(STORY_DEMANDS)
+    if activity.undecided_search and not (activity.has_looked_at_runs and may_fail_on_a_run):
         raise activity.undecided_search
 
-    names = find_reachable_names(case.function)
     is_run_by_hand = "configs" in names
     if activity.has_described and not activity.has_performed and not is_run_by_hand:
         raise slip("it describes runs, but never makes them: call satisfy(…), or loop over them")

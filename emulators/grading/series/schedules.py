@@ -83,26 +83,31 @@ class Schedules:
         file cannot be loaded, and `NotYetImplemented` if the search reaches a `todo`.
         """
         activity = self.coverage.activity
-        had_checked = activity.has_checked
+        check = self._check_schedules if activity.has_checked else self._make_first_check
         activity.has_checked = True
-        self.coverage.rules.check(self._check_schedules, checks, rules, self.config)
-        if had_checked or self._has_decided_anything([*checks, *rules]):
+        self.coverage.rules.check(check, checks, rules, self.config)
+
+    def _make_first_check(self, checks: Sequence[str]) -> None:
+        """Check the schedules for a case that has checked nothing else, and may depend on them."""
+        self._check_schedules(checks)
+        if self._has_decided_anything(checks):
             return
 
         # The story may have led to where the properties have nothing to check. Runs without it
         # might not suit the case, so they come last, when the program has nothing to lose.
-        options = SearchOptions(self.config, checks, **self.options)
+        options = SearchOptions(self.config, tuple(checks), **self.options)
         if self.story is not None and options.run_properties and not options.prunes:
             self._check_ordinary_runs(options.run_properties)
         # With `Stage.reach`, the suite has said that a correct program may miss the situation.
         if not self._has_decided_anything(checks) and not self.coverage.situations.missed:
+            activity = self.coverage.activity
             activity.has_checked = False
             reason = f"neither a search nor runs could tell ({self.coverage})"
             activity.undecided_search = NothingToCheck(reason)
 
     def _has_decided_anything(self, checks: Sequence[str]) -> bool:
         """Return whether the case has found out anything about what this search demands."""
-        if NO_CHECKS in checks or self.coverage.rules.broken:
+        if NO_CHECKS in checks:
             return True
         if self.config.separate:  # The first test of the case has settled this.
             return True

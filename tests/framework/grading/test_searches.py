@@ -366,6 +366,41 @@ def test_a_search_that_cannot_tell_grades_as_runs_do(example, story, states, pro
 
 
 @pytest.mark.slow
+def test_random_schedules_decide_an_invariant_that_is_a_function(search):
+    assert search(held("ab"), states=1, invariants=never_heard(1, "x")).outcome is Outcome.PASSED
+
+
+@pytest.mark.slow
+def test_random_schedules_count_up_to_a_prune(search):
+    options = {"invariants": ["device[1].heard != 'x'"], "prunes": ["len(device[1].heard) > 2"]}
+    assert search(held("abcdef"), states=1, **options).outcome is Outcome.PASSED
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("before", "outcome"),
+    [
+        ("runs(submission).pilot()", Outcome.COULD_NOT_RUN),
+        ("assert runs(submission).pilot().ended == 'done'", Outcome.PASSED),
+    ],
+)
+def test_a_pilot_makes_up_for_an_undecided_search_only_if_checked(example, before, outcome):
+    search = "submission.schedules(states=1, goals=['device[0].largest < 0'])"
+    example.write_case(f"{before}\n{search}.satisfy()")
+    assert example.grade("right").outcome is outcome
+
+
+@pytest.mark.slow
+def test_a_broken_rule_does_not_make_up_for_undecided_guarantees(example):
+    search = "submission.schedules(story=lambda story: story.wait(0), states=20, timers=0)"
+    example.write_case(f"{search}.satisfy('largest_known', rules=['nothing_invented'])")
+    file = example.folder / "wrong/exercise42.py"
+    endless = "= -1\n        while True: self.medium.wait_for_message(timeout=1)"
+    file.write_text(file.read_text().replace("= -1", endless))
+    assert example.grade("wrong").points == 0
+
+
+@pytest.mark.slow
 def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
     verdict = search(held("#"), "none", goals=[heard(1, "#x")])
     assert verdict.outcome is Outcome.PASSED
