@@ -11,6 +11,7 @@ a student's file gets. The stored seed is only a shortcut for quick tests: see `
 from __future__ import annotations
 
 import re
+import shutil
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -122,6 +123,9 @@ class Mutant:
             on_stuck_code(report_stuck_code),
             handle_signals({"SIGINT": interrupt}),
         ):
+            if self.edited_file == "solution":  # It may import the modules beside it.
+                for path in find_paths(current_course().solution_path(self.lecture).parent, "*.py"):
+                    shutil.copyfile(path, folder / path.name)
             self.write(folder)
             yield Grader(cases, Submission(self.lecture, folder, seeds=seeds, evidence=False))
         if is_interrupted:  # A search swallows Ctrl-C, and its case would seem to miss the mutant.

@@ -140,6 +140,13 @@ def test_a_broken_mutant_gets_one_line(course, keys, text):
     assert text in warning
 
 
+def test_a_mutant_may_import_a_module_beside_the_solution(course):
+    append(course / "tests/solutions/greetings.py", "TEXT = 'hello'")
+    append(course / SOLUTION, "\nimport greetings\n")
+    add_mutant(course)
+    assert check(course) == ""
+
+
 def test_a_broken_mutant_does_not_hide_the_next(course):
     append(course / "tests/mutants/lecture43/empty.toml", "")
     add_mutant(course)
