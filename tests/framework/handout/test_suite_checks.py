@@ -140,6 +140,13 @@ def test_a_broken_mutant_gets_one_line(course, keys, text):
     assert text in warning
 
 
+def test_a_mutant_may_import_a_module_beside_the_solution(course):
+    append(course / "tests/solutions/greetings.py", "TEXT = 'hello'")
+    append(course / SOLUTION, "\nimport greetings\n")
+    add_mutant(course)
+    assert check(course) == ""
+
+
 def test_a_broken_mutant_does_not_hide_the_next(course):
     append(course / "tests/mutants/lecture43/empty.toml", "")
     add_mutant(course)
@@ -193,6 +200,15 @@ def test_a_copied_suite_needs_mutants_only_for_its_new_cases(course):
     (warning,) = check(course, lecture=1).splitlines()
     assert warning.endswith(" it")
     assert next(load_mutants(1)).caught_by[0] not in warning
+
+
+def test_our_mutants_still_count_once_a_copied_suite_has_its_own(course):
+    (course / "course.toml").unlink()
+    name = next(load_mutants(1)).caught_by[0]
+    suite = CASE.format(body="runs.satisfy(loose)", options="").replace("Greeter", "Gossip")
+    append(course / "tests/lectures/test_lecture1.py", suite.replace("test_it", f"test_{name}"))
+    (course / "tests/mutants/lecture1").mkdir(parents=True)
+    assert check(course, lecture=1) == ""
 
 
 def test_a_solution_that_does_not_load_is_named_once(course):
