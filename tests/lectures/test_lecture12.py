@@ -5,7 +5,7 @@ the runs that they use are in the package `lecture12` beside this file.
 """
 
 from emulators.api.lectures import Liar, Limits, attribute, frozen, peek
-from emulators.api.suites import NotAsked, case
+from emulators.api.suites import NotAsked, case, every_case
 from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_from_messages
 from lectures.lecture12_aodv.hops import REPLY, REQUEST
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
@@ -24,8 +24,10 @@ from tests.lectures.lecture12.loop_search import (
 )
 from tests.lectures.lecture12.runs import (
     ASYNC,
+    BOTH_TYPES,
     LARGE_LIMITS,
     SHORT_LIMITS,
+    SYNC,
     USUAL_LIMITS,
     apply_to_all_devices,
     build_crash_runs,
@@ -33,6 +35,8 @@ from tests.lectures.lecture12.runs import (
     build_runs,
     build_runs_with_slow_links,
     build_slow_runs,
+    choose_inner_device,
+    choose_outer_device,
     contain_floods,
 )
 from tests.lectures.lecture12.steps import (
@@ -42,9 +46,16 @@ from tests.lectures.lecture12.steps import (
     require_arrival_of_requests,
     require_discovered_routes,
     require_neighbors_only,
+    require_route_from_reply,
 )
 
 REQUEST_METHODS = ("send_route_request", "handle_route_request")
+
+
+@every_case
+def without_rounds(submission):
+    """Rounds are an edge case, so a case has them only if it asks for them."""
+    yield submission.with_defaults(types=ASYNC)
 
 
 # -- task 2: the request
@@ -78,10 +89,8 @@ def test_a_request_reaches_its_last_device(submission):
     """A route request goes from neighbor to neighbor until it reaches its destination."""
     network = contain_floods(submission, SendsRequestsOnce)
     no_replies = apply_to_all_devices(SendsNoReplies)
-    require_arrival_of_requests(submission, (2, 5, 10, 20), network, fallback_network=no_replies)
-    runs = submission.runs(
-        types=("sync",), devices=(12,), seeds=2, network=no_replies, limits=SHORT_LIMITS
-    )
+    require_arrival_of_requests(submission, (5, 10, 20), network, fallback_network=no_replies)
+    runs = submission.runs(devices=(12,), seeds=2, network=no_replies, limits=SHORT_LIMITS)
     runs.satisfy(requests_are_flooded)
 
 
@@ -97,10 +106,8 @@ def test_a_request_reaches_its_last_device(submission):
 def test_all_data_arrives(submission):
     """The data of every device arrives, whatever the network looks like."""
     network = contain_floods(submission, SendsRequestsOnce)
-    runs = build_runs(submission, devices=(2, 5, 10, 20), seeds=4, network=network)
-    runs += build_runs(
-        submission, types=ASYNC, devices=(10,), seeds=6, latency=(0, 0.5), network=network
-    )
+    runs = build_runs(submission, devices=(5, 10, 20), seeds=4, network=network)
+    runs += build_runs(submission, devices=(10,), seeds=6, latency=(0, 0.5), network=network)
     runs.satisfy(choose_arrival_check(submission))
     require_discovered_routes(submission, network)
 
@@ -113,13 +120,15 @@ def test_all_data_arrives(submission):
     hint="the reply travels back along the reverse path; what does each device on it learn?",
 )
 def test_data_follows_discovered_routes(submission):
-    """Most data arrives, on routes that the devices have learned from messages."""
+    """Most data arrives on routes learned from messages, even if its destination has no data."""
     if submission.is_original:  # It gets these points if it has passed the previous case.
         raise NotAsked("the original course does not say how many devices have data")
-    runs = build_runs_with_slow_links(submission, contain_floods(submission, SendsRequestsOnce))
+    network = contain_floods(submission, SendsRequestsOnce)
+    runs = build_runs_with_slow_links(submission, network)
     # `most_data_arrives` relies on the template's data, which a correct program may have changed.
     if not runs.passes(routes_come_from_messages, DataArrives, each=True, until_failure=True):
         runs.satisfy(routes_come_from_messages, most_data_arrives, excuse_exceptions, each=True)
+    require_route_from_reply(submission, network)
 
 
 @case(
@@ -143,11 +152,12 @@ def test_every_device_sends_to_its_neighbors_only(submission):
     hint="a run ends when all data has arrived; is a piece of data lost, or sent twice?",
 )
 def test_the_run_ends_by_itself(submission):
-    """Every device stops once all data has arrived, even in a network of 50 devices."""
-    build_runs(submission, devices=(2, 5, 10), seeds=3).satisfy(the_run_ends)
+    """Every device stops once all data has arrived, even in rounds, and with 2 or 50 devices."""
+    checks = [choose_arrival_check(submission), the_run_ends]
+    build_runs(submission, types=BOTH_TYPES, devices=(2, 5, 10), seeds=3).satisfy(*checks)
+    build_runs(submission, types=SYNC, devices=(20,), seeds=4).satisfy(*checks)
     require_discovered_routes(submission)
-    large_runs = build_runs(submission, types=ASYNC, devices=(50,), seeds=1, limits=LARGE_LIMITS)
-    large_runs.satisfy(choose_arrival_check(submission), the_run_ends)
+    build_runs(submission, devices=(50,), seeds=1, limits=LARGE_LIMITS).satisfy(*checks)
 
 
 # -- task 4 (bonus): no routing loops
@@ -182,7 +192,7 @@ def test_no_route_leads_in_a_circle(submission):
 def test_others_may_answer(submission):
     """ImprovedAodvNode: a device that knows a route answers, and all data still arrives."""
     checks = ["neighbors_only", choose_arrival_check(submission), the_run_ends]
-    submission.runs(devices=(2, 5, 12), seeds=2, limits=USUAL_LIMITS).satisfy(*checks)
+    submission.runs(devices=(5, 12), seeds=2, limits=USUAL_LIMITS).satisfy(*checks)
     submission.stress(runs=10).satisfy(*checks)
     require_discovered_routes(submission)
     require_answer_on_behalf(submission)
@@ -196,10 +206,13 @@ def test_others_may_answer(submission):
     hint="how old is the route in the reply, and how many hops long is it?",
 )
 def test_answers_of_others_lead_in_no_circle(submission):
-    """ImprovedAodvNode: no route contains a loop."""
+    """ImprovedAodvNode: no route has a loop, and data also arrives in rounds or with 2 devices."""
     require_no_loops(submission, LATE_REQUEST)
     require_no_loops(submission, CROSSING_REPLIES)
     build_slow_runs(submission, devices=(12,), seeds=12).satisfy("no_loops")
+    runs = submission.runs(devices=(2,), seeds=2, limits=USUAL_LIMITS)
+    runs += submission.runs(types=SYNC, devices=(2, 5, 12), seeds=2, limits=USUAL_LIMITS)
+    runs.satisfy("neighbors_only", choose_arrival_check(submission), the_run_ends)
 
 
 # -- task 6 (bonus): a device goes offline
@@ -214,7 +227,8 @@ def test_answers_of_others_lead_in_no_circle(submission):
 )
 def test_data_takes_another_way(submission):
     """RepairingAodvNode: if a device goes offline, data that has another route arrives."""
-    build_crash_runs(submission, devices=(10,), seeds=12).satisfy(DataArrives, "neighbors_only")
+    runs = build_crash_runs(submission, devices=(10,), seeds=12, choose_victim=choose_inner_device)
+    runs.satisfy(DataArrives, "neighbors_only")
 
 
 @case(
@@ -226,9 +240,11 @@ def test_data_takes_another_way(submission):
     hint="what if the first attempt was only slow, or the second one fails too?",
 )
 def test_repeated_data_is_saved_once(submission):
-    """RepairingAodvNode: data arrives and is saved once, even on long routes and slow links."""
+    """RepairingAodvNode: data is saved once, on long routes and slow links, whoever crashes."""
     checks = [DataArrives, "neighbors_only", SavedOnce]
     build_crash_runs(submission, devices=(12,), seeds=10, link_probability=0.2).satisfy(*checks)
+    runs = build_crash_runs(submission, devices=(10,), seeds=2, choose_victim=choose_outer_device)
+    runs.satisfy(*checks)
     submission.stress(runs=8).satisfy(*checks)
     # With slow links, the second attempt fails, too. `patient` excuses missing data if the run ends
     # while messages are still pending.

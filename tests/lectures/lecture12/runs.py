@@ -6,7 +6,9 @@ from emulators.api.lectures import Limits
 from lectures.lecture12_aodv import original
 from tests.lectures.lecture12.checks import floods_end
 
+SYNC = ("sync",)
 ASYNC = ("async",)
+BOTH_TYPES = ("sync", "async")
 
 USUAL_LIMITS = Limits(rounds=3000, time=300, messages=20_000)
 """These are enough even for a program that handles only one message per round."""
@@ -38,7 +40,7 @@ def contain_floods(submission, message_filter):
     An endless flood would hide everything that does work. A pilot run detects it, and the option
     then applies `message_filter`, which drops repeated requests, to all devices.
     """
-    pilot_runs = submission.runs(types=("sync",), devices=(20,), seeds=1, limits=USUAL_LIMITS)
+    pilot_runs = submission.runs(types=SYNC, devices=(20,), seeds=1, limits=USUAL_LIMITS)
     if pilot_runs.floods(floods_end):
         return apply_to_all_devices(message_filter)
     return None
@@ -123,15 +125,36 @@ def build_reordering_runs(submission, runs):
     return submission.stress(runs=runs)
 
 
-def build_crash_runs(submission, devices, seeds, max_latency=0.1, link_probability=0.4):
-    """Return runs in which one device crashes while data is on its way. The seed says which one.
+def choose_any_device(size, seed):
+    return seed % size
+
+
+def choose_inner_device(size, seed):
+    """Return any device but the first and the last one, which are edge cases."""
+    return 1 + (seed - 1) % (size - 2)
+
+
+def choose_outer_device(size, seed):
+    """Return the first and the last device in turn."""
+    return 0 if seed % 2 == 1 else size - 1
+
+
+def build_crash_runs(
+    submission,
+    devices,
+    seeds,
+    max_latency=0.1,
+    link_probability=0.4,
+    choose_victim=choose_any_device,
+):
+    """Return runs in which one device crashes while data is on its way.
 
     A high `link_probability` gives alternative routes, and a low one gives long routes.
     """
 
     def build_scenario(size, seed):
         crash_time = max_latency * (3 + seed % 10)  # after 3 to 12 slow hops
-        return {"crash": [{"device": seed % size, "at": f"{crash_time:.1f}s"}]}
+        return {"crash": [{"device": choose_victim(size, seed), "at": f"{crash_time:.1f}s"}]}
 
     return submission.runs(
         types=ASYNC,

@@ -14,8 +14,10 @@ from tests.lectures.lecture12.checks import (
     requests_arrive,
     somebody_asks,
 )
+from tests.lectures.lecture12.lone_discovery import only_one_destination
 from tests.lectures.lecture12.runs import (
     ASYNC,
+    SPARSE_NETWORK,
     USUAL_LIMITS,
     build_runs,
     build_runs_with_slow_links,
@@ -75,6 +77,22 @@ def require_discovered_routes(submission, network=None):
     runs = build_runs_with_slow_links(submission, network)
     checks = [choose_arrival_check(submission), routes_come_from_messages]
     runs.satisfy(*checks, each=not submission.is_original)
+    require_route_from_reply(submission, network)
+
+
+def require_route_from_reply(submission, network):
+    """Require that data reaches a distant device that has no data of its own."""
+    if submission.is_original:  # Its devices may go offline, and its fields may have other names.
+        return
+    runs = submission.runs(
+        story=only_one_destination,
+        devices=(8,),
+        seeds=1,
+        network=network,
+        settings=SPARSE_NETWORK,
+        limits=USUAL_LIMITS,
+    )
+    runs.satisfy()
 
 
 def excuse_exceptions(run):

@@ -1,0 +1,56 @@
+"""A run in which only a reply can bring a route, because the destination has no data of its own.
+
+In the template's workload, every device floods a request. A program could therefore skip the reply,
+and wait for the reverse path that the destination's own request leaves behind. The story holds back
+that request, instead of removing the data, so it works however a program has written its `run`.
+"""
+
+from emulators.api.lectures import about, attribute
+from lectures.lecture12_aodv.hops import DATA, REQUEST
+from tests.lectures.lecture12.loop_search import classify_message
+
+TIMEOUT = 40
+"""In virtual seconds. The lecture's text allows as much after the delays of an adversary."""
+
+
+def is_for(last, class_name):
+    """Return a function that tells whether a message has this class and is for device `last`."""
+    return lambda message: (
+        classify_message(message) == class_name and attribute(message, "last") == last
+    )
+
+
+def only_one_destination(story):
+    """Let only the requests for one distant device travel, and expect the data to get there."""
+    size = len(story.devices)
+    with story.told_as("all route requests are held back"):
+        rules = [story.hold(is_for(last, REQUEST), "the requests") for last in range(size)]
+
+    def find_distant_request(devices):
+        for last in range(1, size - 1):  # The first and the last device are edge cases.
+            for send in rules[last].events:
+                if last not in attribute(devices[send.device], "neighbors"):
+                    return send.device, last
+        return None
+
+    ends = story.reach(find_distant_request, TIMEOUT, "a device looks for one that is out of range")
+    if ends is None:
+        return
+    first, last = ends
+    with story.told_as(f"the requests for device {last} go on, as if no other data existed"):
+        rules[last].end()
+
+    def data_arrives(devices):
+        sends = story.sent(is_for(last, DATA))
+        sent_data = [send.envelope.field("data") for send in sends if send.device == first]
+        last_hops = [send.envelope for send in sends if send.envelope.destination == last]
+        return any(envelope.field("data") in sent_data for envelope in last_hops)
+
+    story.until(
+        data_arrives,
+        TIMEOUT,
+        expected=f"the data of device {first} reaches device {last}",
+        otherwise=f"it does not arrive when device {last} has no data of its own",
+        hint=f"rules 3 to 5: no request comes from device {last}, so only a reply shows the route",
+        about=about.missing(first, DATA),
+    )
