@@ -5,7 +5,7 @@ that these cases use are in the package `lecture09` beside this file.
 """
 
 from emulators.api.lectures import Liar, peek
-from emulators.api.suites import case
+from emulators.api.suites import case, every_case
 from tests.lectures.lecture09.checks import (
     each_reducer_gets_its_own_words,
     every_reducer_hears_from_every_mapper,
@@ -18,9 +18,14 @@ from tests.lectures.lecture09.checks import (
 )
 from tests.lectures.lecture09.observations import MASTER, REAL_BOOKS
 from tests.lectures.lecture09.runs import (
+    ALL_PAUSES,
+    ASYNC,
+    BOTH_TYPES,
     BRIEF,
     LONG,
+    MAX_BUSY_MAPPERS,
     PERMANENT_PAUSES,
+    SYNC,
     TEMPORARY_PAUSES,
     WORD_LISTS,
     build_overtaking_runs,
@@ -37,6 +42,12 @@ from tests.lectures.lecture09.runs import (
 VISIT_METHODS = ("do_some_work", "handle_ingoing")
 
 
+@every_case
+def without_rounds(submission):
+    """Rounds are an edge case, so a case has them only if it asks for them."""
+    yield submission.with_defaults(types=ASYNC)
+
+
 # -- the provided master
 
 
@@ -49,7 +60,7 @@ VISIT_METHODS = ("do_some_work", "handle_ingoing")
 def test_the_master_deals_out_the_tasks(submission):
     """Every book goes to a mapper, and every partition goes to one reducer."""
     with prepare_job(submission) as job:
-        runs = job.build_runs(mappers=(2, 5), seeds=2, limits=BRIEF)
+        runs = job.build_runs(mappers=(2, 5), types=BOTH_TYPES, seeds=2, limits=BRIEF)
         satisfy_allowing_slow_workers(runs, the_books_are_dealt_out)
 
 
@@ -91,7 +102,7 @@ def test_reducers_visit_the_mappers(submission):
             # Two mappers finish the small books in different rounds. A mistake that takes two
             # notifications at once is left to the cases about the counts.
             if not submission.is_original:
-                runs = job.build_runs(mappers=(2,), types=("sync",), seeds=1, mix=(), limits=LONG)
+                runs = job.build_runs(mappers=(2,), types=SYNC, seeds=1, mix=(), limits=LONG)
             satisfy_allowing_slow_workers(runs, every_reducer_hears_from_every_mapper)
 
 
@@ -136,7 +147,7 @@ def test_words_travel_by_visits_only(submission):
 def test_messages_may_overtake_each_other(submission):
     """The result is correct even if messages arrive far out of order."""
     with prepare_job(submission) as job:
-        runs = build_overtaking_runs(job, mappers=(2, 5), seeds=3)
+        runs = build_overtaking_runs(job, mappers=(2, MAX_BUSY_MAPPERS), seeds=3)
         require_no_new_mistakes(submission, runs, stress_runs=20)
     probe_with_one_book(submission, results_come_from_the_mappers)
 
@@ -150,7 +161,7 @@ def test_messages_may_overtake_each_other(submission):
 def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted correctly."""
     with prepare_job(submission, BOOKS_FOLDER=REAL_BOOKS, NUMBER_OF_BOOKS=0) as job:
-        runs = job.build_runs(mappers=(4,), types=("async",), seeds=1, limits=LONG)
+        runs = job.build_runs(mappers=(4,), seeds=1, limits=LONG)
         satisfy_allowing_slow_workers(runs, "word_counts")
     probe_with_one_book(submission, results_come_from_the_mappers)
 
@@ -166,8 +177,9 @@ def test_the_books_are_counted(submission):
     hint="does your code assume how many mappers or reducers there are, or which devices they are?",
 )
 def test_any_number_of_mappers_and_reducers(submission):
-    """The job also works with other numbers of reducers, and with more mappers than books."""
-    require_any_size(submission, reducer_counts=(3, 5, 9), devices=(12, 20))
+    """The job also works in rounds, with other numbers of reducers, and with idle mappers."""
+    in_both_networks = submission.with_defaults(types=BOTH_TYPES)
+    require_any_size(in_both_networks, reducer_counts=(3, 5, 9), devices=(12, 20))
     probe_with_one_book(submission, results_come_from_the_mappers)
 
 
@@ -202,8 +214,10 @@ def test_another_mapper_does_the_work_of_a_slow_one(submission):
     hint="what happens if both mappers finish the same books?",
 )
 def test_a_slow_mapper_may_finish_after_all(submission):
-    """BackupMapReduceNetwork: the counts are correct even if the stalled mapper resumes."""
-    require_backup_tasks(submission.or_improved("MapReduceNetwork"), TEMPORARY_PAUSES)
+    """BackupMapReduceNetwork: counts are correct if a stalled mapper resumes, and in rounds."""
+    candidate = submission.or_improved("MapReduceNetwork")
+    require_backup_tasks(candidate, TEMPORARY_PAUSES)
+    require_backup_tasks(candidate.with_defaults(types=SYNC), ALL_PAUSES)
 
 
 # -- exposing shortcuts
@@ -218,7 +232,7 @@ def probe_with_one_book(submission, check):
     """
     scenario = {"byzantine": [{"device": MASTER, "class": DealsOutOneBook}]}
     with prepare_job(submission.with_seeds(1), BOOKS_FOLDER=WORD_LISTS) as job:
-        runs = job.build_runs(mappers=(2,), types=("sync",), network=scenario, limits=LONG)
+        runs = job.build_runs(mappers=(2,), network=scenario, limits=LONG)
         runs.satisfy_only(check, "its mappers all count the first book")
 
 

@@ -36,7 +36,6 @@ class Bully(given.Bully):
 class BullyWithLateFailure"""
 }
 SECOND_ACKNOWLEDGMENT_RAISES = {"if key in self.pending and ingoing.source": "if ingoing.source"}
-EMPTY_PARTITION_RAISES = {".get(visit.partition, Counter())": "[visit.partition]"}
 MISSING_ITEM_RAISES = {'.get(ingoing.guid, "")': "[ingoing.guid]"}
 DROPS_REPLY_FOR_KNOWN_ROUTE = {
     "        ingoing.hops += 1\n": """\
@@ -113,7 +112,6 @@ def measure_share(lecture, task, folder):
     [
         (7, "3", UNCALLED_VOTE),
         (8, "4", SECOND_ACKNOWLEDGMENT_RAISES),
-        (9, "4", EMPTY_PARTITION_RAISES),
         (9, "4", SENDS_ALL_PARTITIONS),
         (11, "3", MISSING_ITEM_RAISES),
         (11, "3", {"guid == self.chord_id or ": ""}),

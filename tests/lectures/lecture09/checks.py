@@ -38,6 +38,9 @@ MAX_FOREIGN_SHARE = 0.25
 """This share of the words in the results may come from a different way of splitting words."""
 MAX_WORDS_FOR_ONE_REDUCER = 100
 """With more words than this, it cannot be chance if all of them are in the same partition."""
+MANY_REDUCERS = 9
+MANY_WORDS = 40
+"""With so many reducers and words, it cannot be chance if only two partitions are used."""
 MAX_TRACED_COUNTS = 3
 """How many of the mappers' counts a report traces for a miscounted word."""
 
@@ -76,6 +79,21 @@ def each_partition_has_a_reducer(run):
         return None
     reason = f"NUMBER_OF_PARTITIONS is {partition_count}, but {reducer_count} devices reduce"
     return run.wrong(reason, about=locate_field(run, "ReduceTaskMessage", "number_partitions"))
+
+
+def further_reducers_get_words(run):
+    """Reducers beyond the first two get a share of the words."""
+    counts_by_file = read_results(run)
+    words = set().union(*counts_by_file)
+    busy_count = sum(1 for counts in counts_by_file if counts)
+    is_conclusive = len(counts_by_file) >= MANY_REDUCERS and len(words) >= MANY_WORDS
+    if not is_conclusive or busy_count > 2:
+        return None
+    return run.wrong(
+        f"only {busy_count} of {len(counts_by_file)} reducers have any of the {len(words)} words",
+        hint="rule 2: a partition is a hash of the word modulo the number of partitions",
+        about=locate_word(run, min(words), limit=1),
+    )
 
 
 def locate_field(run, message_class, field):

@@ -16,7 +16,11 @@ from ex9data.files import books_folder
 from lectures.lecture09_mapreduce import original
 from lectures.lecture09_mapreduce.original_properties import OriginalWordCounts
 from lectures.lecture09_mapreduce.properties import WordCounts
-from tests.lectures.lecture09.checks import create_lenient_check, each_partition_has_a_reducer
+from tests.lectures.lecture09.checks import (
+    create_lenient_check,
+    each_partition_has_a_reducer,
+    further_reducers_get_words,
+)
 from tests.lectures.lecture09.observations import (
     DEFAULT_RESULTS,
     MASTER,
@@ -32,6 +36,10 @@ MAX_BUSY_MAPPERS = 4
 """With more mappers, the small books leave one of them with an empty partition."""
 WORD_LISTS = f"{SMALL_BOOKS}/word_lists"
 """Two books that have no word in common."""
+
+SYNC = ("sync",)
+ASYNC = ("async",)
+BOTH_TYPES = ("sync", "async")
 
 BRIEF = Limits(time=20, messages=20_000)
 LONG = Limits(time=60, messages=20_000)
@@ -127,7 +135,7 @@ def require_constants(submission, names):
 
     If the program cannot be loaded at all, that error is raised instead.
     """
-    first_round = submission.runs(types=("sync",), devices=(9,), seeds=1, max_rounds=1)
+    first_round = submission.runs(types=SYNC, devices=(9,), seeds=1, max_rounds=1)
     for name in names:
         if not submission.has_constant(name):
             first_round.first_run()  # If the file cannot be loaded, this raises the reason.
@@ -150,7 +158,7 @@ def build_overtaking_runs(job, **options):
     """
     if job.submission.is_original:
         options["fifo"] = True
-    return job.build_runs(types=("async",), latency=(0, 2), limits=LONG, **options)
+    return job.build_runs(latency=(0, 2), mix=(), limits=LONG, **options)
 
 
 # -- programs that slow down their own workers
@@ -242,6 +250,7 @@ def build_stress_runs(submission, runs, run_count):
         settings=runs.configs[0].settings,
         devices={config.devices for config in runs.configs},
         constants={},  # Otherwise, the adversary would choose its own.
+        corners={},  # Mappers without books belong to task 5.
         limits=SLOW_WORKER_LIMITS._replace(messages=LONG.messages),
     )
 
@@ -276,7 +285,13 @@ def require_any_size(submission, reducer_counts, devices):
     for reducer_count in reducer_counts:
         with prepare_job(submission, NUMBER_OF_PARTITIONS=reducer_count) as job:
             runs = job.build_runs(devices=devices, seeds=1, limits=LONG)
-            require_no_new_mistakes(submission, runs, each_partition_has_a_reducer)
+            checks = [each_partition_has_a_reducer, further_reducers_get_words]
+            require_no_new_mistakes(submission, runs, *checks)
+    # Task 4 leaves two edge cases to this task: a mapper without a book, and rounds.
+    with prepare_job(submission) as job:
+        runs = job.build_runs(mappers=(2,), seeds=1, mix=("short_backlog",), limits=LONG)
+        runs += job.build_runs(mappers=(2, 3), types=SYNC, seeds=1, mix=(), limits=LONG)
+        require_no_new_mistakes(submission, runs)
 
 
 # -- backup tasks
