@@ -7,7 +7,7 @@ The checks and the runs that these cases use are in the package `lecture10` besi
 from collections import Counter
 
 from emulators.api.lectures import Liar
-from emulators.api.suites import case
+from emulators.api.suites import case, every_case
 from lectures.lecture10_blockchain.forgers import ForgingMiner, ThoroughLiar
 from lectures.lecture10_blockchain.fork_properties import CommonPrefix
 from tests.lectures.lecture10.checks import (
@@ -25,8 +25,12 @@ from tests.lectures.lecture10.majority_attack import (
     trying_built_in_attackers,
 )
 from tests.lectures.lecture10.runs import (
+    ASYNC,
+    BOTH_TYPES,
     EASY_BLOCKS,
+    LARGEST_NETWORK,
     LONG,
+    SYNC,
     build_forging_clients,
     build_runs_with_liar,
     choose_edge_case,
@@ -40,6 +44,21 @@ from tests.lectures.lecture10.runs import (
 
 SIGNED = "SignedBlockchainNetwork"
 ATTACKED = "AttackedBlockchainNetwork"
+SIGNED_CHECKS = (
+    "valid_chains",
+    "common_prefix",
+    transactions_are_signed,
+    everything_signed_is_in_the_chain,
+)
+
+
+@every_case
+def without_rounds(submission):
+    """Rounds are an edge case, so a case has them only if it asks for them.
+
+    The original course lacks the case about ties, which does that, so its files always have them.
+    """
+    yield submission.with_defaults(types=BOTH_TYPES if submission.is_original else ASYNC)
 
 
 # -- the provided code
@@ -48,7 +67,7 @@ ATTACKED = "AttackedBlockchainNetwork"
 @case("BlockchainNetwork", given=True, hint="the template already handles a single miner")
 def test_one_miner_alone_puts_everything_into_its_chain(submission):
     """A single miner finds valid blocks, and puts each transaction into one."""
-    runs = HonestMiners(submission, Counting).build_runs(devices=(2,), seeds=3)
+    runs = HonestMiners(submission, Counting).build_runs(types=BOTH_TYPES, devices=(2,), seeds=3)
     with excusing_a_lone_attacker(submission):
         satisfy_and_require_mining(runs, "valid_chains", *list_transaction_checks(submission))
 
@@ -85,17 +104,21 @@ def test_all_miners_agree_after_a_fork(submission):
     checks = ["valid_chains", CommonPrefix]  # Unlike "common_prefix", this class allows a tie.
     miners.satisfy(*checks, "longest_chain", devices=(4, 6, 10), seeds=2)
     miners.satisfy_in_forks(*checks, only_messages_bring_transactions)
-    miners.satisfy(*checks, types=("sync",), devices=(20,), seeds=1)
+    if submission.is_original:  # Other files get this run in the next case.
+        miners.satisfy(*checks, types=SYNC, devices=(LARGEST_NETWORK,), seeds=1)
     miners.require_forks(*checks)
     require_some_validation(submission)
 
 
 @case("BlockchainNetwork", task="3", after=[test_all_miners_agree_after_a_fork])
 def test_a_tie_does_not_last(submission):
-    """All miners end with the same chain, even if two chains were equally long."""
+    """All miners end with the same chain, even after a tie, in rounds, or with 20 devices."""
     miners = HonestMiners(submission, Counting)
-    miners.satisfy("common_prefix", devices=(6, 10), seeds=2, settings=EASY_BLOCKS)
+    miners.satisfy(
+        "common_prefix", types=BOTH_TYPES, devices=(6, 10), seeds=2, settings=EASY_BLOCKS
+    )
     miners.satisfy("common_prefix", devices=(4, 6), seeds=4, **choose_tie_options(submission))
+    miners.satisfy("common_prefix", types=SYNC, devices=(4, LARGEST_NETWORK), seeds=1)
     miners.require_forks("common_prefix")
 
 
@@ -108,6 +131,7 @@ def test_no_transaction_is_lost_in_a_fork(submission):
     miners.satisfy(*checks, devices=(4, 6, 10), seeds=2)
     miners.satisfy_in_forks(*checks)
     miners.satisfy_in_rare_forks(*checks)
+    miners.require_transactions_in_rounds()
     miners.require_forks(*checks)
 
 
@@ -117,13 +141,8 @@ def test_no_transaction_is_lost_in_a_fork(submission):
 @case(SIGNED, bonus=True, task="5")
 def test_signed_transactions_get_into_the_chain(submission):
     """SignedBlockchainNetwork: every signed transaction gets into the chain; all miners agree."""
-    satisfy_and_require_mining(
-        submission.runs(devices=(2, 4, 6), seeds=2, limits=LONG),
-        "valid_chains",
-        "common_prefix",
-        transactions_are_signed,
-        everything_signed_is_in_the_chain,
-    )
+    runs = submission.runs(devices=(4, 6), seeds=2, limits=LONG)
+    satisfy_and_require_mining(runs, *SIGNED_CHECKS)
 
 
 @case(
@@ -136,9 +155,11 @@ def test_signed_transactions_get_into_the_chain(submission):
     "checksum that anyone can compute passes too.",
 )
 def test_no_forged_transaction_is_taken_from_a_client(submission):
-    """SignedBlockchainNetwork: a transaction that is altered or unsigned is rejected."""
-    runs = submission.runs(devices=(2, 4), seeds=2, network=build_forging_clients, limits=LONG)
+    """SignedBlockchainNetwork: a forged transaction is rejected, also in rounds or by one miner."""
+    submission = submission.with_defaults(types=BOTH_TYPES, devices=(2, 4), limits=LONG)
+    runs = submission.runs(seeds=2, network=build_forging_clients)
     satisfy_and_require_mining(runs, no_forged_transaction_is_taken)
+    satisfy_and_require_mining(submission.runs(seeds=1), *SIGNED_CHECKS)
 
 
 @case(

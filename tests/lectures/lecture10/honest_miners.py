@@ -16,6 +16,7 @@ from tests.lectures.lecture10.runs import (
     DEEP_FORKS,
     EASY_BLOCKS,
     LONG,
+    SYNC,
     choose_sizes,
     satisfy_and_require_mining,
 )
@@ -115,6 +116,17 @@ class HonestMiners:
         # A transaction of client 1 is easily mistaken for one of client 11.
         self.satisfy(*checks, devices=(12,), seeds=2, **DEEP_FORKS)
 
+    def require_transactions_in_rounds(self):
+        """Require that a run in rounds loses no transaction, whatever else goes wrong in it.
+
+        Rounds belong to the case about ties. That does not look at transactions, because it would
+        then charge every lost transaction a second time.
+        """
+        if self._submission.is_original:  # All its cases have rounds.
+            return
+        runs = self.build_runs(types=SYNC, devices=(6,), seeds=1, settings=EASY_BLOCKS)
+        runs.satisfy_only("no_transaction_lost", "blocks are found in the same round")
+
     def require_forks(self, *checks):
         """Fail unless the runs of this case have shown forks that different miners have won.
 
@@ -139,7 +151,7 @@ class HonestMiners:
         """
         if not self._submission.is_original:
             return
-        runs = self.build_runs(types=("sync",), devices=(2,), seeds=1)
+        runs = self.build_runs(types=SYNC, devices=(2,), seeds=1)
         run = runs.observe("no_transaction_lost")
         if run.unjudged.get("no_transaction_lost") == NO_TRANSACTIONS:
             raise NotAsked(NO_TRANSACTIONS)

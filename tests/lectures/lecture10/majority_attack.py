@@ -9,7 +9,7 @@ from lectures.lecture10_blockchain.chains import read_carried_chain
 from lectures.lecture10_blockchain.miners import is_miner
 from lectures.lecture10_blockchain.properties import Attacking, read_honest_chains
 from tests.lectures.lecture10.checks import list_chain_events
-from tests.lectures.lecture10.runs import LONG, find_attackers_among_ten
+from tests.lectures.lecture10.runs import BOTH_TYPES, LONG, find_attackers_among_ten
 
 FRACTION_OF_ATTACKERS = 0.8
 ATTACKERS = (0, 2, 4, 6)
@@ -54,7 +54,12 @@ def build_attack_runs(submission, seeds):
     )
     scenario = {"byzantine": [{"device": miner, "class": Attacking} for miner in ATTACKERS]}
     return submission.runs(
-        devices=(10,), seeds=seeds, settings=settings, network=scenario, limits=LONG
+        types=BOTH_TYPES,
+        devices=(10,),
+        seeds=seeds,
+        settings=settings,
+        network=scenario,
+        limits=LONG,
     )
 
 

@@ -16,10 +16,14 @@ from lectures.lecture10_blockchain.original import find_attackers
 from lectures.lecture10_blockchain.properties import find_exempt_miners, read_honest_chains
 from tests.lectures.lecture10.checks import find_missing_work, nothing_invalid_is_taken
 
+SYNC = ("sync",)
+ASYNC = ("async",)
+BOTH_TYPES = ("sync", "async")
+
 LONG = Limits(rounds=600, time=60)
 EASY_BLOCKS = {"difficulty": 2}
 """With these settings, miners often find blocks at the same time."""
-DEEP_FORKS = {"types": ("async",), "latency": (0, 1), "settings": EASY_BLOCKS}
+DEEP_FORKS = {"types": ASYNC, "latency": (0, 1), "settings": EASY_BLOCKS}
 """With these options, a branch can grow by several blocks before its miner hears of a rival."""
 LARGEST_NETWORK = 20
 
@@ -36,7 +40,7 @@ class MinerRoles(NamedTuple):
 
 def inspect_roles(submission, devices):
     """Return which miners attack in a network of this size, as far as their classes show that."""
-    run = submission.runs(types=("sync",), devices=(devices,), seeds=1, max_rounds=1).observe()
+    run = submission.runs(types=SYNC, devices=(devices,), seeds=1, max_rounds=1).observe()
     return MinerRoles(find_exempt_miners(run).keys(), read_honest_chains(run).keys())
 
 
@@ -104,7 +108,7 @@ def choose_edge_case(submission):
 def choose_tie_options(submission):
     """Return run options that force a tie: each miner finds one block before any chain arrives."""
     settings = submission.known_settings(difficulty=2, TRANSACTIONS_PER_CLIENT=1)
-    return {"types": ("async",), "latency": (1.5, 1.5), "settings": settings}
+    return {"types": ASYNC, "latency": (1.5, 1.5), "settings": settings}
 
 
 def build_runs_with_liar(submission, liar_class, seeds):
