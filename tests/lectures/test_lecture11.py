@@ -4,7 +4,7 @@ The finger tables and the client are provided. Routing is checked in a ring that
 The checks and the runs that these cases use are in the package `lecture11` beside this file.
 """
 
-from emulators.api.suites import Failed, case
+from emulators.api.suites import Failed, case, every_case
 from lectures.lecture11_chord.knowledge import requests_follow_known_links
 from tests.lectures.lecture11.checks import (
     device_1_has_a_place,
@@ -23,11 +23,13 @@ from tests.lectures.lecture11.edge_cases import (
     updates_most_fingers,
 )
 from tests.lectures.lecture11.runs import (
+    ASYNC,
     FEW_PUTS,
     NO_JOIN,
     build_full_circle_runs,
     build_runs,
     build_slow_runs,
+    build_small_and_sync_runs,
     choose_seeds,
     require_join_by_messages,
     require_real_answers,
@@ -35,6 +37,12 @@ from tests.lectures.lecture11.runs import (
 
 PUT_METHODS = ("is_request_for_me", "next_hop", "handle_put")
 GET_METHODS = (*PUT_METHODS, "handle_get")
+
+
+@every_case
+def without_rounds(submission):
+    """Rounds are an edge case, so a case has them only if it asks for them."""
+    yield submission.with_defaults(types=ASYNC)
 
 
 # -- task 3: routing
@@ -45,7 +53,7 @@ def test_a_put_ends_at_the_owner(submission):
     """What the client stores is saved by the node that owns its guid."""
     checks = ["keys_at_owners", everything_is_stored]
     seeds = choose_seeds(submission, usual=3, original=8)
-    runs = build_runs(submission, devices=(4, 5, 10), seeds=seeds, network=NO_JOIN)
+    runs = build_runs(submission, devices=(5, 10), seeds=seeds, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, runs, *checks)
     large_runs = build_runs(submission, devices=(30,), seeds=1, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, large_runs, *checks, requests_follow_known_links)
@@ -55,7 +63,7 @@ def test_a_put_ends_at_the_owner(submission):
 def test_the_client_finds_all_data(submission):
     """The client finds everything that it has stored."""
     checks = [*list_get_checks(submission), everything_is_stored, puts_come_near]
-    runs = build_runs(submission, devices=(4, 5, 10), seeds=2, network=NO_JOIN)
+    runs = build_runs(submission, devices=(5, 10), seeds=2, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, runs, *checks)
     large_runs = build_runs(submission, devices=(20,), seeds=1, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, large_runs, *checks, requests_follow_known_links)
@@ -92,7 +100,7 @@ def test_a_put_works_for_every_address(submission):
     after=[test_a_put_works_for_every_address],
 )
 def test_a_get_works_at_any_time(submission):
-    """A GET for any address is answered after few hops, even if it has overtaken its PUT."""
+    """Any GET is answered after few hops: ahead of its PUT, in rounds, or in a ring of two."""
     require_gets_in_edge_cases(submission)
 
 
@@ -108,7 +116,7 @@ def test_a_get_works_at_any_time(submission):
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
-    runs = build_runs(submission, devices=(4, 5, 10), seeds=3)
+    runs = build_runs(submission, devices=(5, 10), seeds=3)
     try:
         satisfy_apart_from_edge_cases(submission, runs, *list_join_checks(submission))
     except Failed:
@@ -131,14 +139,14 @@ def test_data_moves_to_the_new_node(submission):
     """JOIN: the data that device 1 owns moves to it, and all other data stays where it is."""
     checks = ["keys_at_owners", everything_is_stored, device_1_has_a_place]
     seeds = choose_seeds(submission, usual=3, original=8)
-    build_runs(submission, devices=(4, 5, 10), seeds=seeds).satisfy(*checks)
-    build_full_circle_runs(submission, devices=(4, 5)).satisfy(*checks)
+    build_runs(submission, devices=(5, 10), seeds=seeds).satisfy(*checks)
+    build_full_circle_runs(submission, devices=(5, 6)).satisfy(*checks)
 
 
 @case("ChordNetwork", bonus=True, points=2, task="4", after=[test_device_1_joins])
 def test_the_ring_is_right_after_the_join(submission):
     """JOIN: every prev and every finger ends up correct, including device 1's."""
-    runs = build_runs(submission, devices=(4, 5, 10, 20), seeds=4, mix=FEW_PUTS)
+    runs = build_runs(submission, devices=(5, 10, 20), seeds=4, mix=FEW_PUTS)
     runs.satisfy("right_ring", device_1_has_a_place)
     require_join_by_messages(submission, "right_ring")
 
@@ -152,15 +160,17 @@ def test_the_ring_is_right_after_the_join(submission):
     hint="messages overtake each other: which step must not begin before another one is done?",
 )
 def test_a_slow_network_breaks_no_join(submission):
-    """JOIN: the ring and the data are correct even if messages are slow and out of order."""
+    """JOIN: ring and data are correct with slow messages, in rounds, and in a ring of two."""
     checks = ["keys_at_owners", *list_join_checks(submission)]
-    runs = build_slow_runs(submission)
+    all_series = [build_slow_runs(submission), build_small_and_sync_runs(submission)]
     try:
-        runs.satisfy("right_ring", *checks)
+        for runs in all_series:
+            runs.satisfy("right_ring", *checks)
     except Failed:
         # A few wrong fingers are left to the previous case, if that reports them.
         if not updates_most_fingers(submission):
             raise
         if submission.passes(test_the_ring_is_right_after_the_join, until_failure=True):
             raise
-        runs.satisfy(*checks)
+        for runs in all_series:
+            runs.satisfy(*checks)

@@ -32,6 +32,7 @@ from tests.lectures.lecture11.runs import (
     NO_JOIN,
     build_full_circle_runs,
     build_runs,
+    build_small_and_sync_runs,
     has_adjustable_timeout,
 )
 
@@ -40,22 +41,21 @@ ORDINARY_PUTS = 10
 
 
 def require_puts_in_edge_cases(submission):
-    """Require that data under every address reaches its owner. In rounds, no GET overtakes it."""
+    """Require that data under every address reaches its owner. Under FIFO, no GET overtakes it."""
     checks = ["keys_at_owners", everything_is_stored]
     if not submission.is_original:
         checks += HOP_CHECKS
-    runs = build_runs(
-        submission, (4, 12), types=("sync",), seeds=1, mix=("long_backlog",), network=NO_JOIN
-    )
-    runs.satisfy(*checks)
+    build_full_circle_runs(submission, devices=(5, 12), network=NO_JOIN, fifo=True).satisfy(*checks)
 
 
 def require_gets_in_edge_cases(submission):
-    """Require that the client finds the data under every address, and despite long delays."""
+    """Require that the client finds the data under every address, in any ring and network."""
     checks = [*list_get_checks(submission), everything_is_stored, puts_come_near]
     if not submission.is_original:
         checks += HOP_CHECKS
     build_full_circle_runs(submission, devices=(12,), network=NO_JOIN).satisfy(*checks)
+    small_and_sync_runs = build_small_and_sync_runs(submission, network=NO_JOIN)
+    small_and_sync_runs.satisfy(*checks, "keys_at_owners")
     if has_adjustable_timeout(submission):
         hostile_runs = submission.stress(runs=4, devices=(4, 6), network=NO_JOIN)
         hostile_runs.satisfy("data_found", "keys_at_owners")

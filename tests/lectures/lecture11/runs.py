@@ -11,6 +11,9 @@ from lectures.lecture11_chord.knowledge import (
 from lectures.lecture11_chord.original import adapt_to_client
 from lectures.lecture11_chord.ring import CLIENT, DEFAULT_BITS, NEWCOMER
 
+SYNC = ("sync",)
+ASYNC = ("async",)
+
 LIMITS = Limits(messages=20_000)
 NO_JOIN = {"crash": [{"device": NEWCOMER, "at": "0r"}]}
 """A scenario in which device 1 is down from the start, so that the ring never changes."""
@@ -55,16 +58,21 @@ def limit_to_circle(submission, devices):
 
 def build_full_circle_runs(submission, devices, **options):
     """Return runs in which the client stores data under every address, if it can be told to."""
-    return build_runs(
-        submission, devices, types=("async",), seeds=1, mix=("long_backlog",), **options
-    )
+    return build_runs(submission, devices, seeds=1, mix=("long_backlog",), **options)
+
+
+def build_small_and_sync_runs(submission, **options):
+    """Return runs with the smallest ring, and runs in rounds. One case of each task has them."""
+    runs = build_runs(submission, devices=(4, 10), types=SYNC, seeds=2, **options)
+    runs += build_runs(submission, devices=(4,), seeds=2, **options)
+    return runs + build_full_circle_runs(submission, devices=(4,), **options)
 
 
 def build_slow_runs(submission):
     """Return runs in which messages overtake each other, with delays that the client tolerates."""
     if has_adjustable_timeout(submission):
         return submission.stress(runs=20, devices=(4, 5, 6))
-    return build_runs(submission, devices=(4, 10), seeds=10, types=("async",), latency=(0, 0.2))
+    return build_runs(submission, devices=(4, 10), seeds=10, latency=(0, 0.2))
 
 
 def choose_seeds(submission, usual, original):
@@ -87,7 +95,6 @@ def require_real_answers(submission):
     scenario = {**NO_JOIN, "byzantine": [{"device": CLIENT, "class": UnforeseenData}]}
     # The client does not recognize its data, so the run is cut short and only one check counts.
     runs = submission.runs(
-        types=("sync",),
         devices=(limit_to_circle(submission, 14),),
         seeds=1,
         network=scenario,
@@ -101,6 +108,6 @@ def require_join_by_messages(submission, *checks):
     """Fail a program whose nodes look each other up in global lists, or that fails the `checks`."""
     if submission.is_original:  # The original course does not say what a node may know.
         return
-    runs = build_runs(submission, devices=(16,), types=("async",), seeds=2, mix=FEW_PUTS)
+    runs = build_runs(submission, devices=(16,), seeds=2, mix=FEW_PUTS)
     entry_node = submission.constant("entry_node", usual=2)
     runs.satisfy(JoinsByMessages(entry_node), *checks)
