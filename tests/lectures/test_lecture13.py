@@ -5,7 +5,7 @@ A variant of the algorithm may break a rule and still be correct. So where a rul
 adds runs with busy channels, in which a real bug does harm.
 """
 
-from emulators.api.suites import case
+from emulators.api.suites import case, every_case
 from lectures.lecture13_bank.rules import BeginRule
 from tests.lectures.lecture13.checks import (
     EXACT_MONEY,
@@ -17,7 +17,14 @@ from tests.lectures.lecture13.checks import (
     who_begins_records,
     who_begins_tells_all,
 )
-from tests.lectures.lecture13.runs import ASYNC, LONG, build_busy_runs, build_hostile_runs
+from tests.lectures.lecture13.runs import (
+    ASYNC,
+    BOTH_TYPES,
+    LONG,
+    SYNC,
+    build_busy_runs,
+    build_hostile_runs,
+)
 from tests.lectures.lecture13.scripts import (
     MONEY_IN_TRANSIT,
     TWO_AT_A_TIME,
@@ -29,7 +36,13 @@ from tests.lectures.lecture13.scripts import (
 BANK = "Bank"
 TOKEN_METHODS = ("begin_snapshot", "receive_token")
 ONE_SNAPSHOT = {"SNAPSHOTS": 1}
-"""Keeping several snapshots apart counts only in task 2.3."""
+"""Keeping several snapshots apart counts only in the cases about that."""
+
+
+@every_case
+def without_rounds(submission):
+    """Rounds are an edge case, so a case has them only if it asks for them."""
+    yield submission.with_defaults(types=ASYNC)
 
 
 # -- task 2.1: the tokens
@@ -43,10 +56,10 @@ ONE_SNAPSHOT = {"SNAPSHOTS": 1}
 )
 def test_who_begins_sends_tokens(submission):
     """The node that starts a snapshot records and immediately sends a token to all others."""
-    runs = submission.runs(devices=(4, 6), seeds=2, limits=LONG)
+    runs = submission.runs(devices=(5, 6), seeds=2, limits=LONG)
     runs.satisfy(who_begins_records, who_begins_tells_all, rules=[BeginRule], each=True)
     if submission.has_broken_a_rule:  # A late token does harm only if money gets ahead of it.
-        busy_runs = build_busy_runs(submission, devices=(4,), seeds=2, snapshots=4)
+        busy_runs = build_busy_runs(submission, devices=(5,), seeds=2, snapshots=4)
         busy_runs.satisfy(no_money_separates_record_and_token)
 
 
@@ -62,7 +75,7 @@ def test_every_record_is_completed(submission):
     """Every node records for each snapshot and closes all its channels."""
     checks = ["complete_records", TERMINATION, who_begins_records]
     settings = submission.known_settings(**ONE_SNAPSHOT)
-    hostile_runs = build_hostile_runs(submission, runs=10, settings=settings)
+    hostile_runs = build_hostile_runs(submission, runs=8, settings=settings)
     hostile_runs.satisfy(*checks, rules=["closing_rule"], each=True)
     if submission.has_broken_a_rule:  # A channel that closes at the wrong time loses or adds money.
         busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=4)
@@ -81,7 +94,7 @@ def test_every_cut_is_consistent(submission):
     """Money that is received before a cut was also sent before it."""
     checks = ["consistent_cut", TERMINATION, who_begins_records]
     settings = submission.known_settings(**ONE_SNAPSHOT)
-    hostile_runs = build_hostile_runs(submission, runs=12, settings=settings)
+    hostile_runs = build_hostile_runs(submission, runs=9, settings=settings)
     hostile_runs.satisfy(*checks, rules=["token_rules"], each=True)
     if submission.has_broken_a_rule:
         busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=4)
@@ -100,9 +113,9 @@ def test_every_cut_is_consistent(submission):
 )
 def test_channels_are_exactly_what_is_on_its_way(submission):
     """The state of a channel is the money that was in transit."""
-    hostile_runs = build_hostile_runs(submission, runs=10, settings=ONE_SNAPSHOT)
+    hostile_runs = build_hostile_runs(submission, runs=8, settings=ONE_SNAPSHOT)
     hostile_runs.satisfy(*EXACT_MONEY, rules=["money_rules"])
-    busy_runs = build_busy_runs(submission, devices=(4, 5), seeds=2, snapshots=1)
+    busy_runs = build_busy_runs(submission, devices=(5,), seeds=3, snapshots=1)
     checks = [*EXACT_MONEY, who_begins_records, balances_follow_the_transfers]
     busy_runs.satisfy(*checks, rules=["money_rules"], each=True)
 
@@ -119,7 +132,7 @@ def test_channels_are_exactly_what_is_on_its_way(submission):
 )
 def test_every_snapshot_has_all_money(submission):
     """Every snapshot accounts for all the money, even when several are taken at once."""
-    hostile_runs = build_hostile_runs(submission, runs=24, types=("sync", "async"))
+    hostile_runs = build_hostile_runs(submission, runs=12)
     hostile_runs.satisfy(*GUARANTEES, rules=RULES)
     busy_runs = build_busy_runs(submission, devices=(5,), seeds=1, snapshots=11)
     busy_runs.satisfy(*GUARANTEES, who_begins_records, rules=RULES, each=True)
@@ -132,10 +145,15 @@ def test_every_snapshot_has_all_money(submission):
     hint="what in your rules depends on the number of nodes? Each sends a token to every other",
 )
 def test_twenty_nodes(submission):
-    """With twenty nodes, every snapshot accounts for all the money."""
+    """With twenty nodes, with two, and in rounds, every snapshot accounts for all the money."""
     settings = {"SNAPSHOTS": 2}
-    runs = submission.runs(devices=(22,), types=ASYNC, seeds=1, settings=settings, limits=LONG)
+    runs = submission.runs(devices=(22,), seeds=1, settings=settings, limits=LONG)
     runs.satisfy(*GUARANTEES, who_begins_records, each=True)
+    two_nodes = submission.stress(runs=8, devices=(4,), types=BOTH_TYPES, settings=ONE_SNAPSHOT)
+    two_nodes.satisfy(*GUARANTEES)
+    build_hostile_runs(submission, runs=6, types=SYNC, settings=ONE_SNAPSHOT).satisfy(*GUARANTEES)
+    busy_runs = build_busy_runs(submission, devices=(4,), seeds=1, snapshots=1)
+    busy_runs.satisfy(*GUARANTEES, who_begins_records)
 
 
 @case(

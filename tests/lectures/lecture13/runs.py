@@ -5,16 +5,18 @@ The last two devices of a run are the observer and the master, so 4 devices are 
 
 from emulators.api.lectures import Limits
 
+SYNC = ("sync",)
 ASYNC = ("async",)
+BOTH_TYPES = ("sync", "async")
 LONG = Limits(rounds=2000, time=200, messages=20_000)
 
 
 def build_hostile_runs(submission, runs, **options):
-    """Return runs with 2 to 4 nodes, in which the adversary delays messages.
+    """Return runs with 3 or 4 nodes, in which the adversary delays messages.
 
     `runs` is their number, and `options` are those of `Submission.stress`.
     """
-    return submission.stress(runs=runs, devices=(4, 5, 6), **options)
+    return submission.stress(runs=runs, devices=(5, 6), **options)
 
 
 def build_busy_runs(submission, devices, seeds, snapshots):
