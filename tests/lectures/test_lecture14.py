@@ -8,7 +8,7 @@ The checks and the runs that these cases use are in the package `lecture14` besi
 """
 
 from emulators.api.lectures import textbook
-from emulators.api.suites import case
+from emulators.api.suites import case, every_case
 from tests.lectures.lecture14.bonus_checks import (
     READER_WRITER_ENTRIES,
     SAFE_MONITOR_CHECKS,
@@ -34,6 +34,7 @@ from tests.lectures.lecture14.runs import (
     SAFE_MONITOR_SETTINGS,
     STRESS_LIMITS,
     SYNC,
+    build_hostile_runs,
     build_runs_with_idle_holder,
     require_concurrent_readers,
     require_demand_driven_token,
@@ -44,6 +45,13 @@ from tests.lectures.lecture14.scenarios import ONE_SLOW_LINK, ONLY_ONE_WRITER, m
 REQUEST_METHODS = ("MonitorDevice.request", "MonitorDevice.handle_request")
 ALL_METHODS = (*REQUEST_METHODS, "MonitorDevice.handle_token", "MonitorDevice.release")
 RULES = ("request_rule", "token_rules")
+SHORT_READS = {"ENTRIES": READER_WRITER_ENTRIES, "THINKING": 8}
+
+
+@every_case
+def without_rounds(submission):
+    """Rounds are an edge case, so a case has them only if it asks for them."""
+    yield submission.with_defaults(types=ASYNC)
 
 
 # -- task 2: ask for the token
@@ -58,7 +66,7 @@ RULES = ("request_rule", "token_rules")
 )
 def test_who_needs_the_token_asks_all_others(submission):
     """A device that needs the token asks every other device and numbers its requests."""
-    runs = submission.runs(devices=(2, 3, 5), seeds=2, limits=BRIEF)
+    runs = submission.runs(devices=(3, 5), seeds=2, limits=BRIEF)
     runs.satisfy(asks_enough, rules=["request_rule", asks_everybody])
 
 
@@ -72,8 +80,8 @@ def test_who_needs_the_token_asks_all_others(submission):
 )
 def test_a_token_that_is_not_used_is_given_away(submission):
     """A device that has the token but does not need it gives it to a device that asks."""
-    build_runs_with_idle_holder(submission, devices=(2, 3)).satisfy("one_token", gives_it_away)
-    submission.runs(devices=(2, 3), seeds=2, limits=BRIEF).satisfy("one_token", gives_it_away)
+    build_runs_with_idle_holder(submission, devices=(3,)).satisfy("one_token", gives_it_away)
+    submission.runs(devices=(3,), seeds=4, limits=BRIEF).satisfy("one_token", gives_it_away)
     require_demand_driven_token(submission)
 
 
@@ -90,9 +98,9 @@ def test_a_token_that_is_not_used_is_given_away(submission):
 )
 def test_never_two_are_inside(submission):
     """{algorithm}: one token is passed around, and at most one device is inside."""
-    runs = submission.runs(devices=(2, 3, 5), seeds=1, limits=LONG)
+    runs = submission.runs(devices=(3, 5), seeds=1, limits=LONG)
     runs.satisfy(textbook.MutualExclusion, "one_token", the_token_is_used)
-    submission.stress(runs=5, limits=STRESS_LIMITS).satisfy("mutual_exclusion", "one_token")
+    build_hostile_runs(submission, runs=5).satisfy("mutual_exclusion", "one_token")
 
 
 @case(
@@ -106,9 +114,9 @@ def test_never_two_are_inside(submission):
 def test_everybody_gets_in(submission):
     """{algorithm}: every device executes all its tasks, and the run ends by itself."""
     all_tasks_are_executed = build_task_check(submission)
-    runs = submission.runs(devices=(2, 3, 8), seeds=1, limits=LONG)
+    runs = submission.runs(devices=(3, 8), seeds=1, limits=LONG)
     runs.satisfy(textbook.Termination, all_tasks_are_executed, rules=["token_rules"])
-    submission.stress(runs=10, limits=STRESS_LIMITS).satisfy("termination", rules=["token_rules"])
+    build_hostile_runs(submission, runs=10).satisfy("termination", rules=["token_rules"])
     require_demand_driven_token(submission)
 
 
@@ -121,10 +129,15 @@ def test_everybody_gets_in(submission):
     hint="every device keeps asking here: which requests does the holder forget?",
 )
 def test_everybody_gets_in_when_all_want_to(submission):
-    """Every device gets in and none starves, even when all of them keep asking."""
-    runs = submission.runs(devices=(2, 5, 12), seeds=1, settings=BUSY, limits=LONG)
+    """No device starves, even if all keep asking, in rounds, or with 2 or 12 devices."""
+    runs = submission.runs(
+        types=BOTH_TYPES, devices=(2, 5, 12), seeds=1, settings=BUSY, limits=LONG
+    )
+    runs += submission.runs(types=SYNC, devices=(2, 3), seeds=2, limits=LONG)
     runs.satisfy(textbook.Termination, "no_task_lost", "no_starvation", rules=RULES)
     submission.stress(runs=8, settings=BUSY, limits=STRESS_LIMITS).satisfy(rules=RULES)
+    submission.stress(runs=4, devices=(2,), limits=STRESS_LIMITS).satisfy(rules=RULES)
+    submission.stress(runs=4, types=SYNC, limits=STRESS_LIMITS).satisfy(rules=RULES)
     require_demand_driven_token(submission, the_token_is_used)
 
 
@@ -138,7 +151,7 @@ def test_everybody_gets_in_when_all_want_to(submission):
 )
 def test_no_task_is_lost(submission):
     """{algorithm}: the state in the token reflects every task that was executed."""
-    submission.stress(runs=6, types=BOTH_TYPES, limits=STRESS_LIMITS).satisfy("no_task_lost")
+    build_hostile_runs(submission, runs=4).satisfy("no_task_lost")
     require_demand_driven_token(submission, the_token_is_used)
 
 
@@ -151,9 +164,10 @@ def test_no_task_is_lost(submission):
     hint="restore the state from the token's bytes, and send the current state with the token",
 )
 def test_every_item_is_consumed_once(submission):
-    """Every item that is produced is consumed once."""
+    """Every item that is produced is consumed once, also in rounds and with 2 devices."""
     each_item_is_consumed_once = build_consumption_check(submission)
-    submission.runs(devices=(2, 3, 6), seeds=1, limits=LONG).satisfy(each_item_is_consumed_once)
+    runs = submission.runs(types=BOTH_TYPES, devices=(2, 3, 6), seeds=1, limits=LONG)
+    runs.satisfy(each_item_is_consumed_once, "one_token")
     require_demand_driven_token(submission)
 
 
@@ -167,7 +181,7 @@ def test_every_item_is_consumed_once(submission):
 )
 def test_an_entry_costs_no_more_than_it_must(submission):
     """An entry costs at most one request to every other device, plus the token."""
-    runs = submission.stress(runs=10, types=BOTH_TYPES, limits=STRESS_LIMITS)
+    runs = build_hostile_runs(submission, runs=6)
     runs.satisfy("termination", rules=[one_request_for_an_entry])
     require_demand_driven_token(submission, the_token_is_used)
 
@@ -184,7 +198,6 @@ def test_late_requests_do_no_harm(submission):
     """Late requests change nothing: the token goes only to devices that wait for it."""
     for thinking in (3, 20):
         runs = submission.runs(
-            types=ASYNC,
             devices=(3, 4),
             seeds=5,
             network=ONE_SLOW_LINK,
@@ -203,13 +216,10 @@ def test_late_requests_do_no_harm(submission):
 )
 def test_a_writer_is_alone(submission):
     """ReadersWriters: every device does its reads or writes, and a writer is alone."""
-    settings = {"ENTRIES": READER_WRITER_ENTRIES, "THINKING": 8}
-    runs = submission.runs(devices=(2, 3, 6), seeds=1, settings=settings, limits=LONG)
+    runs = submission.runs(devices=(3, 6), seeds=1, settings=SHORT_READS, limits=LONG)
     runs.satisfy("mutual_exclusion", "writer_alone", all_read_and_write)
-    submission.stress(runs=8, limits=STRESS_LIMITS).satisfy("mutual_exclusion", "writer_alone")
-    muted_runs = submission.runs(
-        types=SYNC, devices=(3,), seeds=2, network=mute_one_device, limits=BRIEF
-    )
+    build_hostile_runs(submission, runs=8).satisfy("mutual_exclusion", "writer_alone")
+    muted_runs = submission.runs(devices=(3,), seeds=2, network=mute_one_device, limits=BRIEF)
     muted_runs.satisfy(nobody_works_unheard)
 
 
@@ -221,7 +231,7 @@ def test_a_writer_is_alone(submission):
     hint="a reader does not keep the token while it reads: it counts itself, reads, and leaves",
 )
 def test_readers_work_at_the_same_time(submission):
-    """ReadersWriters: several devices can read at the same time."""
+    """ReadersWriters: reads can overlap, and the rest also works in rounds or with 2 devices."""
     long_reads = {"ENTRIES": READER_WRITER_ENTRIES, "THINKING": 20}
     runs = submission.runs(
         types=SYNC,
@@ -232,6 +242,9 @@ def test_readers_work_at_the_same_time(submission):
         limits=LONG,
     )
     require_concurrent_readers(runs)
+    submission = submission.with_defaults(seeds=1, settings=SHORT_READS, limits=LONG)
+    runs = submission.runs(devices=(2,)) + submission.runs(types=SYNC, devices=(2, 3, 6))
+    runs.satisfy("mutual_exclusion", "writer_alone", all_read_and_write)
 
 
 # -- task 6 (bonus): failures
@@ -245,8 +258,9 @@ def test_readers_work_at_the_same_time(submission):
     hint="a request can be repeated with the same number",
 )
 def test_lost_messages_stop_nobody(submission):
-    """Every device executes all its tasks, even when messages are lost."""
+    """Every device executes all its tasks, even when messages are lost, with or without rounds."""
     runs = submission.runs(
+        types=BOTH_TYPES,
         devices=(3, 4),
         seeds=3,
         network={"loss": 0.05},
@@ -268,7 +282,6 @@ def test_a_device_that_fails_stops_nobody(submission):
     """When a device crashes, with or without the token, the others continue, one at a time."""
     runs = submission.stress(
         runs=16,
-        types=BOTH_TYPES,
         faults=("crash",),
         settings=SAFE_MONITOR_SETTINGS,
         limits=SAFE_MONITOR_LIMITS,

@@ -23,6 +23,11 @@ BUSY = {"ENTRIES": 8, "THINKING": 0}
 SAFE_MONITOR_SETTINGS = {"ENTRIES": SAFE_MONITOR_ENTRIES}
 
 
+def build_hostile_runs(submission, runs):
+    """Return runs against the adversary, without the edge cases of 2 and of many devices."""
+    return submission.stress(runs=runs, devices=(3, 4, 5), limits=STRESS_LIMITS)
+
+
 def build_runs_with_idle_holder(submission, devices):
     """Return runs in which all requests arrive after device 0 has finished its only task.
 
