@@ -174,3 +174,17 @@ def test_a_gfs_client_may_push_its_data_to_the_replicas(tmp_path):
 def test_a_message_without_data_does_not_excuse_computed_records(tmp_path):
     folder = edited(8, tmp_path, COMPUTES_RECORDS_AND_GREETS)
     assert "no client has sent" in verdict_on("ok_means_stored_everywhere", 8, folder).happened
+
+
+LEARNS_FROM_REQUESTS = {
+    "        if not self.reply(ingoing):\n": """\
+        self.forward_path.setdefault(ingoing.first, ingoing.source)
+        self.send_waiting_data(ingoing.first)
+        if not self.reply(ingoing):
+"""
+}
+
+
+@pytest.mark.slow
+def test_aodv_may_learn_routes_from_requests_as_well(tmp_path):
+    assert measure_share(12, "3", edited(12, tmp_path, LEARNS_FROM_REQUESTS)) == 1

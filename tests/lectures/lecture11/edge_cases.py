@@ -43,9 +43,11 @@ ORDINARY_PUTS = 10
 def require_puts_in_edge_cases(submission):
     """Require that data under every address reaches its owner. Under FIFO, no GET overtakes it."""
     checks = ["keys_at_owners", everything_is_stored]
-    if not submission.is_original:
-        checks += HOP_CHECKS
-    build_full_circle_runs(submission, devices=(5, 12), network=NO_JOIN, fifo=True).satisfy(*checks)
+    if submission.is_original:  # It has no GET task, which would take the small ring and rounds.
+        build_small_and_sync_runs(submission, network=NO_JOIN).satisfy(*checks)
+        return
+    runs = build_full_circle_runs(submission, devices=(5, 12), network=NO_JOIN, fifo=True)
+    runs.satisfy(*checks, *HOP_CHECKS)
 
 
 def require_gets_in_edge_cases(submission):
@@ -54,8 +56,8 @@ def require_gets_in_edge_cases(submission):
     if not submission.is_original:
         checks += HOP_CHECKS
     build_full_circle_runs(submission, devices=(12,), network=NO_JOIN).satisfy(*checks)
-    small_and_sync_runs = build_small_and_sync_runs(submission, network=NO_JOIN)
-    small_and_sync_runs.satisfy(*checks, "keys_at_owners")
+    if not submission.is_original:
+        build_small_and_sync_runs(submission, network=NO_JOIN).satisfy(*checks)
     if has_adjustable_timeout(submission):
         hostile_runs = submission.stress(runs=4, devices=(4, 6), network=NO_JOIN)
         hostile_runs.satisfy("data_found", "keys_at_owners")
