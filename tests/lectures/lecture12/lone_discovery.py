@@ -50,7 +50,7 @@ def only_one_destination(story):
         data_arrives,
         TIMEOUT,
         expected=f"the data of device {first} reaches device {last}",
-        otherwise=f"device {last}, which has no data of its own, still lacks that of device {first}",
+        otherwise=f"device {last} has no data of its own, and gets none from device {first}",
         hint=f"rules 3 to 5: no request comes from device {last}, so only a reply shows the route",
         about=about.missing(first, DATA),
     )
