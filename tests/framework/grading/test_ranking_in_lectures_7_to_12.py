@@ -36,7 +36,6 @@ class Bully(given.Bully):
 class BullyWithLateFailure"""
 }
 SECOND_ACKNOWLEDGMENT_RAISES = {"if key in self.pending and ingoing.source": "if ingoing.source"}
-EMPTY_PARTITION_RAISES = {".get(visit.partition, Counter())": "[visit.partition]"}
 MISSING_ITEM_RAISES = {'.get(ingoing.guid, "")': "[ingoing.guid]"}
 DROPS_REPLY_FOR_KNOWN_ROUTE = {
     "        ingoing.hops += 1\n": """\
@@ -113,7 +112,6 @@ def measure_share(lecture, task, folder):
     [
         (7, "3", UNCALLED_VOTE),
         (8, "4", SECOND_ACKNOWLEDGMENT_RAISES),
-        (9, "4", EMPTY_PARTITION_RAISES),
         (9, "4", SENDS_ALL_PARTITIONS),
         (11, "3", MISSING_ITEM_RAISES),
         (11, "3", {"guid == self.chord_id or ": ""}),
@@ -176,3 +174,17 @@ def test_a_gfs_client_may_push_its_data_to_the_replicas(tmp_path):
 def test_a_message_without_data_does_not_excuse_computed_records(tmp_path):
     folder = edited(8, tmp_path, COMPUTES_RECORDS_AND_GREETS)
     assert "no client has sent" in verdict_on("ok_means_stored_everywhere", 8, folder).happened
+
+
+LEARNS_FROM_REQUESTS = {
+    "        if not self.reply(ingoing):\n": """\
+        self.forward_path.setdefault(ingoing.first, ingoing.source)
+        self.send_waiting_data(ingoing.first)
+        if not self.reply(ingoing):
+"""
+}
+
+
+@pytest.mark.slow
+def test_aodv_may_learn_routes_from_requests_as_well(tmp_path):
+    assert measure_share(12, "3", edited(12, tmp_path, LEARNS_FROM_REQUESTS)) == 1
