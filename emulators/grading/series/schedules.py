@@ -26,7 +26,7 @@ from emulators.explore.monitors.conditions import DOES_NOT_HOLD, ConditionError
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.explore.report import format_state_count
 from emulators.explore.run_search import check_fallback_runs, run_search
-from emulators.explore.search_options import CAN_FINISH, SearchOptions
+from emulators.explore.search_options import CAN_FINISH, LIVELOCK, SearchOptions
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
 from emulators.grading.execution.run_execution import graded_run
@@ -96,7 +96,7 @@ class Schedules:
         # The story may have led to where the properties have nothing to check. Runs without it
         # might not suit the case, so they come last, when the program has nothing to lose.
         options = SearchOptions(self.config, tuple(checks), **self.options)
-        if self.story is not None and options.run_properties and not options.prunes:
+        if self.story is not None and not options.prunes:
             self._check_ordinary_runs(options.run_properties)
         # With `Stage.reach`, the suite has said that a correct program may miss the situation.
         if not self._has_decided_anything(checks) and not self.coverage.situations.missed:
@@ -206,7 +206,7 @@ class Schedules:
         # Only an ordinary run lasts long enough to show that a program never ends. But it knows
         # neither the story nor the prunes, and would blame the program for what they rule out.
         if ending is None and answer.verdict != BOUNDED:
-            self._check_ordinary_runs(options.run_properties)
+            self._check_ordinary_runs(self._choose_ordinary_checks(options))
         if options.timers is not None and not self._has_decided_anything(options.checks):
             # The limit only keeps a search finite, and a correct program may need more timeouts.
             self._fall_back_on_runs(replace(options, timers=None), ending)
@@ -284,13 +284,27 @@ class Schedules:
 
     # -- ordinary runs, for what a search cannot show
 
+    def _choose_ordinary_checks(self, options: SearchOptions) -> list[str]:
+        """Return the properties for the ordinary runs that follow a search which could not tell."""
+        properties = options.run_properties
+        if LIVELOCK in options.checks:  # In a run, it shows as a promise that is not kept.
+            properties += self.config.promises
+        if options.timers is None and self.config.network is None:
+            return properties
+        # Such runs may have more timeouts or faults than the search, so they only fill its gaps.
+        return [
+            check
+            for check in properties
+            if self.coverage.judged.isdisjoint(list_violation_names(check, self.config))
+        ]
+
     def _check_ordinary_runs(self, properties: Sequence[str]) -> None:
         runs = self._build_ordinary_runs()
         if self.story is not None:
             configs = [replace(config, max_time=None) for config in runs.configs]
             runs = replace(runs, configs=configs, may_be_silent=True)
         with contextlib.suppress(CouldNotRun):  # `satisfy` sees to it that something was checked.
-            runs.satisfy(*properties)
+            runs.satisfy(*properties or [NO_CHECKS])
 
     def _build_ordinary_runs(self) -> Runs:
         configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]

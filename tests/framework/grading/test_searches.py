@@ -117,6 +117,15 @@ class Ends(Chat):
         self.say((self.index + 1) % 3, "a")
         self.medium.wait_for_message()
 """
+SURVIVES_ONE_LOSS = """
+from emulators.api.students import Device, MessageStub
+
+class Largest(Device):
+    def run(self):
+        for _ in range(2):
+            self.medium.send(MessageStub(self.index, 1 - self.index))
+        self.medium.wait_for_message()
+"""
 BOTH_TYPES = pytest.mark.parametrize("kind", ["sync", "async"])
 
 
@@ -398,6 +407,24 @@ def test_a_broken_rule_does_not_make_up_for_undecided_guarantees(example):
     endless = "= -1\n        while True: self.medium.wait_for_message(timeout=1)"
     file.write_text(file.read_text().replace("= -1", endless))
     assert example.grade("wrong").points == 0
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("program", "outcome"), [("wrong", Outcome.FAILED), ("right", Outcome.PASSED)]
+)
+def test_a_stopped_search_for_a_livelock_falls_back_on_the_promises(example, program, outcome):
+    example.write_case("submission.schedules(devices=3, states=2).satisfy('livelock')")
+    assert example.grade(program).outcome is outcome
+
+
+@pytest.mark.slow
+def test_ordinary_runs_do_not_charge_more_losses_than_a_search_allows(example):
+    file = example.folder / "right/exercise42.py"
+    file.write_text(SURVIVES_ONE_LOSS)
+    search = "submission.schedules(states=2, network={'loss': 0.5})"
+    example.write_case(f"{search}.satisfy('termination')")
+    assert example.grade("right").outcome is Outcome.PASSED
 
 
 @pytest.mark.slow
