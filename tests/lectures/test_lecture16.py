@@ -15,12 +15,14 @@ from tests.lectures.lecture16.checks import (
     what_is_lost_is_sent_again,
 )
 from tests.lectures.lecture16.runs import (
+    ASYNC,
     LONG,
     SHORT,
     SHORT_OUTAGE_ROUNDS,
     SYNC,
     VERY_LONG,
     build_outage_run,
+    build_sync_runs,
     require_channel,
     require_quorums,
 )
@@ -66,6 +68,9 @@ def test_the_oldest_request_gets_the_vote(submission):
 
 
 # -- task 4: lost messages
+#
+# So that one slip costs one case, only the first case has 2 or 12 devices. Only the last one has
+# `async`, long delays and early timeouts, which make a device resend a message that was not lost.
 
 
 @case(
@@ -75,10 +80,10 @@ def test_the_oldest_request_gets_the_vote(submission):
     "a message that a device sends to itself has no number",
 )
 def test_the_channel_changes_nothing(submission):
-    """ReliableSanders: if nothing is lost, every device gets in, one at a time."""
-    small_runs = submission.runs(devices=(2, 4), seeds=3, mix=(), limits=LONG)
+    """ReliableSanders: if nothing is lost, each of 2 to 12 devices gets in, one at a time."""
+    small_runs = build_sync_runs(submission, devices=(2, 4), seeds=3)
     small_runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
-    large_runs = submission.runs(devices=(12,), seeds=1, mix=(), limits=LONG, max_messages=20_000)
+    large_runs = build_sync_runs(submission, devices=(12,), seeds=2, max_messages=20_000)
     large_runs.satisfy("mutual_exclusion", everyone_enters_again_and_again)
     require_quorums(submission)
     require_channel(submission, example_runs=small_runs)
@@ -92,9 +97,9 @@ def test_the_channel_changes_nothing(submission):
 )
 def test_what_is_answered_is_not_sent_again(submission):
     """ReliableSanders: a message is resent until it is acknowledged, but not after that."""
-    lossless_runs = submission.runs(devices=(4,), seeds=2, limits=LONG)
+    lossless_runs = build_sync_runs(submission, devices=(4,), seeds=2)
     lossless_runs.satisfy(the_network_is_not_flooded, rules=["channel_rules"])
-    lossy_runs = submission.runs(devices=(4,), seeds=3, network={"loss": 0.3}, limits=LONG)
+    lossy_runs = build_sync_runs(submission, devices=(4,), seeds=3, network={"loss": 0.3})
     lossy_runs.satisfy(the_network_is_not_flooded, rules=["channel_rules"])
     build_outage_run(submission, SHORT_OUTAGE_ROUNDS).satisfy(what_is_lost_is_sent_again)
     build_outage_run(submission, LONG_OUTAGE_ROUNDS).satisfy(nobody_gives_up)
@@ -110,9 +115,10 @@ def test_what_is_answered_is_not_sent_again(submission):
 )
 def test_it_goes_on_when_messages_are_lost(submission):
     """ReliableSanders: however many messages are lost for a while, every device gets in."""
-    runs = submission.runs(devices=(4, 7), seeds=1, network={"loss": 0.2}, limits=VERY_LONG)
+    runs = build_sync_runs(submission, VERY_LONG, devices=(4, 7), seeds=1, network={"loss": 0.2})
     runs.satisfy("mutual_exclusion", everyone_enters_again_and_again, rules=RULES)
-    submission.stress(runs=21, faults=("delay", "loss")).satisfy(*GUARANTEES, rules=RULES)
+    stress = submission.stress(runs=12, types=SYNC, faults=("loss",), corners={})
+    stress.satisfy(*GUARANTEES, rules=RULES)
     build_outage_run(submission, LONG_OUTAGE_ROUNDS).satisfy(nobody_gives_up)
     require_quorums(submission)
 
@@ -125,9 +131,13 @@ def test_it_goes_on_when_messages_are_lost(submission):
     hint="a resent message keeps its number, and its receiver remembers what it has handled",
 )
 def test_a_second_copy_changes_nothing(submission):
-    """ReliableSanders: a duplicate is handled only once, and at most one device is inside."""
+    """ReliableSanders: a second copy of a message or acknowledgment does no harm, also in async."""
     duplicates = {"duplicate": 0.3}
     runs = submission.runs(types=SYNC, devices=(4,), seeds=1, network=duplicates, limits=LONG)
     runs.satisfy("mutual_exclusion", everyone_enters_again_and_again, rules=RULES)
-    submission.stress(runs=32).satisfy(*GUARANTEES, rules=RULES)
+    async_runs = submission.runs(
+        types=ASYNC, devices=(4,), seeds=2, network={"loss": 0.2}, limits=LONG
+    )
+    async_runs.satisfy(everyone_enters_again_and_again, the_network_is_not_flooded, rules=RULES)
+    submission.stress(runs=32, devices=(3, 4, 5, 6)).satisfy(*GUARANTEES, rules=RULES)
     require_quorums(submission)

@@ -5,14 +5,20 @@ from emulators.api.suites import NotYetImplemented
 from tests.lectures.lecture16.checks import has_entry, nobody_enters_without_a_quorum
 
 SYNC = ("sync",)
+ASYNC = ("async",)
 SHORT = Limits(rounds=150, time=15)
 LONG = Limits(rounds=400, time=40, messages=10_000)
 VERY_LONG = Limits(rounds=1000, time=100, messages=20_000)
 SHORT_OUTAGE_ROUNDS = 40
 
 
+def build_sync_runs(submission, limits=LONG, **options):
+    """Return runs with rounds and without corner cases, which could shorten the timeout."""
+    return submission.runs(types=SYNC, mix=(), limits=limits, **options)
+
+
 def build_outage_run(submission, outage_rounds):
-    """Return a run of two devices in which all messages are lost at first, and none after that.
+    """Return a run of three devices in which all messages are lost at first, and none after that.
 
     It lasts ten times as long as the outage, because a channel may wait longer and longer. The
     first device that gets in stays inside, which keeps the rest of the run cheap.
@@ -20,8 +26,8 @@ def build_outage_run(submission, outage_rounds):
     total_rounds = 10 * outage_rounds
     return submission.with_seeds(1).runs(
         types=SYNC,
-        devices=(2,),
-        network={"partition": [{"groups": [[0], [1]], "heal": f"{outage_rounds}r"}]},
+        devices=(3,),
+        network={"partition": [{"groups": [[0], [1], [2]], "heal": f"{outage_rounds}r"}]},
         # Students need not keep these constants, and the run works without them.
         settings=submission.known_settings(P=1.0, TIME_INSIDE=total_rounds),
         max_rounds=total_rounds,
@@ -67,5 +73,5 @@ def has_channel(submission):
     outage_run = build_outage_run(submission, SHORT_OUTAGE_ROUNDS).first_run()
     if has_entry(outage_run):
         return True
-    normal_run = submission.with_seeds(1).runs(types=SYNC, devices=(2,), max_rounds=100).first_run()
+    normal_run = submission.with_seeds(1).runs(types=SYNC, devices=(3,), max_rounds=100).first_run()
     return any(normal_run.messages(of="Received"))
