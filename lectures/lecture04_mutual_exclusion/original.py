@@ -97,10 +97,11 @@ EARLIER = EarlierTemplates(
         "device keeps working, and two are never inside at once.",
         "the_ring_survives_a_failure": "In one type of network, when a device fails, the others "
         "continue.",
-        "a_lost_token_is_replaced_by_one_only": "In one type of network, after two failures the "
-        "others continue, and two devices are never inside at once.",
+        "a_lost_token_is_replaced_by_one_only": "In one type of network, after two failures, even "
+        "of device 0, the others continue, and two devices are never inside at once.",
         "a_new_device_joins_the_ring": "In one type of network, a device joins the ring and works: "
-        "one that starts late, or one that the file keeps silent at first.",
+        "one that starts late, or one that the file keeps silent at first. The last device may "
+        "also fail.",
     },
     properties=_load_properties,
 )

@@ -32,6 +32,7 @@ from tests.lectures.lecture04.runs import (
     SOME_VERY_LATE,
     SYNC,
     crash_largest_device,
+    crash_last_device_later,
     start_last_device_late,
 )
 from tests.lectures.lecture04.threads import (
@@ -116,12 +117,15 @@ def test_the_largest_that_is_alive_leads(submission):
 
 
 # -- task 5 (bonus): a token ring that survives failures
+#
+# So that one slip costs one case, only the first case has two devices, and only the third crashes
+# device 0. Only the fourth has `sync`, and a last device that is down.
 
 
 @case(RING, bonus=True, points=1, task="5.1")
 def test_the_ring_works_while_nobody_fails(submission):
-    """Without failures, devices send heartbeats and keep working, never two at once."""
-    check_ring(submission, *RING_CHECKS, seeds=2)
+    """Without failures, 2 to 5 devices send heartbeats and keep working, never two at once."""
+    check_ring(submission, *RING_CHECKS, devices=(2, 3, 5), seeds=2)
     require_message_driven_turns(submission)
     require_heartbeats(submission)
 
@@ -135,7 +139,7 @@ def test_the_ring_works_while_nobody_fails(submission):
     hint="two things have to be repaired when a device fails: the ring, and perhaps the token",
 )
 def test_the_ring_survives_a_failure(submission):
-    """When a device fails, with or without the token, the others continue."""
+    """When a device fails, with or without the token, the others continue as a ring."""
     require_recovery(submission)
     require_message_driven_turns(submission)
 
@@ -149,7 +153,7 @@ def test_the_ring_survives_a_failure(submission):
     hint="who creates the new token, and what happens to an old one that turns up again?",
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
-    """After failures, only one new token is created, so two devices are never inside at once."""
+    """After failures, even of device 0, exactly one new token is created, and work goes on."""
     require_single_token(submission)
     require_message_driven_turns(submission)
 
@@ -163,17 +167,19 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
     hint="how do the others hear of a new device, and how does it learn who else is there?",
 )
 def test_a_new_device_joins_the_ring(submission):
-    """A device that starts late joins the ring and works, and so do all the others."""
+    """The last device may start late and join the ring, or fail. All others work, also in sync."""
     require_message_driven_turns(submission)
+    options = {"types": BOTH_TYPES, "devices": (3, 5)}
     if has_own_late_joiner(submission):
-        check_ring(submission, *RING_CHECKS, seeds=1)
+        check_ring(submission, *RING_CHECKS, seeds=1, **options)
     else:
-        check_ring(
-            submission, *RING_CHECKS, devices=(3, 5), seeds=3, network=start_last_device_late
-        )
+        check_ring(submission, *RING_CHECKS, seeds=3, network=start_last_device_late, **options)
+    check_ring(submission, *RING_CHECKS, seeds=1, network=crash_last_device_later, **options)
 
 
 # -- task 6 (bonus): work in a thread
+#
+# Only the second case has two devices, or `sync`.
 
 
 @case(THREADED_LOCKS, bonus=True, points=1, task="6")
@@ -181,8 +187,9 @@ def test_work_beside_lets_never_two_in(submission):
     """{algorithm}: the work is done in a thread, and at most one device is inside."""
     submission = choose_threaded_class(submission)
     rules = ["kept_while_inside"]
-    submission.runs(devices=(2, 4), seeds=1, limits=SHORT).satisfy("mutual_exclusion", rules=rules)
-    submission.stress(runs=12).satisfy("mutual_exclusion", rules=rules)
+    runs = submission.runs(types=ASYNC, devices=(3, 4), seeds=1, limits=SHORT)
+    runs.satisfy("mutual_exclusion", rules=rules)
+    submission.stress(runs=12, devices=(3, 4, 5)).satisfy("mutual_exclusion", rules=rules)
     require_named_algorithm(submission)
     require_worker_thread(submission)
 
@@ -196,7 +203,7 @@ def test_work_beside_lets_never_two_in(submission):
     hint="does the thread call release(), and which requests are never answered?",
 )
 def test_work_beside_lets_everyone_in(submission):
-    """{algorithm}: every device gets in, repeatedly."""
+    """{algorithm}: every device gets in, repeatedly, also in sync and with only two devices."""
     submission = choose_threaded_class(submission)
     runs = submission.runs(devices=(2, 3, 5), seeds=1, mix=(), limits=LONG)
     runs.satisfy(textbook.EveryoneEnters, everyone_works)

@@ -1,4 +1,4 @@
-"""The checks for the provided algorithms of lecture 4: every device gets in, and one device leads.
+"""The general checks of the suite of lecture 4: every device gets in, and one device leads.
 
 A check takes a finished run, and returns a violation or None. Reports show its name, and quote its
 docstring as what was expected.
@@ -11,6 +11,8 @@ from emulators.api.lectures import Missing, about, attribute, ticks
 from emulators.api.students import WorkerDevice
 
 MAX_WAIT_SECONDS = 30
+MIN_STAR_SIZE = 4
+"""Fewer devices than this may have a center by chance."""
 
 
 # -- mutual exclusion
@@ -43,6 +45,25 @@ def is_coordinator(run, index):
         return True
     links = [(send.device, send.envelope.destination) for send in run.trace.of("send")]
     return bool(links) and all(index in link for link in links)
+
+
+def has_no_coordinator(run):
+    """The devices agree among themselves, as in the given algorithm, without a coordinator."""
+    links = [
+        {send.device, send.envelope.destination}
+        for send in run.trace.of("send")
+        if send.device != send.envelope.destination
+    ]
+    linked_devices = set().union(*links)
+    if len(linked_devices) < MIN_STAR_SIZE:
+        return None
+    # A coordinator is the center of a star: it is at one end of every link.
+    centers = set.intersection(*links)
+    if not centers:
+        return None
+    [center] = centers
+    reason = f"every message comes from device {center} or goes to it"
+    return run.wrong(reason, at_end=True, about=about.device(center))
 
 
 def late_messages_undo_nothing(run):

@@ -8,7 +8,15 @@ from emulators.api.lectures import Limits, about, textbook, ticks
 from emulators.api.suites import Failed, NotPassed, graded_run
 from lectures.lecture04_mutual_exclusion import original
 from lectures.lecture04_mutual_exclusion.properties import REPAIR
-from tests.lectures.lecture04.runs import ALL_LOST, BOTH_TYPES, SYNC, crash_at
+from tests.lectures.lecture04.checks import has_no_coordinator
+from tests.lectures.lecture04.runs import (
+    ALL_LOST,
+    ASYNC,
+    BOTH_TYPES,
+    SYNC,
+    crash_inner_device,
+    crash_two_neighbors,
+)
 
 RING = "HeartbeatTokenRing"
 ONE_MINUTE = Limits(time=60, messages=100_000)
@@ -109,16 +117,17 @@ def choose_ring_class(submission):
     return submission
 
 
-def check_ring(submission, *checks, **options):
+def check_ring(submission, *checks, types=ASYNC, **options):
     """Run the ring for a minute with `options` for `runs`, and fail unless the checks hold.
 
-    The original course asks for only one type of network, so its files may fail in the other.
+    The original course asks for only one type of network, so its files may pass in either of
+    the two, whatever `types` says.
     """
     build_runs = partial(choose_ring_class(submission).runs, limits=ONE_MINUTE, **options)
     if submission.is_original:
         original.satisfy_in_one_type(build_runs, *checks)
     else:
-        build_runs().satisfy(*checks, each=True)
+        build_runs(types=types).satisfy(*checks, each=True)
 
 
 def stress_ring(submission, *checks, runs):
@@ -126,8 +135,11 @@ def stress_ring(submission, *checks, runs):
 
     A file from the original course is not tested, because that course does not ask for this.
     """
-    if not submission.is_original:
-        choose_ring_class(submission).stress(runs=runs, types=BOTH_TYPES).satisfy(*checks)
+    if submission.is_original:
+        return
+    ring = choose_ring_class(submission)
+    # In both sizes, two crashes are allowed, and no victim is the last device.
+    ring.stress(runs=runs, devices=(4, 5), victims=(0, 1, 2), most_crashes=2).satisfy(*checks)
 
 
 def has_own_late_joiner(submission):
@@ -147,17 +159,20 @@ def require_recovery(submission):
     A second token should cost points only once. If `require_single_token` finds that mistake too,
     only the runs without it count here, provided that there are any.
     """
-    options = {"devices": (3, 5), "seeds": 7, "network": crash_at(2)}
+    options = {"devices": (3, 5), "seeds": 7, "network": crash_inner_device}
+    # Device 0 does not crash in these runs, so a central server there would survive them too.
+    checks = (those_that_live_go_on, has_no_coordinator)
     try:
-        check_ring(submission, those_that_live_go_on, **options)
+        check_ring(submission, *checks, **options)
     except Failed as failure:
         if COLLISION not in failure.happened or passes(require_single_token, submission):
             raise
-        runs = choose_ring_class(submission).runs(limits=ONE_MINUTE, **options)
+        types = BOTH_TYPES if submission.is_original else ASYNC
+        runs = choose_ring_class(submission).runs(types=types, limits=ONE_MINUTE, **options)
         configs = [config for config in runs.configs if not has_collision(graded_run(config))]
         if not configs:
             raise
-        replace(runs, configs=configs).satisfy(those_that_live_go_on)
+        replace(runs, configs=configs).satisfy(*checks)
 
 
 def has_collision(run):
@@ -169,8 +184,8 @@ def require_single_token(submission):
     # A file from the original course gets more seeds, because `stress_ring` skips it.
     seeds = 6 if submission.is_original else 2
     checks = (textbook.MutualExclusion, those_that_live_go_on)
-    check_ring(submission, *checks, devices=(4, 6), seeds=seeds, network=crash_at(1, 8))
-    stress_ring(submission, "mutual_exclusion", "carries_on", runs=16)
+    check_ring(submission, *checks, devices=(4, 6), seeds=seeds, network=crash_two_neighbors)
+    stress_ring(submission, "mutual_exclusion", "carries_on", runs=12)
 
 
 def passes(step, submission, *checks, **options):
@@ -237,9 +252,8 @@ def sends_repeatedly(run, survivor):
 
 def survives_failures(submission):
     """Return whether the ring goes on after a crash in a few runs, however it notices the crash."""
-    return passes(
-        check_ring, submission, those_that_live_go_on, devices=(3,), seeds=3, network=crash_at(2)
-    )
+    options = {"devices": (3,), "seeds": 3, "network": crash_inner_device}
+    return passes(check_ring, submission, those_that_live_go_on, **options)
 
 
 # -- taking turns by the clock

@@ -26,22 +26,30 @@ def crash_largest_device(devices, seed):
     return {"crash": [{"device": devices - 1, "at": "0r"}]}
 
 
-def crash_at(*times):
-    """Return a scenario function in which one device crashes at each of these times, in seconds.
+def crash_inner_device(devices, seed):
+    """Return a scenario in which a device crashes that is neither the first nor the last."""
+    victim = 1 + seed % (devices - 2)
+    return {"crash": [plan_crash(victim, 2, seed)]}
 
-    The victims are neighbors on the ring. The seed chooses the first one, and delays all crashes a
-    little, so that the token is caught in different places.
+
+def crash_two_neighbors(devices, seed):
+    """Return a scenario in which two devices crash in turn, and neither is the last.
+
+    With seed 1, these are devices 0 and 1.
     """
+    victim = (seed - 1) % (devices - 2)
+    return {"crash": [plan_crash(victim, 1, seed), plan_crash(victim + 1, 8, seed)]}
 
-    def build_scenario(devices, seed):
-        delay = 0.13 * (seed % 16)
-        crashes = [
-            {"device": (seed + offset) % devices, "at": f"{time + delay:.2f}s"}
-            for offset, time in enumerate(times)
-        ]
-        return {"crash": crashes}
 
-    return build_scenario
+def crash_last_device_later(devices, seed):
+    """Return a scenario in which the last device crashes after it has worked for a while."""
+    return {"crash": [plan_crash(devices - 1, 2, seed)]}
+
+
+def plan_crash(device, seconds, seed):
+    """Return a crash that the seed delays a little, to catch the token in different places."""
+    delay = 0.13 * (seed % 16)
+    return {"device": device, "at": f"{seconds + delay:.2f}s"}
 
 
 def start_last_device_late(devices, seed):

@@ -9,12 +9,11 @@ from dataclasses import replace
 
 from emulators.api.lectures import about
 from emulators.api.suites import WorkBeside, graded_run
-from tests.lectures.lecture04.runs import ALL_LOST, LONG, SHORT, SYNC
+from tests.lectures.lecture04.checks import has_no_coordinator
+from tests.lectures.lecture04.runs import ALL_LOST, ASYNC, LONG, SHORT
 
 DOWN_DEVICE = 2
 ONE_DEVICE_DOWN = {"crash": [{"device": DOWN_DEVICE, "at": "0r"}]}
-MIN_STAR_SIZE = 4
-"""Fewer devices than this may have a center by chance."""
 
 
 # -- checks that recognize an algorithm
@@ -33,25 +32,6 @@ def nobody_enters_unheard(run):
             )
             return run.wrong(reason, first_entry, entry, about=about.event(entry))
     return None
-
-
-def has_no_coordinator(run):
-    """The devices agree among themselves, as in the given algorithm, without a coordinator."""
-    links = [
-        {send.device, send.envelope.destination}
-        for send in run.trace.of("send")
-        if send.device != send.envelope.destination
-    ]
-    linked_devices = set().union(*links)
-    if len(linked_devices) < MIN_STAR_SIZE:
-        return None
-    # A coordinator is the center of a star: it is at one end of every link.
-    centers = set.intersection(*links)
-    if not centers:
-        return None
-    [center] = centers
-    reason = f"every message comes from device {center} or goes to it"
-    return run.wrong(reason, at_end=True, about=about.device(center))
 
 
 def needs_every_permission(run):
@@ -128,7 +108,7 @@ def require_named_algorithm(submission):
 
 def check_one_run(submission, check, network=None):
     """Apply a check to one short run. Unlike `satisfy`, accept a run in which nothing is sent."""
-    runs = submission.with_seeds(1).runs(types=SYNC, devices=(4,), network=network, max_rounds=80)
+    runs = submission.with_seeds(1).runs(types=ASYNC, devices=(4,), network=network, max_time=8)
     for run in runs:
         if violation := check(run):
             raise runs.blame(run, violation=replace(violation, sentence=check.__doc__))
@@ -202,7 +182,7 @@ def require_worker_thread(submission):
         raise blame_missing_thread(submission, watcher)
     # Quorum algorithms are responsive without a thread too, so make sure that this is none of them.
     check = forms_a_ring if submission.algorithm == "AsyncTokenRing" else uses_no_quorum
-    submission.runs(devices=(9,), seeds=1, mix=(), limits=LONG).satisfy(check)
+    submission.runs(types=ASYNC, devices=(9,), seeds=1, mix=(), limits=LONG).satisfy(check)
 
 
 def blame_missing_thread(submission, watcher):
