@@ -16,6 +16,7 @@ from tests.lectures.lecture05.checks import (
 )
 from tests.lectures.lecture05.runs import (
     ASYNC,
+    ISIS_RULES,
     LONG_DELAYS,
     ONE_EACH_AT_ONCE,
     OVERTAKING,
@@ -25,6 +26,7 @@ from tests.lectures.lecture05.runs import (
     choose_group_agreement,
     has_payload_limit,
     require_attempt_at_fifo,
+    require_edge_cases,
     require_isis_order,
     require_order,
     require_overlap,
@@ -65,13 +67,16 @@ def test_a_given_multicast_keeps_its_promise(submission):
     hint="a held-back payload must be released eventually: which code checks it again, and when?",
 )
 def test_everything_is_delivered_once(submission):
-    """FifoTOSEQMulticast: every payload is delivered exactly once by every device."""
+    """FifoTOSEQMulticast: every payload is delivered exactly once by every device.
+    With 2 or 11 devices, and in sync, the order is right too.
+    """
     submission = submission.or_improved("TOSEQMulticast")
     require_attempt_at_fifo(submission)
-    require_some_delivery(submission, size=2)
-    require_reliability(submission, devices=(2, 4))
+    require_some_delivery(submission)
+    require_reliability(submission, devices=(4,))
     seeds = 3 if has_payload_limit(submission) else 10
     submission.runs(devices=(3,), seeds=seeds, max_time=10, **OVERTAKING).satisfy(*RELIABILITY)
+    require_edge_cases(submission, "fifo", "total_order")
 
 
 @case(
@@ -116,12 +121,16 @@ def test_the_order_is_total(submission):
     hint="a device must not wait for a payload sent to a group that it does not belong to",
 )
 def test_nobody_waits_for_another_group(submission):
-    """FifoOverlapMulticast: the groups overlap, and recipients deliver a payload once, in turn."""
-    require_some_delivery(submission, size=3)
+    """FifoOverlapMulticast: the groups overlap, and recipients deliver a payload once, in turn.
+    This also holds with 2 or 11 devices, and in sync.
+    """
+    agreement = choose_group_agreement(submission)
+    require_some_delivery(submission)
     require_overlap(submission)
-    require_reliability(submission, devices=(3, 6), agreement=choose_group_agreement(submission))
+    require_reliability(submission, devices=(3, 6), agreement=agreement)
     if not submission.is_original:  # The provided class passes all of the above.
         submission.runs(devices=(3,), seeds=2, mix=(), **LONG_DELAYS).satisfy("fifo")
+        require_edge_cases(submission, "fifo", agreement=agreement)
 
 
 @case(
@@ -140,6 +149,8 @@ def test_fifo_holds_between_groups(submission):
     require_overlap(submission)
     runs = build_swapped_pair_runs(submission, size=6)
     runs.satisfy("integrity", "validity", choose_group_agreement(submission))
+    if submission.is_original:  # The previous case asks such a file for no order.
+        require_edge_cases(submission, "fifo")
 
 
 # -- task 5 (bonus): repair ISIS
@@ -152,12 +163,15 @@ def test_fifo_holds_between_groups(submission):
     hint="is the lowest-numbered message delivered once it has an agreed number (rule 8)?",
 )
 def test_isis_delivers_everything_once(submission):
-    """ISISMulticast: all vote, and deliver every payload once, in one order, despite any delay."""
-    require_some_delivery(submission, size=2)
+    """ISISMulticast: all vote, and deliver every payload once, in one order, despite any delay.
+    This also holds with 2 or 11 devices, and in sync.
+    """
+    require_some_delivery(submission)
     require_voting(submission)
-    require_reliability(submission, devices=(2, 4))
+    require_reliability(submission, devices=(4,))
     if not submission.is_original:  # The provided class passes all of the above.
         require_isis_order(submission)
+        require_edge_cases(submission, "total_order", rules=ISIS_RULES)
 
 
 @case(
@@ -172,6 +186,7 @@ def test_isis_is_total_though_numbers_tie(submission):
     """ISISMulticast: all devices deliver in the same order, even when numbers are equal."""
     if submission.is_original:
         require_isis_order(submission)
+        require_edge_cases(submission, "total_order", rules=ISIS_RULES)
     else:  # Payloads that are sent at once often tie, even without long delays.
         settings = submission.known_settings(**ONE_EACH_AT_ONCE)
         runs = submission.runs(

@@ -12,8 +12,10 @@ from tests.lectures.lecture05.checks import (
     OrderOfArrival,
 )
 
+SYNC = ("sync",)
 ASYNC = ("async",)
 RELIABILITY = ("integrity", "validity", "agreement")
+ISIS_RULES = ("rising_proposals",)
 SHORT = Limits(rounds=60, time=6)
 
 OVERTAKING = {"types": ASYNC, "latency": (0, 0.3)}
@@ -50,26 +52,29 @@ def build_swapped_pair_runs(submission, size):
     return submission.runs(devices=(size,), seeds=4, settings=settings, mix=(), **LONG_DELAYS)
 
 
-def add_two_digit_runs(runs, submission):
-    """Return `runs` plus one run with two-digit payload numbers and one with two-digit indices.
+def add_long_backlog_run(runs, submission):
+    """Return `runs` plus one that exposes a program that compares payload numbers as text.
 
-    The extra runs expose a program that compares these numbers as text. They are left out if the
-    number of payloads cannot be limited.
+    That run is left out if the number of payloads cannot be limited.
     """
     if not has_payload_limit(submission):
         return runs
-    submission = submission.with_defaults(seeds=1, max_time=6, **OVERTAKING)
-    many_payloads = submission.runs(devices=(3,), mix=("long_backlog",))
-    many_devices = submission.runs(devices=(11,), settings={"CONTENTS": 2}, mix=())
-    return runs + many_payloads + many_devices
+    backlog = ("long_backlog",)
+    return runs + submission.runs(devices=(3,), seeds=1, max_time=6, mix=backlog, **OVERTAKING)
+
+
+def build_stress_runs(submission, runs):
+    """Return this number of `runs` against the adversary, with at least three devices."""
+    has_groups = submission.algorithm == "FifoOverlapMulticast"
+    return submission.stress(runs=runs, devices=(3, 4, 5, 6) if has_groups else (3, 4))
 
 
 # -- steps of several cases
 
 
-def require_some_delivery(submission, size):
-    """Fail a program that delivers nothing, or is unreliable, in one run with `size` devices."""
-    runs = submission.runs(devices=(size,), seeds=1, smaller=FEW_PAYLOADS, **LONG_RUN)
+def require_some_delivery(submission):
+    """Fail a program that delivers nothing, or is unreliable, in one run."""
+    runs = submission.runs(devices=(3,), seeds=1, smaller=FEW_PAYLOADS, **LONG_RUN)
     runs.satisfy(*RELIABILITY, multicast.Delivered)
 
 
@@ -79,17 +84,20 @@ def require_reliability(submission, devices, agreement="agreement"):
     `devices` are the sizes of the first, short runs. `agreement` is the property that checks
     agreement in those runs, so that a case can pass a stricter one than the lecture's.
     """
-    short_runs = submission.runs(devices=devices, seeds=2, limits=SHORT)
-    add_two_digit_runs(short_runs, submission).satisfy("integrity", "validity", agreement)
+    short_runs = submission.runs(types=ASYNC, devices=devices, seeds=2, limits=SHORT)
+    add_long_backlog_run(short_runs, submission).satisfy("integrity", "validity", agreement)
+    require_prompt_delivery(submission, size=3)
+    build_stress_runs(submission, runs=18).satisfy(*RELIABILITY)
 
+
+def require_prompt_delivery(submission, size):
+    """Fail a program that holds back a payload although no message is in transit anymore."""
     # If the applications never stop sending, the network is quiet only by chance. Use more seeds.
     seeds = 1 if has_payload_limit(submission) else 10
-    options = {"devices": (2, 3), "seeds": seeds, "mix": ()}
+    options = {"devices": (size,), "seeds": seeds, "mix": ()}
     submission.runs(smaller=FEW_PAYLOADS, **options, **LONG_RUN).satisfy(NothingHeldBack)
     overtaking_runs = submission.runs(smaller=FEW_PAYLOADS, max_time=30, **options, **OVERTAKING)
     overtaking_runs.satisfy(NothingHeldBack)
-
-    submission.stress(runs=26).satisfy(*RELIABILITY)
 
 
 def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostIsDelivered):
@@ -105,12 +113,30 @@ def require_order(submission, order, *, devices=(3, 5), rules=(), delivery=MostI
         if not delivers_swapped_pairs(submission):
             raise CouldNotRun(f"there is no order to judge: {failure.happened}") from None
 
-    runs = submission.runs(devices=(2, 4), seeds=1, limits=SHORT)
+    runs = submission.runs(types=ASYNC, devices=(4,), seeds=1, limits=SHORT)
     runs += submission.runs(devices=devices, seeds=2, **LONG_DELAYS)
-    runs = add_two_digit_runs(runs, submission)
+    runs = add_long_backlog_run(runs, submission)
     runs += submission.runs(devices=(3,), seeds=3, latency=(0, 8), mix=(), **LONG_RUN)
     runs.satisfy(order, rules=rules)
-    submission.stress(runs=40).satisfy(order, rules=rules)
+    build_stress_runs(submission, runs=30).satisfy(order, rules=rules)
+
+
+def require_edge_cases(submission, *orders, agreement="agreement", rules=()):
+    """Require reliability and the `orders` with 2 and 11 devices, and in `sync`.
+
+    No other step has such runs, and only one case of a class calls this one, so that a slip in an
+    edge case costs only that case.
+    """
+    checks = ("integrity", "validity", agreement, *orders)
+    runs = submission.runs(devices=(2,), seeds=2, limits=SHORT)
+    runs += submission.runs(types=SYNC, devices=(4,), seeds=2, limits=SHORT)
+    if has_payload_limit(submission):  # Indices with two digits must not be compared as text.
+        runs += submission.runs(
+            devices=(11,), seeds=1, settings={"CONTENTS": 2}, mix=(), max_time=6, **OVERTAKING
+        )
+    runs.satisfy(*checks, rules=rules)
+    require_prompt_delivery(submission, size=2)
+    submission.stress(runs=8, devices=(2,)).satisfy(*RELIABILITY, *orders, rules=rules)
 
 
 def delivers_swapped_pairs(submission):
@@ -163,12 +189,11 @@ def require_overlap(submission):
 
 def require_isis_order(submission):
     """Fail unless the order is total with any delays, even if one link is slower than the rest."""
-    rules = ["rising_proposals"]
-    require_order(submission, "total_order", rules=rules)
+    require_order(submission, "total_order", rules=ISIS_RULES)
     slow_link_runs = submission.runs(
         types=ASYNC, devices=(3, 4), seeds=6, network=slow_down_one_link, max_time=12
     )
-    slow_link_runs.satisfy("total_order", "agreement", rules=rules)
+    slow_link_runs.satisfy("total_order", "agreement", rules=ISIS_RULES)
 
 
 def require_voting(submission):
