@@ -112,7 +112,9 @@ def test_king_decides(submission):
 )
 def test_king_agrees(submission):
     """King: all devices decide the same value, which is their proposal if that is unanimous."""
-    check_honest_devices(submission, *AGREEMENT, consensus.Validity, devices=(5, 6, 9, 13), seeds=6)
+    # The last case of King has 13 devices, unless the file is from the original course.
+    sizes = (5, 6, 9, 13) if submission.is_original else (5, 6, 9)
+    check_honest_devices(submission, *AGREEMENT, consensus.Validity, devices=sizes, seeds=6)
     unanimity = build_unanimous_options(submission)
     check_honest_devices(
         submission, consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, **unanimity
@@ -168,13 +170,16 @@ def test_king_agrees_though_a_device_lies(submission):
     hint="check `source`: only one vote per device counts, and in round 2 only the king's",
 )
 def test_only_the_king_is_heard_in_its_round(submission):
-    """King: the honest devices agree even if a liar votes twice or speaks out of turn."""
+    """King: the honest devices agree even if a liar votes twice or speaks out of turn.
+    They also agree in a network of 13 devices.
+    """
     if submission.is_original:
         require_agreement_despite_pretender(submission)
         return
     build_hostile_runs(submission, runs=60).satisfy(*BYZANTINE_CONSENSUS, rules=["king_rules"])
     if submission.has_broken_a_rule:  # Only a few lies turn a broken rule into a disagreement.
         build_hostile_runs(submission, runs=300, devices=(5, 6)).satisfy(*BYZANTINE_CONSENSUS)
+    check_honest_devices(submission, *AGREEMENT, consensus.Validity, devices=(13,), seeds=6)
     require_decisions_from_messages(submission)
 
 
@@ -219,6 +224,9 @@ def test_a_king_without_rounds(submission):
 
 
 # -- task 2 (bonus): Paxos
+#
+# So that one slip costs one case, only `test_paxos_decides_among_many` has fewer than 3 devices, or
+# more than 7.
 
 
 @case(
@@ -230,7 +238,7 @@ def test_a_king_without_rounds(submission):
 )
 def test_paxos_numbers_are_unique(submission):
     """PAXOS: proposals are made, and no two proposers use the same number."""
-    runs = build_paxos_runs(submission, devices=(2, 3, 5, 11), seeds=3)
+    runs = build_paxos_runs(submission, devices=(3, 4, 5), seeds=3)
     runs.satisfy("own_numbers", proposals_are_made)
     if not submission.is_original:  # The original course asks for only one attempt.
         build_runs_with_retries(submission, seeds=1).satisfy("own_numbers")
@@ -255,7 +263,7 @@ def test_paxos_proposers_follow_the_rules(submission):
         slow_runs = build_async_runs(submission, devices=(5,), seeds=120, latency=LONG_DELAYS)
         require_proposer_rules(slow_runs)
         return
-    require_proposer_rules(build_delayed_runs(submission, runs=30), "validity", a_value_is_proposed)
+    require_proposer_rules(build_delayed_runs(submission, runs=24), "validity", a_value_is_proposed)
     require_proposer_rules(build_runs_with_retries(submission, seeds=8))
     if submission.has_broken_a_rule:  # It takes more runs to see whether that does harm.
         require_proposer_rules(build_runs_with_retries(skip_seeds(submission, 8), seeds=16))
@@ -278,10 +286,11 @@ def test_paxos_chooses_one_value(submission):
         delayed_runs = build_delayed_runs(submission, runs=80)
         delayed_runs.satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
         return
-    delayed_runs = build_delayed_runs(submission, runs=30)
+    delayed_runs = build_delayed_runs(submission, runs=24)
     require_acceptor_rules(delayed_runs, "one_value_chosen", something_is_accepted)
     require_all_rules(build_runs_with_retries(submission, seeds=3), *SAFETY)
-    require_all_rules(submission.stress(runs=60, limits=STRESS_LIMITS), *SAFETY)
+    stress = submission.stress(runs=60, devices=(3, 4, 5), limits=STRESS_LIMITS)
+    require_all_rules(stress, *SAFETY)
     search_duels(submission, *SAFETY)
     require_rivals(submission)
 
@@ -299,7 +308,7 @@ def test_paxos_chooses_one_value(submission):
 def test_paxos_decides(submission):
     """PAXOS: every device eventually decides."""
     checks = choose_decision_checks(submission, for_original=["termination"])
-    build_deciding_runs(submission, devices=(2, 3, 5), seeds=8).satisfy(*checks)
+    build_deciding_runs(submission, devices=(3, 5), seeds=8).satisfy(*checks)
     if not submission.is_original:  # With long delays, the first attempts may all fail.
         slow_runs = build_paxos_runs(submission, devices=(3, 4, 5), seeds=12, latency=LONG_DELAYS)
         slow_runs.satisfy(*checks)
@@ -314,9 +323,14 @@ def test_paxos_decides(submission):
     hint="many proposers interrupt each other: let the timeout grow, or draw it from a wide range",
 )
 def test_paxos_decides_among_many(submission):
-    """PAXOS: 20 and 30 devices in async decide, too."""
+    """PAXOS: 20 and 30 devices in async decide, too. So do 2, and 11 use unique numbers."""
     checks = choose_decision_checks(submission, for_original=["agreement", "termination"])
     build_deciding_runs(submission, devices=(20, 30), seeds=1, limits=LARGE_LIMITS).satisfy(*checks)
+    build_paxos_runs(submission, devices=(11,), seeds=3).satisfy("own_numbers")
+    if not submission.is_original:  # The original template takes one of two for a majority.
+        build_paxos_runs(submission, devices=(2,), seeds=8).satisfy(*checks)
+        pair_runs = build_hostile_runs(submission, runs=12, faults=("delay",), devices=(2,))
+        pair_runs.satisfy(*SAFETY)
 
 
 @case(

@@ -53,7 +53,7 @@ def build_delayed_runs(submission, runs):
 
     The original template takes half of the acceptors for a majority, so it gets only odd sizes.
     """
-    devices = (3, 5) if submission.is_original else (2, 3, 4, 5)
+    devices = (3, 5) if submission.is_original else (3, 4, 5)
     return build_hostile_runs(submission, runs=runs, faults=("delay",), devices=devices)
 
 
