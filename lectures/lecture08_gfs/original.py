@@ -35,7 +35,8 @@ EARLIER = EarlierTemplates(
     sentences={
         "every_record_is_answered": "Every client receives an ok for each of its records.",
         "ok_means_stored_though_messages_are_lost": (
-            "Even if messages are lost, every acknowledged record is on all replicas."
+            "Even if messages are lost, every acknowledged record is on all replicas. Records are "
+            "also stored and answered in sync, and with a single client."
         ),
         "impatient_clients_do_no_harm": (
             "Order and durability hold when messages are very slow or answers are lost; a client "

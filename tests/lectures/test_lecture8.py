@@ -26,6 +26,7 @@ from tests.lectures.lecture08.checks import (
 from tests.lectures.lecture08.observations import find_clients, is_ok, make_payload_key
 from tests.lectures.lecture08.runs import (
     ASYNC,
+    BOTH_TYPES,
     LONG,
     MEDIUM,
     SHADOW,
@@ -49,6 +50,9 @@ from tests.lectures.lecture08.shadow_checks import (
     there_is_a_shadow,
 )
 
+STORAGE_CHECKS = ("same_records", "acknowledged_stored", everyone_is_answered)
+
+
 # -- the provided master
 
 
@@ -60,10 +64,12 @@ from tests.lectures.lecture08.shadow_checks import (
 )
 def test_clients_find_their_chunk(submission):
     """The master creates one chunk, on several servers, and tells all clients where it is."""
-    build_runs(submission, devices=(7, 10), seeds=2).satisfy(there_is_one_chunk)
+    build_runs(submission, devices=(7, 10), seeds=2, types=BOTH_TYPES).satisfy(there_is_one_chunk)
 
 
 # -- task 4: passive replication
+#
+# So that one slip costs one case, only one case of each class has `sync`, or a single client.
 
 
 @case("GfsNetwork", task="4", hint="who answers the client, and what must happen first?")
@@ -83,7 +89,7 @@ def test_every_record_is_answered(submission):
 def test_all_replicas_have_all_records(submission):
     """All replicas end up with all records, and with none more often than it was requested."""
     build_runs(submission, devices=(7, 10), seeds=3).satisfy(every_replica_has_all)
-    backlog_runs = build_runs(submission, devices=(6,), seeds=1, mix=("long_backlog",))
+    backlog_runs = build_runs(submission, devices=(7,), seeds=1, mix=("long_backlog",))
     backlog_runs.satisfy(every_replica_has_all)
     require_real_copies(submission)
 
@@ -101,7 +107,7 @@ def test_all_replicas_have_the_same_order(submission):
     with blaming_missing_records(submission):
         runs = build_runs(submission, devices=(7, 10), seeds=3)
         runs.satisfy("same_records", records_are_appended)
-        delayed_runs = build_runs(submission, devices=(10,), seeds=5, types=ASYNC, latency=(0, 0.3))
+        delayed_runs = build_runs(submission, devices=(10,), seeds=5, latency=(0, 0.3))
         delayed_runs.satisfy("same_records", clients_compete, excuse_exceptions, each=True)
     require_real_copies(submission)
 
@@ -117,7 +123,7 @@ def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
     runs = build_runs(submission, devices=(7, 10), seeds=3)
     runs.satisfy("acknowledged_stored", who_is_left_has_all, each=True)
-    delayed_runs = build_runs(submission, devices=(10,), seeds=5, types=ASYNC, latency=(0, 0.3))
+    delayed_runs = build_runs(submission, devices=(10,), seeds=5, latency=(0, 0.3))
     delayed_runs.satisfy("acknowledged_stored", excuse_exceptions, each=True)
     require_real_copies(submission)
     require_acknowledgments(submission)
@@ -130,9 +136,12 @@ def test_ok_means_stored_everywhere(submission):
     hint="a silent replica may still be alive, and may not have the record",
 )
 def test_ok_means_stored_though_messages_are_lost(submission):
-    """Even if messages are lost, every acknowledged record is on all replicas, in order."""
+    """Even if messages are lost, every acknowledged record is on all replicas, in order.
+    Records are also stored and answered in sync, and with a single client.
+    """
     require_real_copies(submission)
     if submission.is_original:
+        require_edge_cases(submission)
         require_durability_without_retries(submission)
         return
     isolating_runs = build_attacked_runs(submission, IsolatesAReplica, devices=(9,))
@@ -142,6 +151,7 @@ def test_ok_means_stored_though_messages_are_lost(submission):
     size = 9 + count_extra_servers(submission)
     stress = submission.stress(runs=12, devices=(size,), faults=("loss", "delay"), longest_delay=1)
     stress.satisfy("acknowledged_stored", "same_records")
+    require_edge_cases(submission)
 
 
 # -- task 5: many clients
@@ -177,7 +187,7 @@ def test_many_clients_append_at_the_same_time(submission):
 )
 def test_impatient_clients_do_no_harm(submission):
     """When clients time out and retry, records are still stored in order, at least once."""
-    slow_runs = build_runs(submission, devices=(9,), seeds=6, types=ASYNC, latency=(0, 1))
+    slow_runs = build_runs(submission, devices=(9,), seeds=6, latency=(0, 1))
     slow_runs.satisfy("same_records", "acknowledged_stored", each=True)
     lossy_runs = build_runs(submission, devices=(7,), seeds=3, network=lose_first_answers)
     must_retry = not submission.is_original
@@ -192,9 +202,7 @@ def test_impatient_clients_do_no_harm(submission):
 def test_records_are_stored_as_before(submission):
     """Adding a shadow master does not change how records are stored."""
     runs = build_runs(submission, devices=(8, 10), seeds=2)
-    runs.satisfy(
-        "same_records", "acknowledged_stored", everyone_is_answered, there_is_a_shadow, each=True
-    )
+    runs.satisfy(*STORAGE_CHECKS, there_is_a_shadow, each=True)
 
 
 @case(
@@ -232,10 +240,14 @@ def test_clients_read_while_the_master_is_down(submission):
     hint="a client asks the shadow for a chunk that does not exist, or does not exist yet",
 )
 def test_the_shadow_is_read_only(submission):
-    """The shadow creates no chunk when the clients ask it."""
+    """The shadow creates no chunk when the clients ask it. They also append and read in sync."""
+    crash = {"network": crash_master, "limits": MEDIUM}
     build_runs(submission, devices=(8, 10), seeds=1).satisfy(only_the_master_creates)
-    crash_runs = build_runs(submission, devices=(8,), seeds=1, network=crash_master, limits=MEDIUM)
-    crash_runs.satisfy(only_the_master_creates)
+    build_runs(submission, devices=(8,), seeds=1, **crash).satisfy(only_the_master_creates)
+    sync_runs = build_runs(submission, devices=(8, 10), seeds=1, types=SYNC)
+    sync_runs.satisfy(only_the_master_creates, *STORAGE_CHECKS, clients_read)
+    sync_crash_runs = build_runs(submission, devices=(8,), seeds=1, types=SYNC, **crash)
+    sync_crash_runs.satisfy(only_the_master_creates, clients_read)
 
 
 # -- task 7 (bonus): a chunk server fails
@@ -256,8 +268,9 @@ def test_clients_are_served_though_a_chunk_server_fails(submission):
             # so the failing run need not be recorded or explained.
             candidate = candidate.quietly()
         require_service_after_replica_crash(candidate)
-        require_service(candidate, "same_records", "acknowledged_stored", devices=(7, 9), seeds=1)
-        require_service(candidate, devices=(7, 9), seeds=12, network=crash_chunk_server)
+        options = {"devices": (7, 9), "types": BOTH_TYPES}
+        require_service(candidate, "same_records", "acknowledged_stored", seeds=1, **options)
+        require_service(candidate, seeds=12, network=crash_chunk_server, **options)
 
 
 # -- runs, and parts of several cases
@@ -266,7 +279,7 @@ def test_clients_are_served_though_a_chunk_server_fails(submission):
 # and with them the functions that depend on them.
 
 
-def build_runs(submission, *, devices, limits=LONG, **options):
+def build_runs(submission, *, devices, types=ASYNC, limits=LONG, **options):
     """Return runs of a submission, with the `options` of `Submission.runs`.
 
     `devices` are the network sizes for the template. If the program has more masters or chunk
@@ -285,14 +298,24 @@ def build_runs(submission, *, devices, limits=LONG, **options):
         # crashes, because the smaller runs end before the crash.
         options["smaller"] = list_smaller_runs(submission)
     sizes = [size + extra_servers for size in devices]
-    return submission.runs(devices=sizes, limits=limits, **options)
+    return submission.runs(devices=sizes, types=types, limits=limits, **options)
 
 
 def build_attacked_runs(submission, adversary, devices):
     """Return short runs against an adversary, with one seed and without corner cases."""
-    return build_runs(
-        submission, devices=devices, seeds=1, adversary=adversary, mix=(), limits=SHORT
+    options = {"types": BOTH_TYPES, "seeds": 1, "mix": (), "limits": SHORT}
+    return build_runs(submission, devices=devices, adversary=adversary, **options)
+
+
+def require_edge_cases(submission):
+    """Require that records are stored and answered in `sync`, and with a single client."""
+    runs = build_runs(submission, devices=(7, 10), seeds=2, types=SYNC)
+    runs += build_runs(submission, devices=(6,), seeds=1, types=BOTH_TYPES, mix=("long_backlog",))
+    runs.satisfy(*STORAGE_CHECKS, every_replica_has_all)
+    lossy_runs = build_runs(
+        submission, devices=(7,), seeds=1, types=SYNC, network=lose_first_answers
     )
+    lossy_runs.satisfy(who_asks_again_is_answered, "same_records")
 
 
 @contextmanager
@@ -351,7 +374,9 @@ def require_acknowledgments(submission):
 
 def require_durability_without_retries(submission):
     """Require only that acknowledged records are stored, as the original course does under loss."""
-    runs = build_runs(submission, devices=(9,), seeds=5, network={"loss": 0.05}, limits=SHORT)
+    runs = build_runs(
+        submission, devices=(9,), seeds=5, types=BOTH_TYPES, network={"loss": 0.05}, limits=SHORT
+    )
     original.require_durability_if_answered(runs)
 
 

@@ -10,6 +10,7 @@ SHADOW = "GfsShadowNetwork"
 
 ASYNC = ("async",)
 SYNC = ("sync",)
+BOTH_TYPES = ("sync", "async")
 
 # A program's servers need not stop by themselves, so every run has limits.
 LONG = Limits(rounds=1000, time=100, messages=20_000)
