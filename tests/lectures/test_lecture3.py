@@ -1,7 +1,7 @@
 """Lecture 3: logical clocks against the real causality, physical ones against the true time.
 
-Of the cases for a physical clock, only the last has runs with a single client. The checks and the
-runs that these cases use are in the package `lecture03` beside this file.
+Of the cases for a class, only the last has runs with two devices, such as a server and one client.
+The checks and the runs that these cases use are in the package `lecture03` beside this file.
 """
 
 from emulators.api.suites import case
@@ -56,7 +56,7 @@ def test_vectors_tell_causes_from_concurrent_events(submission):
 
 @case("VectorClocks", task="6", after=[test_vectors_tell_causes_from_concurrent_events])
 def test_two_stamps_are_compared(submission):
-    """VectorClocks: happened_before returns True for causes and for nothing else."""
+    """VectorClocks: happened_before returns True just for causes, even with two devices."""
     with excusing_wrong_vectors(submission), only_a_rule_if(submission, ComparisonOfTwoEvents):
         runs = build_async_runs(submission, devices=(2, 3, 5), seeds=1, network=ANY_ORDER)
         runs.satisfy("comparison")

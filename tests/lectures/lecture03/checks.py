@@ -58,6 +58,17 @@ class ComparisonOfTwoEvents(Comparison):
         return first != second and super().is_compared(first, second)
 
 
+def every_event_is_stamped(run):
+    """Every send and every receipt gets a stamp."""
+    # A clock condition holds trivially if each device fails at its first receipt.
+    for index, device in enumerate(run.devices):
+        events = [event for event in run.trace.of("send", "receive") if event.device == index]
+        if len(device.stamps) < len(events):
+            reason = f"device {index} has stamped only {len(device.stamps)} of {len(events)} events"
+            return run.wrong(reason, at_end=True, about=about.call(index, "stamp_receive"))
+    return None
+
+
 def make_determinism_check():
     """Return a check that a device with the same history has the same stamp in all runs.
 

@@ -9,6 +9,7 @@ from emulators.api.suites import Failed
 from tests.lectures.lecture03.checks import (
     close_to_the_true_time,
     compares_right_stamps,
+    every_event_is_stamped,
     few_requests,
     lasts_the_minute,
     list_clock_errors,
@@ -47,21 +48,22 @@ def build_backlog_run(submission):
     )
 
 
-def require_stamps(submission, condition):
+def require_stamps(submission, condition, small_sizes=(2, 3)):
     """Require that the stamps satisfy the property `condition`, with and without rounds.
 
     The ordinary asynchronous runs also check that a stamp depends only on its device's history.
     """
-    submission.runs(devices=(2, 3, 5), seeds=1, types=("sync",)).satisfy(condition)
+    submission.runs(devices=(*small_sizes, 5), seeds=1, types=("sync",)).satisfy(condition)
     build_backlog_run(submission).satisfy(condition)
-    checks = [condition, make_determinism_check()]
-    build_async_runs(submission, devices=(2, 3, 4), seeds=1).satisfy(*checks)
-    build_async_runs(submission, devices=(2, 3, 4), seeds=4, network=ANY_ORDER).satisfy(*checks)
+    checks = [condition, every_event_is_stamped, make_determinism_check()]
+    sizes = (*small_sizes, 4)
+    build_async_runs(submission, devices=sizes, seeds=1).satisfy(*checks)
+    build_async_runs(submission, devices=sizes, seeds=4, network=ANY_ORDER).satisfy(*checks)
 
 
 def require_exact_vectors(submission):
-    """Check that vector stamps tell causes from concurrent events."""
-    require_stamps(submission, "strong_clock_condition")
+    """Check that vector stamps tell causes from concurrent events, among three or more devices."""
+    require_stamps(submission, "strong_clock_condition", small_sizes=(3,))
 
 
 @contextmanager
@@ -88,6 +90,9 @@ def excusing_wrong_vectors(submission):
         yield
     except Failed:
         if submission.aside().passes(require_exact_vectors):
+            # If the stamps are wrong only with two devices, that is the better report.
+            pair_runs = build_async_runs(submission, devices=(2,), seeds=1, network=ANY_ORDER)
+            pair_runs.satisfy("strong_clock_condition")
             raise
         build_async_runs(submission, devices=(2, 3, 5), seeds=1).satisfy(compares_right_stamps)
 
