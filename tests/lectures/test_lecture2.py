@@ -84,7 +84,8 @@ def test_the_tables_are_right(submission):
     "RipCommunication",
     task="2",
     after=[test_the_tables_are_right],
-    parts=MERGE_METHODS,
+    # A ring of three starts with the right tables, so an exception has to count by itself.
+    parts=(*MERGE_METHODS, "RipCommunication.merge_tables"),
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )
 def test_no_table_is_sent_without_a_change(submission):
