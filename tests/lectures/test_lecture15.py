@@ -215,7 +215,7 @@ def test_overtaken_operations_are_linearizable(submission):
 def test_a_node_may_crash(submission):
     """Reads and writes continue when any one node crashes."""
     availability = answers_at_least(0.3, since=TAKEOVER_ROUNDS)
-    for game in generate_crash_games(submission):
+    for game in generate_crash_games(submission, types_by_victim=[ASYNC] * 4):
         game.satisfy(availability, *QUORUMS)
     check_story(submission, values_travel_in_messages, *FRESH_READS)
 
@@ -253,8 +253,10 @@ def test_all_levels_are_linearizable(submission):
     build_short_games(submission, level=6, devices=(8,), mix=()).satisfy(*ATOMICITY)
     require_replication(submission)
 
-    calm_games = build_short_games(submission, level=1, devices=(7,), operations=20, types=SYNC)
-    calm_games.satisfy(answers_at_least(0.9), *ATOMICITY)
+    busy_game = build_short_games(submission, level=1, devices=(7,), operations=20, types=SYNC)
+    busy_game.satisfy(*ATOMICITY)
+    calm_game = build_full_game(submission, level=1, devices=(7,), types=SYNC)
+    calm_game.satisfy(answers_at_least(0.9), written_values_are_read)
     build_short_games(submission, level=5, devices=(8,), types=SYNC, mix=()).satisfy(*ATOMICITY)
     # A register that never resends is safe too, so this case also has to ask for answers.
     lossy_game = build_full_game(submission, network=LOSSY, devices=(8,), types=SYNC)
@@ -282,8 +284,7 @@ def test_a_leader_gets_the_requests(submission):
 def test_another_leader_takes_over(submission):
     """Reads and writes continue when the leader or any other node crashes, also in rounds."""
     availability = answers_at_least(0.3, since=TAKEOVER_ROUNDS)
-    types_by_victim = (ASYNC, SYNC, SYNC, ASYNC)
-    for game in generate_crash_games(submission, types_by_victim, settings=LEADER_ROUTING):
+    for game in generate_crash_games(submission, settings=LEADER_ROUTING):
         game.satisfy(availability, *ATOMICITY)
     game = build_full_game(submission, level=1, devices=(7,), types=SYNC, settings=LEADER_ROUTING)
     game.satisfy(one_node_gets_all, answers_at_least(0.8))

@@ -109,7 +109,7 @@ def build_full_game(submission, *, network=None, settings=(), **options):
     )
 
 
-def generate_crash_games(submission, types_by_victim=(ASYNC,) * 4, settings=()):
+def generate_crash_games(submission, settings=(), types_by_victim=(ASYNC, SYNC, SYNC, ASYNC)):
     """Yield a full game for each of four nodes, in which that node crashes.
 
     No message is very late, so a correct register can go on answering.
@@ -216,3 +216,10 @@ def require_crash_tolerance(submission):
     for node in range(FIRST_NODE, FIRST_NODE + 4):
         story = partial(a_node_is_lost, node=node, operations=("read", "write"))
         check_story(submission, story, *FRESH_READS, devices=(8,))
+
+
+# -- copies of the suite of version 1.4 import this
+
+
+def build_full_games(submission, **options):
+    return build_full_game(submission, types=BOTH_TYPES, **options)
