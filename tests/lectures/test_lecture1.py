@@ -18,12 +18,11 @@ from tests.lectures.lecture01.checks import (
     only_neighbors_talk,
 )
 from tests.lectures.lecture01.runs import (
-    ASYNC,
     build_hostile_runs,
     build_large_runs,
     build_overtaking_runs,
     build_very_late_run,
-    choose_limits,
+    limit_floods,
     rate_class,
     require_fewest_with_two_devices,
     require_secrets_from_messages,
@@ -34,7 +33,7 @@ from tests.lectures.lecture01.runs import (
 
 @every_case
 def floods_stay_cheap(submission):
-    yield submission.with_defaults(types=ASYNC, limits=choose_limits(submission))
+    yield limit_floods(submission)
 
 
 @every_case

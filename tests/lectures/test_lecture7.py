@@ -17,7 +17,7 @@ from tests.lectures.lecture07.runs import (
     crash_two_largest_devices,
     excusing_original_files,
     require_election_despite_crashes,
-    require_election_without_device_0,
+    require_election_without_starter,
     require_that_answers_count,
     stress_election,
     use_async_network,
@@ -78,7 +78,7 @@ def test_a_leader_that_fails_in_the_election(submission):
     runs = submission.runs(devices=(3, 5), seeds=12, network=crash_two_largest_devices)
     runs.satisfy(the_living_agree, *list_election_checks(submission), rules=["election_rules"])
     require_that_answers_count(submission)
-    require_election_without_device_0(submission)
+    require_election_without_starter(submission)
     stress_election(submission, runs=20, devices=(3, 4), rules=ALL_RULES)
 
 

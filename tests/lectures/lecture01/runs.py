@@ -42,6 +42,11 @@ MESSAGE_LIMIT_FOR_LARGE_RUN = 300
 # -- limits
 
 
+def limit_floods(submission):
+    """Return a copy of the submission whose runs are asynchronous, and have suitable limits."""
+    return submission.with_defaults(types=ASYNC, limits=choose_limits(submission))
+
+
 def choose_limits(submission):
     """Return the `limits` for the runs of a program.
 
@@ -73,6 +78,11 @@ def flood_limits(devices):
     return Limits(time=FULL_TIME, messages=min(300 * devices**2, MAX_FLOOD_MESSAGES))
 
 
+def choose_large_size(small_run):
+    """Return the size of the largest network to test, given a run with 10 devices."""
+    return 50 if small_run.statistics.sent < MESSAGE_LIMIT_FOR_LARGE_RUN else 20
+
+
 # -- runs
 
 
@@ -88,7 +98,7 @@ def build_hostile_runs(submission, devices, seeds=10):
     return submission.stress(runs=2 * seeds, devices=devices)
 
 
-def build_overtaking_runs(submission, devices, seeds=10):
+def build_overtaking_runs(submission, devices, seeds=10, latency=ANY_ORDER):
     """Return runs in which messages overtake each other, and waiting a fixed time is not enough.
 
     Short delays will do for a program that ends quickly in a quick network, so a timeout that it
@@ -100,7 +110,7 @@ def build_overtaking_runs(submission, devices, seeds=10):
         quick_run = submission.aside().runs(devices=(3,), seeds=1, max_time=QUICK_RUN_TIME).pilot()
         has_short_delays = quick_run is not None and quick_run.ended == "done"
     if has_short_delays:
-        return submission.runs(devices=devices, seeds=seeds, latency=ANY_ORDER)
+        return submission.runs(devices=devices, seeds=seeds, latency=latency)
     return build_hostile_runs(submission, devices, seeds)
 
 
@@ -120,7 +130,7 @@ def build_large_runs(submission):
     """
     small_runs = submission.runs(devices=(10,), seeds=1).with_checks(everybody_learns_everything)
     small_run = small_runs.first_run()
-    size = 50 if small_run.statistics.sent < MESSAGE_LIMIT_FOR_LARGE_RUN else 20
+    size = choose_large_size(small_run)
     if small_run.ended != "done":
         return submission.runs(devices=(size,), seeds=1, max_messages=MAX_FLOOD_MESSAGES)
     return submission.runs(devices=(size,), seeds=2).with_checks(textbook.Termination)
@@ -173,3 +183,21 @@ def rate_class(submission):
         "RingGossip": rating if is_on_ring else 0,
         "ImprovedRingGossip": rating if is_on_ring and is_optimal else 0,
     }
+
+
+# -- copies of the suite of version 1.4 import these
+
+
+def list_termination_checks(submission, earlier_tasks):
+    return [textbook.Termination]
+
+
+def require_success_with_any_delay(submission, checks, devices):
+    build_hostile_runs(submission, devices).satisfy(*checks)
+    # A program that need not end would use up the limits of so long a run.
+    if textbook.Termination in checks:
+        build_very_late_run(submission).satisfy(*checks)
+
+
+def require_spreading_without_end(submission, runs, small_run):
+    build_large_runs(submission).satisfy(everybody_learns_everything)

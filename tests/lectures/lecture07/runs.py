@@ -144,9 +144,9 @@ def require_that_answers_count(submission):
     if not answers or find_leader(run, 0) != 0 or run.ended != "done":
         return
     unanswered_run = build_lone_survivor_run(submission, crash_round=0).pilot()
-    if unanswered_run is not None and list_starter_actions(run) == list_starter_actions(
-        unanswered_run
-    ):
+    if unanswered_run is None:
+        return
+    if list_starter_actions(run) == list_starter_actions(unanswered_run):
         violation = run.wrong(
             "device 1 has answered, but device 0 acts exactly as it does without that answer",
             answers[0],
@@ -169,7 +169,7 @@ def list_starter_actions(run):
     return [(event.kind, event.time) for event in events if event.device == 0]
 
 
-def require_election_without_device_0(submission):
+def require_election_without_starter(submission):
     """Check the election if the starter, device 0, crashes once it has asked, or even before."""
     if submission.is_original:  # The original course does not ask for this.
         return

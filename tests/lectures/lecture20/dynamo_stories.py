@@ -16,7 +16,7 @@ RANDOM_PUTS = 6
 
 def a_put_overtakes_a_confirmation(story):
     """A stand-in gets a second version while the acknowledgment of its first handoff is delayed."""
-    client, _ = take_over_clients(story)
+    client = take_over_clients(story)[0]
     story.cut([client], HOME)
     hold_rule = story.hold(
         match_messages(HOME, STAND_INS), "the messages from home nodes to stand-ins"
@@ -36,7 +36,7 @@ def a_put_overtakes_a_confirmation(story):
 
 def one_home_node_gets_the_handoff(story):
     """Two home nodes miss a put and its handoff, so only anti-entropy can bring it to them."""
-    client, _ = take_over_clients(story)
+    client = take_over_clients(story)[0]
     story.cut(story.random.sample(HOME, k=len(HOME) - 1))
     story.cut([client], HOME)
     complete_call(story, client, "user_puts", "a1")
@@ -98,7 +98,7 @@ def the_outages_are_long(story):
 
 def one_node_is_not_enough(story):
     """A client that reaches a single node must wait, however quickly that node answers."""
-    client, _ = take_over_clients(story)
+    client = take_over_clients(story)[0]
 
     def call_with_one_node(method, *arguments):
         story.cut([client, story.random.choice(HOME)])
@@ -113,7 +113,7 @@ def one_node_is_not_enough(story):
 
 def a_client_puts_and_gets(story):
     """A client makes one put and one get, with enough time for a slow network."""
-    client, _ = take_over_clients(story)
+    client = take_over_clients(story)[0]
     complete_call(story, client, "user_puts", "a1", within=CATCH_UP)
     complete_call(story, client, "user_gets", within=CATCH_UP)
 

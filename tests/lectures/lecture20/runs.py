@@ -136,8 +136,8 @@ def require_replica_story(submission, story, devices, seeds=1, mix=()):
     runs.satisfy(*SAFETY_CHECKS)
 
 
-def require_dynamo_story(submission, story, **options):
-    """Run a story with Dynamo's nodes and two clients, and check safety throughout."""
-    devices = len(HOME) + len(STAND_INS) + 2
+def require_dynamo_story(submission, story, clients=2, **options):
+    """Run a story with Dynamo's nodes and a number of `clients`, and check safety throughout."""
+    devices = len(HOME) + len(STAND_INS) + clients
     runs = build_runs(submission, devices=(devices,), story=story, **options)
     runs.satisfy(*DYNAMO_SAFETY_CHECKS, rules=HOME_FIRST)
