@@ -82,14 +82,16 @@ def build_newcomer_runs(submission):
 
 
 def without_channels_to_the_newcomer(story):
-    """Drop the tokens of snapshot 1 for the node that joins later, which a program may send."""
+    """Cut off the node that joins later until it exists, since a program may send it tokens."""
 
-    def is_early_token(message):
-        return message.destination == NEWCOMER_DEVICE and getattr(message, "snapshot", None) == 1
+    def creates_newcomer(message):
+        return message.destination == NEWCOMER_DEVICE and getattr(message, "name", None) == "Create"
 
-    story.lose(is_early_token, "the tokens for node 10 that are sent before it exists")
-    with story.told_as("the master carries out its script"):
-        story.wait(LONG.time)
+    with story.told_as("the master carries out its script; node 10 gets nothing before it exists"):
+        story.cut([NEWCOMER_DEVICE], range(NEWCOMER_DEVICE))
+        story.wait(LONG.time, until=lambda devices: story.sent(creates_newcomer))
+        story.heal()
+        story.wait(LONG.time - story.now)
 
 
 # -- the printed snapshot
