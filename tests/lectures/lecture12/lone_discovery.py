@@ -5,6 +5,8 @@ and wait for the reverse path that the destination's own request leaves behind. 
 that request, instead of removing the data, so it works however a program has written its `run`.
 """
 
+from functools import cache
+
 from emulators.api.lectures import about, attribute
 from lectures.lecture12_aodv.hops import DATA, REQUEST
 from tests.lectures.lecture12.loop_search import classify_message
@@ -29,7 +31,7 @@ def only_one_destination(story):
     def find_distant_request(devices):
         for last in range(1, size - 1):  # The first and the last device are edge cases.
             for send in rules[last].events:
-                if last not in attribute(devices[send.device], "neighbors"):
+                if last not in (attribute(story.device(send.device), "neighbors") or ()):
                     return send.device, last
         return None
 
@@ -40,14 +42,15 @@ def only_one_destination(story):
     with story.told_as(f"the requests for device {last} go on, as if no other data existed"):
         rules[last].end()
 
-    def data_arrives(devices):
+    @cache  # Waiting devices wake up all the time, but only a new message changes the answer.
+    def data_arrives(message_count):
         sends = story.sent(is_for(last, DATA))
         sent_data = [send.envelope.field("data") for send in sends if send.device == first]
         last_hops = [send.envelope for send in sends if send.envelope.destination == last]
         return any(envelope.field("data") in sent_data for envelope in last_hops)
 
     story.until(
-        data_arrives,
+        lambda devices: data_arrives(len(story.sent())),
         TIMEOUT,
         expected=f"the data of device {first} reaches device {last}",
         otherwise=f"device {last} has no data of its own, and gets none from device {first}",

@@ -1,11 +1,13 @@
 """The steps of the cases of lecture 12 that take more than applying checks to some runs."""
 
+from dataclasses import replace
 from functools import wraps
 
 from emulators.api.lectures import about
 from emulators.api.suites import CouldNotRun, Failed
 from lectures.lecture12_aodv.discovery import routes_come_from_messages
 from lectures.lecture12_aodv.hops import DATA, REPLY, list_hops, list_original_requests
+from lectures.lecture12_aodv.offline_devices import exempt_offline_devices
 from tests.lectures.lecture12.checks import (
     choose_arrival_check,
     has_answer_on_behalf,
@@ -82,17 +84,24 @@ def require_discovered_routes(submission, network=None):
 
 def require_route_from_reply(submission, network):
     """Require that data reaches a distant device that has no data of its own."""
-    if submission.is_original:  # Its devices may go offline, and its fields may have other names.
-        return
-    runs = submission.runs(
-        story=only_one_destination,
-        devices=(8,),
-        seeds=1,
-        network=network,
-        settings=SPARSE_NETWORK,
-        limits=USUAL_LIMITS,
+    size = 11 if submission.is_original else 8  # The original course may rely on 10 devices.
+    submission = submission.with_defaults(
+        types=ASYNC, devices=(size,), network=network, settings=SPARSE_NETWORK, limits=USUAL_LIMITS
     )
-    runs.satisfy()
+    if submission.is_original and not never_gets_through(submission.aside().with_seeds(None)):
+        return
+    submission.runs(story=only_one_destination, seeds=1).satisfy()
+
+
+def never_gets_through(submission):
+    """Return whether the story fails on every seed, although no device seems to be offline.
+
+    The original course lets a device go offline, so there a single failure proves nothing.
+    """
+    runs = submission.runs(story=only_one_destination, seeds=5)
+    if any(replace(runs, configs=[config]).passes() for config in runs.configs):
+        return False
+    return not exempt_offline_devices(submission.runs(seeds=1).observe())
 
 
 def excuse_exceptions(run):
