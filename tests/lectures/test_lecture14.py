@@ -39,6 +39,7 @@ from tests.lectures.lecture14.runs import (
     require_concurrent_readers,
     require_demand_driven_token,
     require_message_driven_turns,
+    require_one_successor_in_rounds,
 )
 from tests.lectures.lecture14.scenarios import ONE_SLOW_LINK, ONLY_ONE_WRITER, mute_one_device
 
@@ -287,4 +288,5 @@ def test_a_device_that_fails_stops_nobody(submission):
         limits=SAFE_MONITOR_LIMITS,
     )
     runs.satisfy(*SAFE_MONITOR_CHECKS)
+    require_one_successor_in_rounds(submission)
     require_message_driven_turns(submission)

@@ -74,6 +74,22 @@ def require_concurrent_readers(runs):
     raise runs.blame(last_run, violation=violation)
 
 
+def require_one_successor_in_rounds(submission):
+    """Fail a program that makes two new tokens if all devices miss the old one in the same round.
+
+    Only mutual exclusion counts, because other mistakes in rounds belong to the case about losses.
+    """
+    runs = submission.runs(
+        types=SYNC,
+        devices=(4,),
+        seeds=1,
+        network={"crash": [{"device": 0, "at": "1r"}]},
+        settings=SAFE_MONITOR_SETTINGS,
+        limits=SAFE_MONITOR_LIMITS,
+    )
+    runs.satisfy_only("mutual_exclusion", "device 0 crashes while it has the token")
+
+
 def require_message_driven_turns(submission):
     """Fail a program whose devices take turns by the clock instead of passing a token.
 
