@@ -75,7 +75,7 @@ def build_script_runs(submission, commands, limits=LONG, **options):
 
 def build_newcomer_runs(submission):
     """Return a run of the script in which a node joins the bank between two snapshots."""
-    # The story lasts for `LONG.time`, and has to end before the run reaches a limit.
+    # The story lasts up to `LONG.time`, and has to end before the run reaches a limit.
     limits = LONG._replace(rounds=2 * LONG.rounds, time=2 * LONG.time)
     story = without_channels_to_the_newcomer
     return build_script_runs(submission, NEWCOMER, limits, types=ASYNC, story=story)
@@ -89,9 +89,9 @@ def without_channels_to_the_newcomer(story):
 
     with story.told_as("the master carries out its script; node 10 gets nothing before it exists"):
         story.cut([NEWCOMER_DEVICE], range(NEWCOMER_DEVICE))
-        story.wait(LONG.time, until=lambda devices: story.sent(creates_newcomer))
+        story.wait(LONG.time / 2, until=lambda devices: story.sent(creates_newcomer))
         story.heal()
-        story.wait(LONG.time - story.now)
+        story.wait(LONG.time / 2)
 
 
 # -- the printed snapshot
