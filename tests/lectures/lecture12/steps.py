@@ -94,14 +94,16 @@ def require_route_from_reply(submission, network):
 
 
 def never_gets_through(submission):
-    """Return whether the story fails on every seed, although no device seems to be offline.
+    """Return whether a program sends no reply, and the story fails on every seed.
 
-    The original course lets a device go offline, so there a single failure proves nothing.
+    The original course leaves the workload open, and lets a device go offline. So there a failure
+    of the story alone proves nothing.
     """
-    runs = submission.runs(story=only_one_destination, seeds=5)
-    if any(replace(runs, configs=[config]).passes() for config in runs.configs):
+    ordinary_run = submission.runs(seeds=1).observe()
+    if list_hops(ordinary_run, "send", REPLY) or exempt_offline_devices(ordinary_run):
         return False
-    return not exempt_offline_devices(submission.runs(seeds=1).observe())
+    runs = submission.runs(story=only_one_destination, seeds=5)
+    return not any(replace(runs, configs=[config]).passes() for config in runs.configs)
 
 
 def excuse_exceptions(run):
