@@ -72,7 +72,7 @@ def test_everyone_gets_in(submission):
     with excusing_timing_failures(submission):
         runs = submission.runs(devices=(2, 3, 5), seeds=4, max_rounds=300, max_time=30)
         runs.satisfy(textbook.EveryoneEnters, textbook.Fairness, everyone_works)
-        submission.schedules(devices=3, states=1_500, bounds=Bounds(work=1)).satisfy("can_finish")
+        submission.schedules(devices=3, states=4_000, bounds=Bounds(work=1)).satisfy("can_finish")
 
 
 @case(
