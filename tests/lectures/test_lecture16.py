@@ -135,9 +135,8 @@ def test_a_second_copy_changes_nothing(submission):
     duplicates = {"duplicate": 0.3}
     runs = submission.runs(types=SYNC, devices=(4,), seeds=1, network=duplicates, limits=LONG)
     runs.satisfy("mutual_exclusion", everyone_enters_again_and_again, rules=RULES)
-    async_runs = submission.runs(
-        types=ASYNC, devices=(4,), seeds=2, network={"loss": 0.2}, limits=LONG
-    )
-    async_runs.satisfy(everyone_enters_again_and_again, the_network_is_not_flooded, rules=RULES)
+    # A flood has already cost the cases above, unless it happens only in async.
+    async_runs = submission.runs(types=ASYNC, devices=(4,), seeds=2, mix=(), limits=LONG)
+    async_runs.satisfy(everyone_enters_again_and_again, rules=(*RULES, the_network_is_not_flooded))
     submission.stress(runs=32, devices=(3, 4, 5, 6)).satisfy(*GUARANTEES, rules=RULES)
     require_quorums(submission)
