@@ -119,13 +119,13 @@ def test_the_largest_that_is_alive_leads(submission):
 # -- task 5 (bonus): a token ring that survives failures
 #
 # So that one slip costs one case, only the first case has two devices, and only the third crashes
-# device 0. Only the fourth has `sync`, and a last device that is down.
+# device 0. Only the fourth needs the ring to work in `sync`, or while the last device is down.
 
 
 @case(RING, bonus=True, points=1, task="5.1")
 def test_the_ring_works_while_nobody_fails(submission):
     """Without failures, 2 to 5 devices send heartbeats and keep working, never two at once."""
-    check_ring(submission, *RING_CHECKS, devices=(2, 3, 5), seeds=2)
+    check_ring(submission, *RING_CHECKS, types=ASYNC, devices=(2, 3, 5), seeds=2)
     require_message_driven_turns(submission)
     require_heartbeats(submission)
 
@@ -168,13 +168,13 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
 )
 def test_a_new_device_joins_the_ring(submission):
     """The last device may start late and join the ring, or fail. All others work, also in sync."""
-    require_message_driven_turns(submission)
     options = {"types": BOTH_TYPES, "devices": (3, 5)}
     if has_own_late_joiner(submission):
         check_ring(submission, *RING_CHECKS, seeds=1, **options)
     else:
         check_ring(submission, *RING_CHECKS, seeds=3, network=start_last_device_late, **options)
     check_ring(submission, *RING_CHECKS, seeds=1, network=crash_last_device_later, **options)
+    require_message_driven_turns(submission)
 
 
 # -- task 6 (bonus): work in a thread

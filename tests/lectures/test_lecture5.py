@@ -72,7 +72,7 @@ def test_everything_is_delivered_once(submission):
     """
     submission = submission.or_improved("TOSEQMulticast")
     require_attempt_at_fifo(submission)
-    require_some_delivery(submission)
+    require_some_delivery(submission, size=3)
     require_reliability(submission, devices=(4,))
     seeds = 3 if has_payload_limit(submission) else 10
     submission.runs(devices=(3,), seeds=seeds, max_time=10, **OVERTAKING).satisfy(*RELIABILITY)
@@ -125,7 +125,7 @@ def test_nobody_waits_for_another_group(submission):
     This also holds with 2 or 11 devices, and in sync.
     """
     agreement = choose_group_agreement(submission)
-    require_some_delivery(submission)
+    require_some_delivery(submission, size=3)
     require_overlap(submission)
     require_reliability(submission, devices=(3, 6), agreement=agreement)
     if not submission.is_original:  # The provided class passes all of the above.
@@ -166,7 +166,7 @@ def test_isis_delivers_everything_once(submission):
     """ISISMulticast: all vote, and deliver every payload once, in one order, despite any delay.
     This also holds with 2 or 11 devices, and in sync.
     """
-    require_some_delivery(submission)
+    require_some_delivery(submission, size=3)
     require_voting(submission)
     require_reliability(submission, devices=(4,))
     if not submission.is_original:  # The provided class passes all of the above.

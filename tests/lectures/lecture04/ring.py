@@ -117,7 +117,7 @@ def choose_ring_class(submission):
     return submission
 
 
-def check_ring(submission, *checks, types=ASYNC, **options):
+def check_ring(submission, *checks, types=BOTH_TYPES, **options):
     """Run the ring for a minute with `options` for `runs`, and fail unless the checks hold.
 
     The original course asks for only one type of network, so its files may pass in either of
@@ -163,7 +163,7 @@ def require_recovery(submission):
     # Device 0 does not crash in these runs, so a central server there would survive them too.
     checks = (those_that_live_go_on, has_no_coordinator)
     try:
-        check_ring(submission, *checks, **options)
+        check_ring(submission, *checks, types=ASYNC, **options)
     except Failed as failure:
         if COLLISION not in failure.happened or passes(require_single_token, submission):
             raise
@@ -184,7 +184,8 @@ def require_single_token(submission):
     # A file from the original course gets more seeds, because `stress_ring` skips it.
     seeds = 6 if submission.is_original else 2
     checks = (textbook.MutualExclusion, those_that_live_go_on)
-    check_ring(submission, *checks, devices=(4, 6), seeds=seeds, network=crash_two_neighbors)
+    options = {"devices": (4, 6), "seeds": seeds, "network": crash_two_neighbors}
+    check_ring(submission, *checks, types=ASYNC, **options)
     stress_ring(submission, "mutual_exclusion", "carries_on", runs=12)
 
 
@@ -253,7 +254,7 @@ def sends_repeatedly(run, survivor):
 def survives_failures(submission):
     """Return whether the ring goes on after a crash in a few runs, however it notices the crash."""
     options = {"devices": (3,), "seeds": 3, "network": crash_inner_device}
-    return passes(check_ring, submission, those_that_live_go_on, **options)
+    return passes(check_ring, submission, those_that_live_go_on, types=ASYNC, **options)
 
 
 # -- taking turns by the clock

@@ -72,9 +72,9 @@ def build_stress_runs(submission, runs):
 # -- steps of several cases
 
 
-def require_some_delivery(submission):
-    """Fail a program that delivers nothing, or is unreliable, in one run."""
-    runs = submission.runs(devices=(3,), seeds=1, smaller=FEW_PAYLOADS, **LONG_RUN)
+def require_some_delivery(submission, size):
+    """Fail a program that delivers nothing, or is unreliable, in one run with `size` devices."""
+    runs = submission.runs(devices=(size,), seeds=1, smaller=FEW_PAYLOADS, **LONG_RUN)
     runs.satisfy(*RELIABILITY, multicast.Delivered)
 
 
