@@ -46,9 +46,7 @@ EARLIER = EarlierTemplates(
             "PAXOS: only one value is ever accepted by a majority, with an odd number of devices."
         ),
         "paxos_decides": f"PAXOS: every device eventually decides, {_IF_UNANIMOUS}.",
-        "paxos_decides_among_many": (
-            f"PAXOS: 20 and 30 devices in async decide, {_IF_UNANIMOUS}, and 11 use unique numbers."
-        ),
+        "paxos_decides_among_many": f"PAXOS: 20 and 30 devices in async decide, {_IF_UNANIMOUS}.",
         "paxos_survives_a_crash": (
             "PAXOS: when one of five devices fails, at any time, the others decide, "
             f"{_IF_UNANIMOUS}."

@@ -48,6 +48,7 @@ from tests.lectures.lecture06.paxos_runs import (
     excusing_single_attempt,
     require_acceptor_rules,
     require_all_rules,
+    require_own_numbers_in_edge_sizes,
     require_proposer_rules,
     require_recovery_from_crashed_rival,
     require_rivals,
@@ -225,8 +226,8 @@ def test_a_king_without_rounds(submission):
 
 # -- task 2 (bonus): Paxos
 #
-# So that one slip costs one case, only `test_paxos_decides_among_many` has fewer than 3 devices, or
-# more than 7.
+# So that one slip costs one case, only `test_paxos_decides_among_many` needs Paxos to work with
+# fewer than 3 devices, or more than 7.
 
 
 @case(
@@ -242,6 +243,7 @@ def test_paxos_numbers_are_unique(submission):
     runs.satisfy("own_numbers", proposals_are_made)
     if not submission.is_original:  # The original course asks for only one attempt.
         build_runs_with_retries(submission, seeds=1).satisfy("own_numbers")
+    require_own_numbers_in_edge_sizes(submission)
     require_rivals(submission)
 
 
@@ -323,14 +325,13 @@ def test_paxos_decides(submission):
     hint="many proposers interrupt each other: let the timeout grow, or draw it from a wide range",
 )
 def test_paxos_decides_among_many(submission):
-    """PAXOS: 20 and 30 devices in async decide, too. So do 2, and 11 use unique numbers."""
+    """PAXOS: 20 and 30 devices in async decide, too, and 2 devices agree."""
     checks = choose_decision_checks(submission, for_original=["agreement", "termination"])
     build_deciding_runs(submission, devices=(20, 30), seeds=1, limits=LARGE_LIMITS).satisfy(*checks)
-    build_paxos_runs(submission, devices=(11,), seeds=3).satisfy("own_numbers")
     if not submission.is_original:  # The original template takes one of two for a majority.
         build_paxos_runs(submission, devices=(2,), seeds=8).satisfy(*checks)
         pair_runs = build_hostile_runs(submission, runs=12, faults=("delay",), devices=(2,))
-        pair_runs.satisfy(*SAFETY)
+        pair_runs.satisfy("one_value_chosen", "agreement", "validity")
 
 
 @case(

@@ -27,6 +27,7 @@ def points_of(algorithm, lecture, folder):
         (3, "best_by_the_whole_wait", "Ntp", [2, 0, 1, 1]),
         (4, "everybody_makes_a_token", "HeartbeatTokenRing", [1, 2, 0, 2]),
         (5, "agreed_numbers_are_forgotten", "ISISMulticast", [0, 2]),
+        (6, "numbers_are_not_unique", "PAXOS", [0, 2, 0, 2, 1, 1]),
         (6, "one_phase_too_few", "King", [1, 2, 1, 0, 0]),
         (6, "sure_with_n_half_plus_f", "King", [1, 2, 1, 0, 0]),
     ],
@@ -191,6 +192,11 @@ DROPS_LATE_PAYLOADS = """\
 def test_order_between_groups_counts_unless_payloads_are_dropped(methods, expected, tmp_path):
     folder = edited(5, tmp_path, {OVERLAP: methods + OVERLAP})
     assert points_of("FifoOverlapMulticast", 5, folder) == expected
+
+
+def test_paxos_whose_proposers_start_in_turn_earns_all_points(tmp_path):
+    edits = {"self._rounds_left = 0\n": "self._rounds_left = 20 * network.index\n"}
+    assert points_of("PAXOS", 6, edited(6, tmp_path, edits)) == [1, 2, 2, 2, 1, 1]
 
 
 def test_a_single_king_earns_at_most_half(tmp_path):

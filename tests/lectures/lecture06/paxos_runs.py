@@ -134,6 +134,20 @@ def require_rivals(submission):
     runs.satisfy(a_rival_proposes)
 
 
+def require_own_numbers_in_edge_sizes(submission):
+    """Fail a program whose numbers collide with 2 or 11 devices, as `10 * attempt + index` does.
+
+    Whatever else goes wrong in these sizes is left to the case about many devices.
+    """
+    submission = submission.with_seeds(1)
+    if submission.is_original:  # The original course has neither retries nor even sizes.
+        build_async_runs(submission, devices=(11,)).satisfy_only("own_numbers")
+        return
+    for size in (2, 11):
+        runs = build_async_runs(submission, story=few_requests_arrive, devices=(size,))
+        runs.satisfy_only("own_numbers")
+
+
 def search_duels(submission, *guarantees):
     """Check many orders in which the messages of dueling proposers can arrive."""
     stories = [build_duel_story(turns=1), build_duel_story(turns=2)]
