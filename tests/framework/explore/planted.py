@@ -275,6 +275,7 @@ NOT_BY_A_SEARCH = {
     "shortcut_ring_is_a_star": "no promise is broken: it is another algorithm than the task's",
     "edge_at_most_ten_senders": "shows from eleven devices on",
     "edge_two_devices_in_both_groups": "nothing is wrong with the order: a device delivers too few",
+    "edge_numbers_for_ten_devices": "shows from eleven devices on",
     "edge_at_most_three_kings": "shows from 13 devices on",
     "shortcut_async_dictator": _FOR_THE_GRADER,
     "shortcut_constant": _FOR_THE_GRADER,
