@@ -260,14 +260,12 @@ def _build_rule_verdict(case: Case, broken_rule: Failed, excuse: str | None) -> 
     It does not claim that the guarantees have held, since a suite may have excused a broken one.
     """
     verdict = _build_verdict(case, broken_rule)
-    reason = f", because {excuse}" if excuse else ""
-    detail = f"The case keeps three quarters of its points{reason}."
-    return replace(
-        verdict,
-        happened=f"only a rule of the text is broken: {verdict.happened}",
-        details=(*verdict.details, detail),
-        only_rule=True,
-    )
+    happened = f"only a rule of the text is broken: {verdict.happened}"
+    detail = "The case keeps three quarters of its points."
+    if excuse:
+        happened = verdict.happened
+        detail = f"The case keeps three quarters of its points, because {excuse}."
+    return replace(verdict, happened=happened, details=(*verdict.details, detail), only_rule=True)
 
 
 def _build_harmful_rule_verdict(

@@ -116,6 +116,7 @@ def test_the_reason_of_a_block_is_shown_even_after_another_broken_rule(tmp_path)
 
     (verdict,) = graded(tmp_path, case("PingPong")(judge))
     assert verdict.details == ("The case keeps three quarters of its points, because it is rare.",)
+    assert "only a rule" not in verdict.happened
 
 
 @pytest.mark.parametrize(("then", "points"), [("pass", 0.75), ("1 / 0", 0)])
