@@ -377,10 +377,12 @@ class Submission(StudentProgram):
 
         If the search runs out of states without `moves`, or cannot tell for another reason, up to
         100 random schedules are checked in its place. Ten ordinary runs follow, unless one of the
-        schedules has met a prune. Under `timers` or a `network`, they check only the properties
-        that are still undecided. After a story, they are made only if nothing else could be
-        checked. A goal that none of the schedules reaches is left open, with a note. If all this
-        has nothing to check, and neither has the rest of the case, the outcome is *not tested*.
+        schedules has met a prune. They may have more timeouts or faults than the search, so under
+        `timers` or a `network`, they check only the properties that are still undecided. After a
+        story, they are made only if nothing else could be checked. Runs check `deadlock` in place
+        of `can_finish`, and a promised `termination` in place of `livelock`. A goal that none of
+        the schedules reaches is left open, with a note. If all this has nothing to check, and
+        neither has the rest of the case, the outcome is *not tested*.
 
         A goal does fail if it lies beyond `prunes`. Before it fails under a limit on `timers`, 40
         random runs without that limit may still reach it. A goal needs only some schedule, so with

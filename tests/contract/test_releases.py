@@ -24,7 +24,7 @@ from tests.contract.published import (
 from tests.framework.command_line import ROOT, command
 
 COMMITS = sorted(file.name.partition(".")[0] for file in RELEASES.glob("*.tar.xz"))
-LATEST = "6409a664"
+WITH_HELPER_PACKAGES = ("2bcd92ec", "6409a664")
 OF_THE_RELEASE = "the release that made this recording was at fault"
 READ_TWICE = "more was read than sent"
 # The status of a new run where the recorded one is a wrong result. The recording replays as it was.
@@ -195,12 +195,14 @@ def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", [name for name in FILES[LATEST] if "/test_lecture" in name])
-def test_a_copy_of_a_suite_works_without_a_copy_of_its_helpers(name, unpacked, tmp_path):
+@pytest.mark.parametrize(
+    ("commit", "name"), [suite for suite in distinct_suites() if suite[0] in WITH_HELPER_PACKAGES]
+)
+def test_a_copy_of_a_suite_works_without_a_copy_of_its_helpers(commit, name, unpacked, tmp_path):
     suites = tmp_path / "tests/lectures"
     suites.mkdir(parents=True)
-    (tmp_path / name).write_bytes(FILES[LATEST][name])
-    assert_that_suite_passes(LATEST, name, suites, unpacked, tmp_path)
+    (tmp_path / name).write_bytes(FILES[commit][name])
+    assert_that_suite_passes(commit, name, suites, unpacked, tmp_path)
 
 
 def assert_that_suite_passes(commit, name, suites, unpacked, tmp_path):

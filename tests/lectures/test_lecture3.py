@@ -47,7 +47,7 @@ def test_a_cause_has_the_smaller_stamp(submission):
 @case("VectorClocks", points=2, task="5", parts=("stamp_send", "stamp_receive"))
 def test_vectors_tell_causes_from_concurrent_events(submission):
     """VectorClocks: an event has the smaller vector if and only if it is a cause."""
-    with only_a_rule_if(submission, StrongClockConditionOfSends):
+    with only_a_rule_if(submission, StrongClockConditionOfSends, small_sizes=(3,)):
         require_exact_vectors(submission)
 
 

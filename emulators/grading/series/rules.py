@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
+from emulators.base.errors import UsageError
 from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
 from emulators.grading.execution.graded_run import Judgement
 from emulators.grading.outcome import CouldNotRun, Failed
@@ -108,8 +109,11 @@ def _remove_rules(
         if not isinstance(check, str):
             remaining.append(check)
             continue
-        for name in resolve_check_names(replace(config, checks=(check,))):
-            is_rule = rule_names.issuperset(list_violation_names(name, config))
-            if not is_rule:
-                remaining.append(name)
+        try:
+            for name in resolve_check_names(replace(config, checks=(check,))):
+                is_rule = rule_names.issuperset(list_violation_names(name, config))
+                if not is_rule:
+                    remaining.append(name)
+        except UsageError:  # A search knows more checks, and each series reports an unknown one.
+            remaining.append(check)
     return remaining

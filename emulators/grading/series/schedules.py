@@ -287,9 +287,9 @@ class Schedules:
     def _choose_ordinary_checks(self, options: SearchOptions) -> list[str]:
         """Return the properties for the ordinary runs that follow a search which could not tell."""
         properties = options.run_properties
-        if LIVELOCK in options.checks:  # In a run, it shows as a promise that is not kept.
-            properties += self.config.promises
         if options.timers is None and self.config.network is None:
+            if LIVELOCK in options.checks and "termination" in self.config.promises:
+                properties.append("termination")  # This is how a livelock shows in a run.
             return properties
         # Such runs may have more timeouts or faults than the search, so they only fill its gaps.
         return [

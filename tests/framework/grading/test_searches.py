@@ -410,12 +410,22 @@ def test_a_broken_rule_does_not_make_up_for_undecided_guarantees(example):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("program", "outcome"), [("wrong", Outcome.FAILED), ("right", Outcome.PASSED)]
-)
-def test_a_stopped_search_for_a_livelock_falls_back_on_the_promises(example, program, outcome):
-    example.write_case("submission.schedules(devices=3, states=2).satisfy('livelock')")
-    assert example.grade(program).outcome is outcome
+@pytest.mark.parametrize("rules", [[], ["nothing_invented"]])
+def test_a_stopped_search_for_a_livelock_falls_back_on_termination(example, rules):
+    example.write_case(f"submission.schedules(states=2).satisfy('livelock', rules={rules})")
+    assert example.grade("right").outcome is Outcome.PASSED
+    spinning = (
+        "self.medium.wait_for_message()\n        while True: self.medium.wait_for_next_round()"
+    )
+    file = example.folder / "right/exercise42.py"
+    file.write_text(SURVIVES_ONE_LOSS.replace("self.medium.wait_for_message()", spinning))
+    assert "had not ended" in example.grade("right").happened
+
+
+@pytest.mark.slow
+def test_a_stopped_search_for_a_livelock_demands_no_other_promise(example):
+    example.write_case("submission.schedules(states=2, network={'loss': 0.5}).satisfy('livelock')")
+    assert example.grade("right").outcome is Outcome.PASSED
 
 
 @pytest.mark.slow

@@ -67,12 +67,12 @@ def require_exact_vectors(submission):
 
 
 @contextmanager
-def only_a_rule_if(submission, weaker_condition):
+def only_a_rule_if(submission, weaker_condition, small_sizes=(2, 3)):
     """Count a failure in the block as a broken rule if the property `weaker_condition` holds."""
     try:
         yield
     except Failed:
-        test = partial(require_stamps, condition=weaker_condition)
+        test = partial(require_stamps, condition=weaker_condition, small_sizes=small_sizes)
         if not submission.aside().passes(test, until_failure=True):
             raise
         with submission.only_a_rule():

@@ -57,3 +57,14 @@ def start_last_device_late(devices, seed):
     start_time = 8 + 0.17 * (seed % 12)
     outage = {"device": devices - 1, "at": "0s", "recovery": f"{start_time:.2f}s", "inbox": "lost"}
     return {"crash": [outage]}
+
+
+# -- copies of the suite of version 1.3 import this
+
+
+def crash_at(*times):
+    def build_scenario(devices, seed):
+        victims = ((seed + offset) % devices for offset in range(len(times)))
+        return {"crash": [plan_crash(*crash, seed) for crash in zip(victims, times, strict=True)]}
+
+    return build_scenario

@@ -137,7 +137,7 @@ def require_rivals(submission):
 def require_own_numbers_in_edge_sizes(submission):
     """Fail a program whose numbers collide with 2 or 11 devices, as `10 * attempt + index` does.
 
-    Whatever else goes wrong in these sizes is left to the case about many devices.
+    Nothing else counts in these runs.
     """
     submission = submission.with_seeds(1)
     if submission.is_original:  # The original course has neither retries nor even sizes.

@@ -42,7 +42,9 @@ def only_one_destination(story):
     with story.told_as(f"the requests for device {last} go on, as if no other data existed"):
         rules[last].end()
 
-    @cache  # Waiting devices wake up all the time, but only a new message changes the answer.
+    # Waiting devices wake up all the time, but only a new message changes the answer. So the number
+    # of messages serves as the key of a cache.
+    @cache
     def data_arrives(message_count):
         sends = story.sent(is_for(last, DATA))
         sent_data = [send.envelope.field("data") for send in sends if send.device == first]

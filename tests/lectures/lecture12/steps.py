@@ -88,12 +88,12 @@ def require_route_from_reply(submission, network):
     submission = submission.with_defaults(
         types=ASYNC, devices=(size,), network=network, settings=SPARSE_NETWORK, limits=USUAL_LIMITS
     )
-    if submission.is_original and not never_gets_through(submission.aside().with_seeds(None)):
+    if submission.is_original and not skips_the_reply(submission.aside().with_seeds(None)):
         return
     submission.runs(story=only_one_destination, seeds=1).satisfy()
 
 
-def never_gets_through(submission):
+def skips_the_reply(submission):
     """Return whether a program sends no reply, and the story fails on every seed.
 
     The original course leaves the workload open, and lets a device go offline. So there a failure
