@@ -12,7 +12,7 @@ Then it compares the file with that template:
 - `unchanged` finds the functions, classes and stubs that are still as the student got them.
 - `provided_code` finds the provided parts that have changed, and decides which changes matter.
 - `harness` undoes the changes to the code that tests a solution, such as its clients. `inputs`
-  does so for the values that a constructor draws at random.
+  does so for the values that a constructor draws at random, and `renaming` for names.
 
 Definitions are compared by their fingerprints (`emulators.inspection.fingerprints`), so comments
 and formatting never count as a change.

@@ -18,6 +18,7 @@ from emulators.course.templates.choice import choose_template
 from emulators.course.templates.detection import detect_template
 from emulators.course.templates.inputs import RandomInput
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
+from emulators.course.templates.renaming import find_renamings, rename
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
 
@@ -81,9 +82,16 @@ class _Harness:
         self._provided = provided
         self._source = source
         self._file = provided.parse_parts(source)
+        self._renamings: dict[str, str] = {}
+        self.changed_parts = self._list_changed_parts()
+        # A file that imports the template gets the names from there.
+        if self.changed_parts and not self._file.imports_template:
+            self._renamings = find_renamings(provided.template.tree, self._file.tree)
+            self._source = rename(source, self._renamings)
+            self._file = provided.parse_parts(self._source)
+            self.changed_parts = self._list_changed_parts()
 
-    @cached_property
-    def changed_parts(self) -> list[str]:
+    def _list_changed_parts(self) -> list[str]:
         changes = self._provided.changed_parts(self._file)
         in_harness = [part for part in changes if self._provided.is_harness(part, self._file)]
         return list(dict.fromkeys(in_harness + self._provided.changed_inputs(self._file)))
@@ -100,6 +108,9 @@ class _Harness:
             else:
                 restorer.restore(part)
         restorer.restore_imports()
+        for new, old in self._renamings.items():
+            if old in file.classes:  # The grader may ask for the class by the student's name.
+                file.tree.body += ast.parse(f"{new} = {old}").body
         return file.tree
 
 

@@ -316,6 +316,17 @@ def test_a_correct_program_keeps_its_points_with_a_renamed_harness(hand_in):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("program", "points"), [(RIGHT, 1), (FORGETFUL, 0)], ids=["right", "wrong"]
+)
+def test_a_restored_harness_fits_the_names_of_the_student(hand_in, program, points):
+    text = without_writes(program).replace("Note", "Letter").replace("value", "content")
+    verdict, _ = graded(hand_in(text, HARNESS))
+    assert verdict.points == points
+    assert "Error" not in verdict.happened
+
+
+@pytest.mark.slow
 def test_a_copy_of_the_harness_hides_no_bug(hand_in):
     copy = without_writes(CLIENT_CODE).replace("Client", "Lazy").replace("def operations", "def _")
     text = edited(STORE, copy + STORE, edited("Client: 1", "Lazy: 1", FORGETFUL))

@@ -410,7 +410,7 @@ def test_a_broken_rule_does_not_make_up_for_undecided_guarantees(example):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("rules", [[], ["nothing_invented"]])
+@pytest.mark.parametrize("rules", [[], ["deadlock"]])
 def test_a_stopped_search_for_a_livelock_falls_back_on_termination(example, rules):
     example.write_case(f"submission.schedules(states=2).satisfy('livelock', rules={rules})")
     assert example.grade("right").outcome is Outcome.PASSED
@@ -419,7 +419,8 @@ def test_a_stopped_search_for_a_livelock_falls_back_on_termination(example, rule
     )
     file = example.folder / "right/exercise42.py"
     file.write_text(SURVIVES_ONE_LOSS.replace("self.medium.wait_for_message()", spinning))
-    assert "had not ended" in example.grade("right").happened
+    verdict = example.grade("right")
+    assert (verdict.outcome, verdict.points) == (Outcome.FAILED, 0)
 
 
 @pytest.mark.slow

@@ -8,6 +8,7 @@ import re
 import shutil
 import textwrap
 from itertools import product
+from unittest.mock import patch
 
 import pytest
 
@@ -98,7 +99,9 @@ def passed(file, lecture, cases, names, **runs):
     judging = Grader(cases, Submission(lecture, file, evidence=False, until_failure=True, **runs))
     if not any(judging.submission.has(case.algorithm) for case in cases):
         return set()
-    return {case.name for case in cases if case.name in names and judging.grade(case).points}
+    # A student could paste the algorithm into the template, and so get the right harness.
+    with patch("emulators.grading.verdicts.retests.changed_harness_parts", return_value=[]):
+        return {case.name for case in cases if case.name in names and judging.grade(case).points}
 
 
 def defines_devices(file):
