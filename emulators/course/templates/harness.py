@@ -18,7 +18,7 @@ from emulators.course.templates.choice import choose_template
 from emulators.course.templates.detection import detect_template
 from emulators.course.templates.inputs import RandomInput
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
-from emulators.course.templates.renaming import find_renamings, rename
+from emulators.course.templates.renaming import Identifier, find_renamings, rename
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
 
@@ -82,14 +82,21 @@ class _Harness:
         self._provided = provided
         self._source = source
         self._file = provided.parse_parts(source)
-        self._renamings: dict[str, str] = {}
+        self._renamings: dict[Identifier, Identifier] = {}
         self.changed_parts = self._list_changed_parts()
         # A file that imports the template gets the names from there.
         if self.changed_parts and not self._file.imports_template:
-            self._renamings = find_renamings(provided.template.tree, self._file.tree)
-            self._source = rename(source, self._renamings)
-            self._file = provided.parse_parts(self._source)
+            self._renamings = find_renamings(
+                provided.template.tree, self._file.tree, provided.list_inherited_members()
+            )
+        if self._renamings:
+            self._file = self._parse_with_template_names()
             self.changed_parts = self._list_changed_parts()
+
+    def _parse_with_template_names(self) -> FileParts:
+        tree = parse_source(self._source)
+        rename(tree, self._renamings)
+        return FileParts(tree, self._provided.template_name)
 
     def _list_changed_parts(self) -> list[str]:
         changes = self._provided.changed_parts(self._file)
@@ -99,7 +106,7 @@ class _Harness:
     @cached_property
     def restored_tree(self) -> ast.Module:
         # The source is parsed again, because the tree of `self._file` is shared.
-        file = FileParts(parse_source(self._source), self._provided.template_name)
+        file = self._parse_with_template_names()
         restorer = _Restorer(self._provided, file)
         inputs = {drawn.part: drawn for drawn in self._provided.inputs_in(file)}
         for part in self.changed_parts:
@@ -108,9 +115,7 @@ class _Harness:
             else:
                 restorer.restore(part)
         restorer.restore_imports()
-        for new, old in self._renamings.items():
-            if old in file.classes:  # The grader may ask for the class by the student's name.
-                file.tree.body += ast.parse(f"{new} = {old}").body
+        rename(file.tree, {old: new for new, old in self._renamings.items()})
         return file.tree
 
 

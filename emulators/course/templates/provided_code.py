@@ -84,6 +84,11 @@ class ProvidedCode:
             parts.update(f"{name}.{member}" for member in self._attribute_names(name))
         return parts.union(*(module.bindings for module in self._modules))
 
+    def list_inherited_members(self) -> set[str]:
+        """Return the names that the framework's classes and those of per-run modules define."""
+        names = {name for base in _FRAMEWORK_BASES.values() for name in dir(base)}
+        return names | {_member(part) for module in self._modules for part in module.bindings}
+
     @cached_property
     def _modules(self) -> list[FileParts]:
         sources = per_run_sources(read_source(self._path))

@@ -326,6 +326,47 @@ def test_a_restored_harness_fits_the_names_of_the_student(hand_in, program, poin
     assert "Error" not in verdict.happened
 
 
+@pytest.mark.parametrize(
+    ("old", "new", "own_code"),
+    [
+        ("answer", "f", "KEPT = f'{1}'"),
+        ("answer", "n", r"KEPT = '\n'"),
+        ("ask", "get", "KEPT = {}.get(1)"),
+        ("value", "key", "KEPT = max([1], key=abs)"),
+        ("Note", "Letter", "KEPT = 'a Note, or a Letter'"),
+        ("Note", "Ask", "KEPT = 'the name is in a docstring of the template'"),
+        (".value", ".content", "KEPT = lambda value, content: value"),
+        ("ask", "choice", "KEPT = random.choice([1])"),
+    ],
+)
+def test_a_renaming_reaches_the_restored_harness_and_no_other_code(hand_in, old, new, own_code):
+    file = hand_in(without_writes(RIGHT).replace(old, new) + own_code, HARNESS).file
+    restored = split_into_parts(ast.unparse(tree_with_provided_harness(42, file)).encode(), "")
+    expected = split_into_parts((RIGHT.replace(old, new) + own_code).encode(), "")
+    assert restored.bindings.keys() == expected.bindings.keys()
+    for part, bindings in expected.bindings.items():
+        assert restored.bindings[part][-1].fingerprint == bindings[-1].fingerprint
+
+
+@pytest.mark.parametrize(
+    ("text", "part"),
+    [
+        (RIGHT.replace("run", "go"), "Client.run"),
+        (RIGHT.replace("ask", "go") + "setattr(Client, 'go', print)", "Client.ask"),
+        (RIGHT.replace("Client", "Asker") + "from mine import Asker", "Client"),
+        ((RIGHT + SHORTEN).replace("OPERATIONS", "STEPS"), "OPERATIONS"),
+    ],
+    ids=["hook", "setattr", "import", "global"],
+)
+def test_a_renaming_hides_no_change_to_the_harness(hand_in, text, part):
+    assert part in changed_harness_parts(42, hand_in(text, HARNESS).file)
+
+
+def test_a_long_expression_hides_no_change_to_the_harness(hand_in):
+    text = without_writes(RIGHT) + "def total(): return " + "1 + " * 400 + "1"
+    assert changed_harness_parts(42, hand_in(text, HARNESS).file) == ["Client.run"]
+
+
 @pytest.mark.slow
 def test_a_copy_of_the_harness_hides_no_bug(hand_in):
     copy = without_writes(CLIENT_CODE).replace("Client", "Lazy").replace("def operations", "def _")
