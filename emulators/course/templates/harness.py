@@ -101,7 +101,16 @@ class _Harness:
     def _list_changed_parts(self) -> list[str]:
         changes = self._provided.changed_parts(self._file)
         in_harness = [part for part in changes if self._provided.is_harness(part, self._file)]
-        return list(dict.fromkeys(in_harness + self._provided.changed_inputs(self._file)))
+        inputs = self._provided.changed_inputs(self._file)
+        constants = [old.name for old in self._renamings.values() if self._is_constant(old)]
+        return list(dict.fromkeys(in_harness + inputs + constants))
+
+    def _is_constant(self, identifier: Identifier) -> bool:
+        """Return whether this is a constant of the harness.
+
+        A suite may set it by name to demand more, so the second test needs the template's name.
+        """
+        return identifier.kind == "variable" and self._provided.is_harness_constant(identifier.name)
 
     @cached_property
     def restored_tree(self) -> ast.Module:
@@ -115,7 +124,8 @@ class _Harness:
             else:
                 restorer.restore(part)
         restorer.restore_imports()
-        rename(file.tree, {old: new for new, old in self._renamings.items()})
+        own_names = {old: new for new, old in self._renamings.items() if not self._is_constant(old)}
+        rename(file.tree, own_names)
         return file.tree
 
 

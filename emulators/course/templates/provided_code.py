@@ -311,6 +311,13 @@ class ProvidedCode:
         """Return whether a part of a file is in the lecture's harness, or overrides it."""
         return _is_listed(part, self.harness) or self._replaces_harness(part, file)
 
+    def is_harness_constant(self, name: str) -> bool:
+        """Return whether a top-level name is a constant of the harness, and not editable."""
+        if name not in self.harness or name in self._declaration.editable:
+            return False
+        definitions = self.template.definitions(name)
+        return any(isinstance(node, (ast.Assign, ast.AnnAssign)) for node in definitions)
+
     def _replaces_harness(self, part: str, file: FileParts) -> bool:
         is_patched = any(binding.is_patch for binding in file.bindings.get(part, ()))
         if is_patched and _is_listed(part, self._harness_in_modules):

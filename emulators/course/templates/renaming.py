@@ -1,8 +1,8 @@
 """Finds the names of a template that a student has replaced, and translates between the two.
 
 A file is compared and restored under the template's names, and then gets its own names back. Only
-names that the file does not use take their place meanwhile. So even a wrong pairing leaves the
-student's code as it was, and only the restored code ends up renamed.
+names that the file does not use take their place meanwhile. So the student's code stays as it was,
+even if it shares a name with a library, and only the restored code ends up renamed.
 """
 
 from __future__ import annotations
@@ -66,7 +66,9 @@ def find_renamings(
         pairs.update((old_words[old_start + i], new_words[new_start + i]) for i in range(size))
 
     renamings: dict[Identifier, Identifier] = {}
-    for (old, new), _ in pairs.most_common():
+    for (old, new), count in pairs.most_common():
+        if old.kind == "variable" and count == 1 and old_words.count(old) > 1:
+            continue  # It may be a new constant or function where another was deleted.
         if old != new and new not in renamings and old not in renamings.values():
             renamings[new] = old
 

@@ -362,6 +362,35 @@ def test_a_renaming_hides_no_change_to_the_harness(hand_in, text, part):
     assert part in changed_harness_parts(42, hand_in(text, HARNESS).file)
 
 
+def test_a_new_constant_in_place_of_a_deleted_one_is_not_restored(hand_in):
+    text = edited('OPERATIONS = (("write", 7), ("read", None))', "LIMIT = 5")
+    text = edited("return OPERATIONS", "return [('write', 7), ('read', None)]", text)
+    namespace = {}
+    exec(ast.unparse(tree_with_provided_harness(42, hand_in(text, HARNESS).file)), namespace)
+    assert namespace["LIMIT"] == 5
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("program", "points"), [(RIGHT, 1), (FORGETFUL, 0)], ids=["right", "wrong"]
+)
+def test_a_renamed_algorithm_is_tested_with_the_restored_harness(hand_in, program, points):
+    text = edited(STORE, "class Mine(System):", edited("Server: 1", "Server: ...", program))
+    verdict, _ = graded(hand_in(without_writes(text), HARNESS))
+    assert (verdict.points, bool(verdict.shortcut)) == (points, not points)
+
+
+def test_a_renamed_constant_of_the_harness_gets_the_name_by_which_a_suite_sets_it(hand_in):
+    file = hand_in(RIGHT.replace("OPERATIONS", "STEPS"), HARNESS).file
+    assert ast.dump(tree_with_provided_harness(42, file)) == ast.dump(ast.parse(RIGHT))
+
+
+def test_a_renamed_constant_may_be_editable(hand_in):
+    declared = f"{HARNESS}, editable=('OPERATIONS',)"
+    file = hand_in(RIGHT.replace("OPERATIONS", "STEPS"), declared).file
+    assert changed_harness_parts(42, file) == []
+
+
 def test_a_long_expression_hides_no_change_to_the_harness(hand_in):
     text = without_writes(RIGHT) + "def total(): return " + "1 + " * 400 + "1"
     assert changed_harness_parts(42, hand_in(text, HARNESS).file) == ["Client.run"]
