@@ -148,7 +148,11 @@ def test_messages_may_overtake_each_other(submission):
     """The result is correct even if messages arrive far out of order."""
     with prepare_job(submission) as job:
         runs = build_overtaking_runs(job, mappers=(2, MAX_BUSY_MAPPERS), seeds=3)
-        require_no_new_mistakes(submission, runs, stress_runs=20)
+        # A mistake that takes two notifications at once shows less often with the fewest mappers.
+        easier_runs = None
+        if not submission.is_original:
+            easier_runs = build_overtaking_runs(job, mappers=(2,), seeds=3)
+        require_no_new_mistakes(submission, runs, stress_runs=20, easier_runs=easier_runs)
     probe_with_one_book(submission, results_come_from_the_mappers)
 
 

@@ -225,12 +225,12 @@ def require_correct_counts(submission, rules=()):
         satisfy_allowing_slow_workers(runs, "word_counts", rules=rules)
 
 
-def require_no_new_mistakes(submission, runs, *checks, stress_runs=0):
+def require_no_new_mistakes(submission, runs, *checks, stress_runs=0, easier_runs=None):
     """Require correct counts in `runs`, and in `stress_runs` further runs against the adversary.
 
     A program that miscounts even in ordinary jobs has lost points for that already. Such a program
     gets a second attempt with a lenient check, which fails only on additional mistakes. The other
-    `checks` apply in both attempts.
+    `checks` apply in both attempts. The second has the `easier_runs`, if there are any.
     """
     try:
         satisfy_allowing_slow_workers(runs, "word_counts", *checks)
@@ -240,7 +240,8 @@ def require_no_new_mistakes(submission, runs, *checks, stress_runs=0):
         if counts_ordinary_jobs_correctly(submission):
             raise
         lenient_counts = create_lenient_counts(submission, runs.configs[0].settings)
-        satisfy_allowing_slow_workers(runs, create_lenient_check(lenient_counts), *checks)
+        lenient_check = create_lenient_check(lenient_counts)
+        satisfy_allowing_slow_workers(easier_runs or runs, lenient_check, *checks)
 
 
 def build_stress_runs(submission, runs, run_count):
