@@ -91,10 +91,13 @@ def build_pilot_run(submission):
     return submission.runs(types=ASYNC, devices=(7,), seeds=1, limits=BRIEF)
 
 
-def build_hostile_runs(submission, devices, seeds=10):
-    """Return runs against the adversary, which holds messages back for up to 20 seconds."""
+def build_hostile_runs(submission, devices, seeds=10, **options):
+    """Return runs against the adversary, which holds messages back for up to 20 seconds.
+
+    A file from the original course gets ordinary runs with the `options` instead.
+    """
     if submission.is_original:
-        return submission.runs(devices=devices, seeds=seeds)
+        return submission.runs(devices=devices, seeds=seeds, **options)
     return submission.stress(runs=2 * seeds, devices=devices)
 
 
