@@ -84,10 +84,11 @@ def test_the_lines_of_an_explanation_are_read_from_its_text(second_file):
 
 
 @pytest.mark.slow
-def test_the_mutants_of_a_solution_in_another_style_are_caught(tmp_path):
-    solutions = DATA / "other_styles"
-    mutants = list(load_mutants(7, solutions))
-    assert mutants
-    for mutant in mutants:
-        program = write_mutant(mutant, tmp_path, solutions)
-        assert mutant.find_misses(load_cases(7), program.folder, mutant.seed) == []
+@pytest.mark.parametrize(
+    "mutant",
+    list(load_mutants(folder=DATA / "other_styles")),
+    ids=lambda mutant: f"{mutant.lecture}-{mutant.name}",
+)
+def test_a_mutant_of_a_solution_in_another_style_is_caught(mutant, tmp_path):
+    program = write_mutant(mutant, tmp_path, DATA / "other_styles")
+    assert mutant.find_misses(load_cases(mutant.lecture), program.folder, mutant.seed) == []
