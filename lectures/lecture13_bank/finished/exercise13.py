@@ -8,11 +8,23 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.students import MessageStub
+from lectures.lecture13_bank.given import BaseBank
 from lectures.lecture13_bank.nodes import Command, Node, Observer, Reply
 from lectures.lecture13_bank.script_runner import Master
 
-__all__ = ["Bank", "BankNode", "Command", "Reply", "SnapshotToken", "Transfer"]
+__all__ = [
+    "Bank",
+    "BankNode",
+    "Command",
+    "Master",
+    "Observer",
+    "Reply",
+    "SnapshotToken",
+    "Transfer",
+]
 
+TRANSFERS = 10
+SNAPSHOTS = 3
 SCRIPT = ""
 FIFO = True
 
@@ -60,15 +72,12 @@ class BankNode(Node):
             self.medium.send(SnapshotToken(self.index, other, snapshot))
 
 
-class Bank:
-    """Creates the devices: first the nodes, then the observer, and finally the master."""
+class Bank(BaseBank):
+    """A bank of `BankNode`s, whose run fails if its script has an invalid command."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Any) -> Any:
-        """Create the device with the given index."""
-        observer = number_of_devices - 2
-        if index > observer:
-            return Master(
-                index, number_of_devices, medium, observer=observer, script=SCRIPT, strict=True
-            )
-        device_class = Observer if index == observer else BankNode
-        return device_class(index, number_of_devices, medium)
+    node = BankNode
+
+    @staticmethod
+    def master_settings() -> dict[str, Any]:
+        """Return the keyword arguments for the `Master`."""
+        return {"transfers": TRANSFERS, "snapshots": SNAPSHOTS, "script": SCRIPT, "strict": True}

@@ -181,6 +181,11 @@ def test_a_correct_solution_in_another_style_passes(file, names):
     )
 
 
+def test_the_finished_bank_passes():
+    (folder,) = BUILTIN_COURSE.spoiler_paths(13)
+    all_pass(judging(13, folder, seeds=3, in_turns=True).grade_all())
+
+
 # -- solutions on the template of the original course, with its quirks: clients that end the run for
 # all, texts that are sent again and again, results beside the books. Older files call self.index()
 
