@@ -10,6 +10,7 @@ from __future__ import annotations
 import ast
 import copy
 from functools import cached_property, lru_cache
+from itertools import product
 from pathlib import Path
 
 from emulators.course.catalog import current_course
@@ -21,8 +22,6 @@ from emulators.course.templates.provided_code import ProvidedCode, load_provided
 from emulators.course.templates.renaming import Identifier, find_renamings, rename
 from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
-
-_IMPORTS = (ast.Import, ast.ImportFrom)
 
 
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
@@ -123,7 +122,7 @@ class _Harness:
                 restorer.restore_input(inputs[part])
             else:
                 restorer.restore(part)
-        restorer.restore_imports()
+        restorer.restore_deleted_names()
         own_names = {old: new for new, old in self._renamings.items() if not self._is_constant(old)}
         rename(file.tree, own_names)
         return file.tree
@@ -138,15 +137,11 @@ class _Restorer:
         self._template = provided.template
 
     def restore(self, part: str) -> None:
-        """Undo every change to a part, and put the part back if the student has deleted it.
+        """Undo every change to a part, and put it back if it is a member that was deleted.
 
         A part is a top-level name such as `Client`, or a member such as `Client.run`.
         """
-        # An import is narrowed to the part, or it would also undo the student's other definitions.
-        originals = [
-            _single_import(part, statement) if isinstance(statement, _IMPORTS) else statement
-            for statement in self._template.definitions(part)
-        ]
+        originals = self._list_originals(part)
         owner, _, member = part.partition(".")
         if member and owner in self.file.classes_extending_template:
             originals = []  # Without its own version, the class inherits the template's.
@@ -155,31 +150,37 @@ class _Restorer:
             _restore_header(self.file.classes[owner], self._template.classes[owner])
         for binding in self._provided.student_bindings(part, self.file):
             self._undo(binding, originals)
-        if part in self.file.bindings:  # It was not deleted.
-            return
-        if member:
+        if member and part not in self.file.bindings:
             definition = self.file.classes[owner]
             definition.body += _copy_to_line(originals, definition)
-        else:
-            self._insert_before_use(part, originals)
 
     def restore_input(self, drawn: RandomInput) -> None:
-        """Put back the draw of an input, and the code for it that the student has deleted."""
+        """Put back the draw of an input, and the members for it that the student has deleted."""
         drawn.restore(self.file)
         needed = {f"{drawn.owner}.__init__", *self._provided.input_dependencies}
-        for part in reversed(self._template.bindings):  # Each goes before the code that uses it.
-            owner, _, member = part.partition(".")
-            is_deleted = part not in self.file.bindings
-            if part in needed and is_deleted and (not member or owner in self.file.classes):
+        for part in self._template.members(drawn.owner):
+            if part in needed - self.file.bindings.keys() and drawn.owner in self.file.classes:
                 self.restore(part)
 
-    def restore_imports(self) -> None:
-        """Add the imports that the template's harness needs and the student's file lacks."""
-        needed = self._provided.harness | self._provided.input_dependencies
-        for name in sorted(needed - self.file.bindings.keys()):
-            for statement in self._template.definitions(name):
-                if isinstance(statement, _IMPORTS):
-                    self._insert_before_use(name, [_single_import(name, statement)])
+    def restore_deleted_names(self) -> None:
+        """Put back each top-level name that the file lacks and the restored code uses."""
+        bindings = self._template.bindings
+        needed = self._provided.harness & bindings.keys()
+        if self.file.imports_template:  # It shares the template's definitions.
+            needed = {name for name in needed if bindings[name][0].is_import}
+        missing = (needed | self._provided.input_dependencies) - self.file.bindings.keys()
+        names = [name for name in reversed(bindings) if name in missing]
+        # A definition may use further names, which then go before it.
+        while name := self._insert_first_used(names):
+            names.remove(name)
+
+    def _list_originals(self, part: str) -> list[ast.stmt]:
+        originals = [copy.copy(statement) for statement in self._template.definitions(part)]
+        for statement in originals:
+            # An import is narrowed, or it would also undo the student's other definitions.
+            if isinstance(statement, (ast.Import, ast.ImportFrom)):
+                statement.names = [alias for alias in statement.names if _bound_name(alias) == part]
+        return originals
 
     def _has_provided_header(self, name: str) -> bool:
         """Return whether a class of the template still has the header of one of its editions.
@@ -214,13 +215,14 @@ class _Restorer:
                     block[index : index + 1] = replacements
                     return
 
-    def _insert_before_use(self, name: str, statements: list[ast.stmt]) -> None:
-        """Insert statements before the first top-level statement that reads `name`, if any."""
+    def _insert_first_used(self, names: list[str]) -> str | None:
+        """Define the first of `names` that the file reads, before it does so. Return that name."""
         body = self.file.tree.body
-        for index, statement in enumerate(body):
+        for name, (index, statement) in product(names, enumerate(body)):
             if any(name in names_read(inner) for inner in _statements_in(statement)):
-                body[index:index] = _copy_to_line(statements, statement)
-                return
+                body[index:index] = _copy_to_line(self._list_originals(name), statement)
+                return name
+        return None
 
 
 def _restore_header(definition: ast.ClassDef, original: ast.ClassDef) -> None:
@@ -231,12 +233,6 @@ def _restore_header(definition: ast.ClassDef, original: ast.ClassDef) -> None:
 
 def _statements_in(statement: ast.stmt) -> list[ast.stmt]:
     return [statement, *statement.body] if isinstance(statement, ast.ClassDef) else [statement]
-
-
-def _single_import(name: str, statement: ast.Import | ast.ImportFrom) -> ast.stmt:
-    narrowed = copy.copy(statement)
-    narrowed.names = [alias for alias in statement.names if _bound_name(alias) == name]
-    return narrowed
 
 
 def _bound_name(alias: ast.alias) -> str:

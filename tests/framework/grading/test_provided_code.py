@@ -283,6 +283,17 @@ def test_the_harness_gets_back_the_imports_that_it_needs(hand_in):
     assert verdict.outcome is Outcome.FAILED
 
 
+@pytest.mark.parametrize(
+    ("program", "points"), [(RIGHT, 1), (FORGETFUL, 0)], ids=["right", "wrong"]
+)
+def test_the_harness_gets_back_a_deleted_helper_and_its_constant(hand_in, program, points):
+    text = edited("def operations():\n    return OPERATIONS", "", edited(CONSTANT, "", program))
+    text = edited("in operations():", "in [('read', None)]:", text)
+    verdict, _ = graded(hand_in(text, HARNESS))
+    assert verdict.points == points
+    assert "NameError" not in verdict.happened
+
+
 def test_a_harness_cannot_be_edited_to_avoid_a_todo(hand_in):
     text = TEMPLATE.replace(TODO, SERVE.format("message.value and todo('write')"))
     verdict, _ = graded(hand_in(without_writes(text), HARNESS))
