@@ -188,6 +188,16 @@ def test_a_recording_whose_limits_have_grown_does_not_run_for_ever(kind, tmp_pat
     assert (status, "the recording ends here" in out + err) == (1, True)
 
 
+@pytest.mark.slow
+def test_a_restart_without_a_crash_departs_from_the_recording(recordings, tmp_path):
+    header, *rest = next(lines for lines in recordings if '"lives"' in lines[0])
+    fields = json.loads(header)
+    fields["options"]["lives"][1][1] = 7  # the number of an incarnation
+    status, out, err = replay([json.dumps(fields, separators=(",", ":")), *rest], tmp_path / "r")
+    assert (status, "departs from its recording" in out) == (1, True)
+    assert "bug in the framework" not in err
+
+
 def places(value, path=()):
     yield path
     if isinstance(value, (dict, list)):
