@@ -67,8 +67,8 @@ def test_a_copy_has_no_class_that_student_code_could_find_and_change():
 
 @pytest.mark.slow
 def test_the_function_of_a_cached_property_is_watched(before, monkeypatch):
-    cached = vars(harness._Harness)["changed_parts"]
-    name = f"{harness.__name__}._Harness.changed_parts"
+    cached = vars(harness._Harness)["restored_tree"]
+    name = f"{harness.__name__}._Harness.restored_tree"
     with monkeypatch.context() as patch:
         patch.setattr(cached, "func", lambda _: [])
         assert find_changes(before) == [name]
