@@ -22,11 +22,11 @@ from tests.lectures.lecture09.runs import (
     ASYNC,
     BOTH_TYPES,
     BRIEF,
+    INNER_MAPPERS,
     LONG,
     MAX_BUSY_MAPPERS,
     PERMANENT_PAUSES,
     SYNC,
-    TEMPORARY_PAUSES,
     WORD_LISTS,
     build_overtaking_runs,
     limit_to_first_seed,
@@ -204,9 +204,9 @@ def test_another_mapper_does_the_work_of_a_slow_one(submission):
             # MapReduceNetwork is tested instead, and rarely has backup tasks. Seed 1 shows that
             # quickly, since a mapper stops for good.
             quick_trial = limit_to_first_seed(candidate)
-            require_backup_tasks(quick_trial, PERMANENT_PAUSES)
+            require_backup_tasks(quick_trial, PERMANENT_PAUSES, victims=INNER_MAPPERS)
             probe_with_one_book(quick_trial, results_come_from_the_mappers)
-        require_backup_tasks(candidate, PERMANENT_PAUSES)
+        require_backup_tasks(candidate, PERMANENT_PAUSES, victims=INNER_MAPPERS)
         probe_with_one_book(candidate, results_come_from_the_mappers)
 
 
@@ -218,9 +218,9 @@ def test_another_mapper_does_the_work_of_a_slow_one(submission):
     hint="what happens if both mappers finish the same books?",
 )
 def test_a_slow_mapper_may_finish_after_all(submission):
-    """BackupMapReduceNetwork: counts are correct if a stalled mapper resumes, and in rounds."""
+    """BackupMapReduceNetwork: any mapper may stall, and may resume later, also in rounds."""
     candidate = submission.or_improved("MapReduceNetwork")
-    require_backup_tasks(candidate, TEMPORARY_PAUSES)
+    require_backup_tasks(candidate, ALL_PAUSES)
     require_backup_tasks(candidate.with_defaults(types=SYNC), ALL_PAUSES)
 
 

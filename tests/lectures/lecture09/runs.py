@@ -302,8 +302,12 @@ ALL_PAUSES = range(10)
 PERMANENT_PAUSES = (1, 3, 5, 7)
 TEMPORARY_PAUSES = (0, 2, 4, 6, 8)
 
+# The mappers that this scenario may pause. The first and the last one are edge cases.
+ALL_MAPPERS = slice(None)
+INNER_MAPPERS = slice(1, -1)
 
-def require_backup_tasks(submission, pauses=ALL_PAUSES):
+
+def require_backup_tasks(submission, pauses=ALL_PAUSES, victims=ALL_MAPPERS):
     """Require correct counts from three mappers, first in ordinary runs, then with one paused."""
     with prepare_job(submission) as job:
         # The first ordinary run is collected to learn which devices are the mappers.
@@ -312,7 +316,7 @@ def require_backup_tasks(submission, pauses=ALL_PAUSES):
         satisfy_allowing_slow_workers(
             ordinary_runs.with_checks(finished_runs.append), "word_counts"
         )
-        scenario = create_slow_mapper_scenario(finished_runs[0])
+        scenario = create_slow_mapper_scenario(finished_runs[0], victims)
         slow_runs = job.build_runs(mappers=(3,), seeds=10, network=scenario, limits=LONG)
         # With a single seed, there may be no run of the wanted kind.
         if configs := [config for config in slow_runs.configs if config.seed % 10 in pauses]:
@@ -320,16 +324,18 @@ def require_backup_tasks(submission, pauses=ALL_PAUSES):
         satisfy_allowing_slow_workers(slow_runs, "word_counts")
 
 
-def create_slow_mapper_scenario(run):
+def create_slow_mapper_scenario(run, victims=ALL_MAPPERS):
     """Return a function that builds a scenario in which one of a run's mappers is paused.
 
     The function takes the number of devices, which it ignores, and the seed, which selects the
-    mapper. With an odd seed the mapper never resumes, and with an even seed it resumes after a
-    while. If the run has no mappers, the master is paused instead.
+    mapper from the slice `victims`, or from all mappers if that slice is empty. With an odd seed
+    the mapper never resumes, and with an even seed it resumes after a while. If the run has no
+    mappers, the master is paused instead.
     """
     mappers = sorted(find_mappers(run))
     if not mappers:
         mappers = [MASTER]
+    mappers = mappers[victims] or mappers
 
     def pause_mapper(devices, seed):
         mapper = mappers[(seed // 2) % len(mappers)]
