@@ -25,8 +25,10 @@ from tests.lectures.lecture09.runs import (
     INNER_MAPPERS,
     LONG,
     MAX_BUSY_MAPPERS,
+    OUTER_PAUSES,
     PERMANENT_PAUSES,
     SYNC,
+    TEMPORARY_PAUSES,
     WORD_LISTS,
     build_overtaking_runs,
     limit_to_first_seed,
@@ -188,6 +190,8 @@ def test_any_number_of_mappers_and_reducers(submission):
 
 
 # -- task 7 (bonus): slow workers
+#
+# Only the second case stalls the first or the last mapper, or runs in rounds.
 
 
 @case(
@@ -214,13 +218,13 @@ def test_another_mapper_does_the_work_of_a_slow_one(submission):
     "BackupMapReduceNetwork",
     bonus=True,
     task="7",
-    needs=[test_another_mapper_does_the_work_of_a_slow_one],  # Merely waiting would pass.
-    hint="what happens if both mappers finish the same books?",
+    needs=[test_another_mapper_does_the_work_of_a_slow_one],  # It tells whether there are backups.
+    hint="can every mapper be replaced, and what happens if two mappers finish the same books?",
 )
 def test_a_slow_mapper_may_finish_after_all(submission):
     """BackupMapReduceNetwork: any mapper may stall, and may resume later, also in rounds."""
     candidate = submission.or_improved("MapReduceNetwork")
-    require_backup_tasks(candidate, ALL_PAUSES)
+    require_backup_tasks(candidate, TEMPORARY_PAUSES + OUTER_PAUSES)
     require_backup_tasks(candidate.with_defaults(types=SYNC), ALL_PAUSES)
 
 

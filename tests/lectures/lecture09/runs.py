@@ -301,8 +301,9 @@ def require_any_size(submission, reducer_counts, devices):
 ALL_PAUSES = range(10)
 PERMANENT_PAUSES = (1, 3, 5, 7)
 TEMPORARY_PAUSES = (0, 2, 4, 6, 8)
+OUTER_PAUSES = (1, 5)  # The first and the last of three mappers stop for good.
 
-# The mappers that this scenario may pause. The first and the last one are edge cases.
+# The mappers that the scenario may pause. The first and the last one are edge cases.
 ALL_MAPPERS = slice(None)
 INNER_MAPPERS = slice(1, -1)
 
