@@ -1,7 +1,8 @@
 """Lecture 7: the Bully algorithm chooses a new primary. All of it is the bonus task.
 
-Device 0 crashes in only one case, and only the last case has two devices or an async network. The
-checks and the runs that these cases use are in the package `lecture07` beside this file.
+Device 0 crashes in only one case, and only the last case has two devices, more than ten, or an
+async network. The checks and the runs that these cases use are in the package `lecture07` beside
+this file.
 """
 
 from emulators.api.suites import case
@@ -16,6 +17,7 @@ from tests.lectures.lecture07.checks import (
 from tests.lectures.lecture07.runs import (
     crash_two_largest_devices,
     excusing_original_files,
+    require_election_among_eleven,
     require_election_despite_crashes,
     require_election_without_starter,
     require_that_answers_count,
@@ -34,9 +36,9 @@ ALL_RULES = ["election_rules", "election_ends"]
 @case("Bully", bonus=True, task="3", hint="who is asked, who answers, and who announces itself?")
 def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
-    submission = use_sync_network(submission)
-    # An election for each question is wasteful but correct. Each device then doubles the messages.
-    runs = submission.runs(devices=(3, 5, 11), seeds=3, max_messages=20_000)
+    # The last case has 11 devices, unless the file is from the original course.
+    sizes = (3, 5, 11) if submission.is_original else (3, 5)
+    runs = use_sync_network(submission).runs(devices=sizes, seeds=3, max_messages=20_000)
     runs.satisfy(the_leader_is_an_index, the_largest_alive_wins)
 
 
@@ -90,9 +92,10 @@ def test_a_leader_that_fails_in_the_election(submission):
     hint="how long does a device wait for an answer? In async it may take more than two rounds",
 )
 def test_in_an_async_network(submission):
-    """With two devices or in an async network, too, the largest leads, and the election ends."""
+    """With 2 or 11 devices, or in async, too, the largest leads, and the election ends."""
     pair_runs = use_sync_network(submission).runs(devices=(2,), seeds=2)
     pair_runs.satisfy(the_largest_alive_wins, followers_fall_silent, rules=["election_ends"])
+    require_election_among_eleven(use_sync_network(submission))
     submission = use_async_network(submission)
     with excusing_original_files(submission):
         runs = submission.runs(devices=(2, 3, 5, 9), seeds=4)

@@ -14,6 +14,7 @@ from tests.lectures.lecture07.checks import (
     list_election_checks,
     somebody_else_starts,
     the_largest_alive_wins,
+    the_leader_is_an_index,
 )
 from tests.lectures.lecture07.observations import find_leader, list_received_votes
 
@@ -124,6 +125,18 @@ def require_election_despite_crashes(submission):
         )
         harder_runs.satisfy(*checks, rules=["election_rules"])
     require_that_answers_count(submission)
+
+
+def require_election_among_eleven(submission):
+    """Check that the largest device wins even if its index has two digits."""
+    if submission.is_original:  # The first case has checked this.
+        return
+    # An election for each question is wasteful but correct. Each device then doubles the messages.
+    options = {"devices": (11,), "max_messages": 20_000}
+    runs = submission.runs(seeds=3, **options)
+    # Indices that are compared as strings go unnoticed if device 0 asks first: "0" < "10".
+    runs += let_device_start(submission, 2).runs(seeds=1, mix=(), **options)
+    runs.satisfy(the_leader_is_an_index, the_largest_alive_wins)
 
 
 def require_that_answers_count(submission):
