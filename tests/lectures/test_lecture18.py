@@ -9,6 +9,7 @@ A broken rule costs points once, in its own task, whose first case checks only t
 fails if safety rests on the rule, and otherwise loses a quarter of its points.
 
 A bug that shows only in rounds costs one case of a task, so no other case of the task runs in them.
+The same goes for four servers, where half is no majority: only the adversary's cases have four.
 
 The stories and the checks are in the package `lecture18` beside this file.
 """
@@ -87,7 +88,7 @@ def test_a_leader_is_elected(submission):
 @case("Election", points=2, task="1", after=[test_a_leader_is_elected])
 def test_a_lost_leader_is_replaced(submission):
     """A majority replaces a leader that is cut off; a minority elects nobody."""
-    check_story(submission, nothing_fails, servers=(4,))
+    check_story(submission, nothing_fails, servers=(3,))
     check_story(submission, a_heartbeat_is_answered_from_later_terms, servers=(3,))
     check_story(submission, a_vote_request_is_answered_from_later_terms, servers=(3,))
     with submission.only_a_rule():
@@ -108,6 +109,7 @@ def test_each_vote_counts_once(submission):
 def test_elections_survive_an_adversary(submission):
     """Under any faults, and also in rounds, a leader is elected, and no term has two."""
     check_outcomes_and_rules(submission, submission.stress(runs=7))
+    check_story(submission, nothing_fails, servers=(4,))
     check_story(submission, the_leader_crashes, servers=(3,))
     check_story(submission, nothing_fails, servers=(3,), types=SYNC, with_rules=False)
     check_story(submission, partitions_come_and_go, servers=(3,), types=SYNC)
@@ -132,7 +134,7 @@ def test_commands_are_applied(submission):
 @case("Replication", points=2, task="2", after=[test_commands_are_applied])
 def test_only_a_majority_agrees(submission):
     """A leader in a minority commits nothing, while the majority makes progress."""
-    check_story(submission, unusual_commands, servers=(4,), network=FIFO)
+    check_story(submission, unusual_commands, servers=(3,), network=FIFO)
     check_story(submission, the_leader_is_in_a_minority, servers=(3, 5), network=FIFO)
 
 
@@ -176,6 +178,7 @@ def test_figure_8(submission):
 def test_the_log_survives_an_adversary(submission):
     """The logs stay safe whatever the network does, and all servers eventually agree."""
     check_outcomes_and_rules(submission, submission.stress(runs=9))
+    check_story(submission, commands_in_a_calm_network, servers=(4,), network=FIFO)
     check_story(submission, the_leader_is_left_alone, servers=(3,))
 
 
