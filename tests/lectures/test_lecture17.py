@@ -211,8 +211,14 @@ def test_no_two_primaries_answer(submission):
     "acknowledgment",
 )
 def test_the_replicated_store_is_linearizable(submission):
-    """The replicated store is linearizable despite losses, delays, partitions and crashes."""
+    """The replicated store is linearizable despite all faults, even with a single client."""
     check_replication_story(submission, the_backup_is_not_heard)
     check_replication_story(submission, the_backups_take_turns)
     check_replication_story(submission, a_replaced_backup_acknowledges_late)
     check_replication(submission.stress(runs=10), "answered_unless_stuck")
+    network = {"crash": [{"device": PRIMARY, "at": "1s"}]}
+    settings = {"OPERATIONS": 3, "PAUSE": 2.0}  # The calls go on after the crash.
+    runs = submission.runs(
+        types=ASYNC, devices=(5,), seeds=1, network=network, settings=settings, mix=()
+    )
+    check_replication(runs, "answered_unless_stuck")
