@@ -271,6 +271,7 @@ NOT_BY_A_SEARCH = {
     "last_promise_wins_and_no_patience": "only where 0 was accepted, or two promises differ",
     "gives_up_after_one_try": "nobody decides any more, and all look for messages for ever",
     "edge_only_device_0_makes_a_token": "nobody works any more: shows when a long time has passed",
+    "edge_last_device_is_not_watched": "nobody works any more: shows when a long time has passed",
     "edge_rounds_are_taken_for_seconds": "it relies on the clock, and a search has none",
     "shortcut_ring_is_a_star": "no promise is broken: it is another algorithm than the task's",
     "edge_at_most_ten_senders": "shows from eleven devices on",
