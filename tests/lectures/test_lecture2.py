@@ -132,6 +132,8 @@ def test_the_rule_never_says_so_too_early(submission):
 
 
 # -- task 5: use the network
+#
+# From here on, no case has a ring of three, where `use_network` finds only neighbors.
 
 
 @case(
@@ -166,9 +168,9 @@ def test_all_stop_and_no_message_is_stranded(submission):
         "RipCommunication", *checks, devices=(4,), seeds=2, limits=LONG_WITH_FEW_MESSAGES
     )
     seeds = 8 if submission.is_original else 2  # Original files do not face the adversary below.
-    runs = build_runs(submission, devices=(3, 4, 10), seeds=seeds, limits=LONG)
+    runs = build_runs(submission, devices=(4, 5, 10), seeds=seeds, limits=LONG)
     runs.satisfy(tables_go_around_the_ring, *checks)
-    stress_far_messages(submission, *checks, runs=40, devices=(3, 4, 5))
+    stress_far_messages(submission, *checks, runs=40, devices=(4, 5))
 
 
 # -- task 8 (bonus): a link fails
@@ -187,7 +189,7 @@ def test_a_failed_link_is_routed_around(submission):
 
     In the end, the tables hold the routes for a line.
     """
-    runs = build_runs(submission, devices=(3, 4, 6, 10), seeds=3, limits=LONG)
+    runs = build_runs(submission, devices=(4, 6, 10), seeds=3, limits=LONG)
     runs.satisfy(ShortestRoutes(build_broken_ring), the_link_has_worked)
     require_routes_over_the_link(submission)
     require_routes_from_messages(submission, LONG)
