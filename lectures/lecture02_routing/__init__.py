@@ -102,7 +102,14 @@ LECTURE = Lecture(
     devices=(3, 10),
     limits=Limits(rounds=200, time=20.0, messages=100_000),
     properties=_load_properties,
-    reads=("neighbors", "routing_table", "routing_table_complete", "RipMessage", "RoutableMessage"),
+    reads=(
+        "neighbors",
+        "routing_table",
+        "merge_tables",
+        "routing_table_complete",
+        "RipMessage",
+        "RoutableMessage",
+    ),
     workload=_load_workload,
     picture=PICTURE,
     measures={

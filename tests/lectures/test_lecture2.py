@@ -11,7 +11,6 @@ from tests.lectures.lecture02.checks import (
     WRAP_AROUND_HINT,
     NoEarlyStop,
     routes_are_learned_and_come_to_rest,
-    tables_are_handled,
     tables_go_around_the_ring,
     the_link_has_worked,
 )
@@ -85,7 +84,8 @@ def test_the_tables_are_right(submission):
     "RipCommunication",
     task="2",
     after=[test_the_tables_are_right],
-    parts=MERGE_METHODS,
+    # A ring of three starts with the right tables, so an exception has to count by itself.
+    parts=(*MERGE_METHODS, "RipCommunication.merge_tables"),
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )
 def test_no_table_is_sent_without_a_change(submission):
@@ -93,9 +93,7 @@ def test_no_table_is_sent_without_a_change(submission):
     runs = build_ring_runs(submission, devices=(4, 5, 10), seeds=2)
     runs.satisfy(routes_are_learned_and_come_to_rest)
     require_routes_from_messages(submission, SHORT, runs.repair)
-    require_on_smallest_ring(
-        submission, tables_are_handled, NoEarlyStop, ShortestRoutes(build_ring)
-    )
+    require_on_smallest_ring(submission, NoEarlyStop, ShortestRoutes(build_ring))
 
 
 # -- task 4: when is my table complete?
@@ -133,7 +131,7 @@ def test_the_rule_never_says_so_too_early(submission):
 
 # -- task 5: use the network
 #
-# From here on, no case has a ring of three, where `use_network` finds only neighbors.
+# From here on, no points depend on a ring of three, where `use_network` finds only neighbors.
 
 
 @case(

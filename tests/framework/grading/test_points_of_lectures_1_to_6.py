@@ -115,11 +115,22 @@ def test_routers_may_start_over_on_news_of_the_failure(tmp_path):
     assert points_of("LinkFailureRip", 2, edited(2, tmp_path, {handles: handles + hears})) == [3]
 
 
-def test_a_router_that_stops_may_count_on_a_device_that_is_no_neighbor(tmp_path):
-    opposite = "        opposite = (self.index + self.number_of_devices // 2)"
-    needs_far_device = "        min(set(self.medium.ids) - {self.index, *self.neighbors})\n"
-    edits = {opposite: needs_far_device + opposite}
-    assert points_of("TerminatingRip", 2, edited(2, tmp_path, edits)) == [2]
+LOOKS_FOR_A_FAR_DEVICE = """\
+    def handle_ingoing(self, message):
+        super().handle_ingoing(message)
+        min(set(self.medium.ids) - {self.index, *self.neighbors})
+
+"""
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "expected"),
+    [("RipCommunication", [1, 3, 1, 1, 1, 2]), ("TerminatingRip", [2]), ("LinkFailureRip", [3])],
+)
+def test_a_router_may_count_on_a_device_that_is_no_neighbor(algorithm, expected, tmp_path):
+    greets = "    def use_network(self) -> None:\n        self.medium.log("
+    edits = {greets: LOOKS_FOR_A_FAR_DEVICE + greets}
+    assert points_of(algorithm, 2, edited(2, tmp_path, edits)) == expected
 
 
 def test_a_lamport_clock_that_ignores_received_stamps_earns_nothing(tmp_path):

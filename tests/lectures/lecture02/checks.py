@@ -86,18 +86,6 @@ class NoEarlyStop(AllRoutes):
     vacuous = ("", "")
 
 
-def tables_are_handled(run):
-    """A device can handle every table that it receives."""
-    # A ring of three starts with the right tables, so no other check notices if the merge fails.
-    last_receipts = {event.device: event for event in run.trace.of("receive")}
-    for event in run.trace.of("fail"):
-        failure, receipt = event.subject, last_receipts.get(event.device)
-        is_in_step = receipt is not None and receipt.time == event.time
-        if failure.fatal and is_in_step and receipt.envelope.is_a("RipMessage"):
-            return run.wrong(failure.headline, event)
-    return None
-
-
 def routes_come_from_offers(run):
     """A device has a route only if messages can have told it about that route."""
     read_table = make_line_reader(run)
