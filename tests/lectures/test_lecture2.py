@@ -84,7 +84,8 @@ def test_the_tables_are_right(submission):
     "RipCommunication",
     task="2",
     after=[test_the_tables_are_right],
-    # A ring of three starts with the right tables, so an exception has to count by itself.
+    # With its class, so that an exception raised directly in it fails the case. On a ring of three
+    # no check would notice, since the tables are right from the start.
     parts=(*MERGE_METHODS, "RipCommunication.merge_tables"),
     hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
 )

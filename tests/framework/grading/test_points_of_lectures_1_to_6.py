@@ -128,8 +128,8 @@ LOOKS_FOR_A_FAR_DEVICE = """\
     [("RipCommunication", [1, 3, 1, 1, 1, 2]), ("TerminatingRip", [2]), ("LinkFailureRip", [3])],
 )
 def test_a_router_may_count_on_a_device_that_is_no_neighbor(algorithm, expected, tmp_path):
-    greets = "    def use_network(self) -> None:\n        self.medium.log("
-    edits = {greets: LOOKS_FOR_A_FAR_DEVICE + greets}
+    next_method = "    def use_network(self) -> None:\n        self.medium.log("
+    edits = {next_method: LOOKS_FOR_A_FAR_DEVICE + next_method}
     assert points_of(algorithm, 2, edited(2, tmp_path, edits)) == expected
 
 
