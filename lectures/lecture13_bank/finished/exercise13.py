@@ -9,10 +9,7 @@ from typing import Any
 
 from emulators.api.students import MessageStub
 from lectures.lecture13_bank.given import BaseBank
-
-# `Observer` and `Master` belong to the harness of the lecture, so the grader expects them here.
-from lectures.lecture13_bank.nodes import Command, Node, Observer, Reply  # noqa: F401
-from lectures.lecture13_bank.script_runner import Master  # noqa: F401
+from lectures.lecture13_bank.nodes import Command, Node, Reply
 
 __all__ = ["Bank", "BankNode", "Command", "Reply", "SnapshotToken", "Transfer"]
 
