@@ -7,7 +7,7 @@ goes wrong in such a run, but it was never meant to survive one.
 
 from __future__ import annotations
 
-from collections import Counter, deque
+from collections import defaultdict, deque
 
 from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.course.declaration import NO_LECTURE
@@ -27,20 +27,26 @@ MAX_USUAL_WAIT_ROUNDS = (_MAX_USUAL_LATENCY + _LONGEST_ROUND) // _SHORTEST_ROUND
 def find_longest_count(run: Simulation) -> tuple[int, int]:
     """Return the most rounds that a device counted before it acted, and that device.
 
-    A round counts if a message was in transit. A fault on a channel is not an act of the device.
+    A round counts if a message was in transit. After an act, such as a heartbeat, only the rounds
+    of a message that is still in transit go on counting. A fault on a channel is not an act.
     """
     observer = find_stepped_run_observer(run)
     if observer is None or not isinstance(run.timing, UntimedTiming):
         return 0, 0
     waits = deque(run.timing.waits_in_transit)
-    rounds_by_device: Counter[int] = Counter()
+    wait_times: defaultdict[int, list[int]] = defaultdict(list)
+    has_acted: set[int] = set()  # since its last wait
     longest = (0, 0)
     for event in observer.trace:
         while waits and waits[0][0] <= event.time:
-            _, waiting_device = waits.popleft()
-            rounds_by_device[waiting_device] += 1
-        if event.kind not in CHANNEL_FAULT_KINDS and event.device in rounds_by_device:
-            longest = max(longest, (rounds_by_device.pop(event.device), event.device))
+            now, device, oldest_send = waits.popleft()
+            if device in has_acted:
+                has_acted.remove(device)
+                wait_times[device] = [time for time in wait_times[device] if time > oldest_send]
+            wait_times[device].append(now)
+        if event.kind not in CHANNEL_FAULT_KINDS and event.device in wait_times:
+            has_acted.add(event.device)
+            longest = max(longest, (len(wait_times[event.device]), event.device))
     return longest
 
 

@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from emulators.base.blame import calls_program
 from emulators.base.time_units import ROUND
 from emulators.Device import Device
-from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope, as_envelope
+from emulators.events.envelopes import DESTINATION, SENDER, SENT, SERIAL, RawEnvelope, as_envelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.MessageStub import MessageStub
@@ -305,8 +305,9 @@ class UntimedTiming(EventTiming):
         """The actions among which the current move chooses."""
         self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
         """Called with the surviving devices whenever all of them wait, and at the end."""
-        self.waits_in_transit: list[tuple[int, int]] = []
-        """The time and the device of each wait that has ended while a message was in transit."""
+        self.waits_in_transit: list[tuple[int, int, int]] = []
+        """Each wait that has ended while a message was in transit: its time, its device, and when
+        the oldest such message was sent."""
         self.early_timeouts: list[int] = []
         """The devices whose timers or timeouts have expired while a message could be received."""
         self._thread_names = ThreadNames()
@@ -627,8 +628,9 @@ class UntimedTiming(EventTiming):
     def _note_delay(self, action: EnabledAction) -> None:
         """Record if an action lets time pass for its device although a message is under way."""
         if action.kind == "go":
-            if any(port.inbox for port in self.simulation.running_ports()):
-                self.waits_in_transit.append((self.scheduler.now, action.device))
+            ports = self.simulation.running_ports()
+            if send_times := [envelope[SENT] for port in ports for envelope in port.inbox]:
+                self.waits_in_transit.append((self.scheduler.now, action.device, min(send_times)))
         elif action.kind in ("alarm", "nothing"):
             can_receive = any(other.kind == "message" for other in self.enabled)
             if can_receive and action in self.enabled_timeouts():

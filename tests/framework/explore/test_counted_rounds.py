@@ -26,6 +26,13 @@ def test_without_rounds_the_answer_names_the_delay(more, status):
     assert (done.status, TOO_SLOW in done.out.splitlines()[-1]) == (status, True)
 
 
+def test_heartbeats_do_not_hide_how_long_a_message_is_in_transit():
+    ring = ("--lecture", 4, "--algorithm", "HeartbeatTokenRing", "--devices", 2, "--seed", 6)
+    search = ("--type", "async", "--duplicates", 1, "--check", "none", "--states", 1000)
+    done = command("explore", *ring, *search, "--budget", 300, "--exercises", SOLUTIONS)
+    assert "HeartbeatTokenRing is not meant to survive delays" in done.out.splitlines()[-1]
+
+
 def test_a_wrong_election_is_still_found_and_its_schedule_runs_as_printed(tmp_path):
     source = (SOLUTIONS / "exercise7.py").read_text(encoding="utf-8")
     source = edited(source, ("self._shut_up = True\n            self._silence = 0", "pass"))
