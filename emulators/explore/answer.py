@@ -244,13 +244,14 @@ class ExploreAnswer:
         self.unchecked_end_properties = []
 
     def dismiss_if_too_delayed(self) -> None:
-        """Change a violation to `UNKNOWN` if it needs delays that the algorithm rules out."""
+        """Change a violation to `UNKNOWN` if its run has delays that the algorithm rules out."""
         example = self.counterexample
         if self.verdict == VIOLATED and example is not None and example.delay_warning:
             self.verdict = UNKNOWN
             self.counterexample = None
             self.delay_warning = f"{example.delay_warning}; --type async shows that run"
-            self.because = [self.delay_warning]
+            # The delay may be incidental, so the user should learn what went wrong.
+            self.because = [f"{self.delay_warning}, in which {example.violation.reason}"]
 
     def note_fallback_to_rounds(self, overdue: str) -> None:
         """Explain why this search ran in rounds, although the user did not ask for that.

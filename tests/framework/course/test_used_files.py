@@ -61,7 +61,8 @@ def test_a_process_uses_what_it_imports_reads_lists_and_misses(tmp_path):
 def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, monkeypatch):
     monkeypatch.chdir(course := own_course(tmp_path / "course"))
     body = (
-        "if (Path(__file__).parents[2] / 'data/pass.txt').read_text() != 'yes': raise Failed('a')"
+        "submission.runs().first_run()\n"
+        " if (Path(__file__).parents[2] / 'data/pass.txt').read_text() != 'yes': raise Failed('a')"
     )
     imports = "from pathlib import Path\nfrom emulators.grading.outcome import Failed\n"
     append(course / SUITE, f'{imports}@case("Largest")\ndef test_a(submission):\n "A."\n {body}\n')

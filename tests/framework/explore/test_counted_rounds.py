@@ -28,9 +28,11 @@ def test_without_rounds_the_answer_names_the_delay(more, status):
 
 def test_heartbeats_do_not_hide_how_long_a_message_is_in_transit():
     ring = ("--lecture", 4, "--algorithm", "HeartbeatTokenRing", "--devices", 2, "--seed", 6)
-    search = ("--type", "async", "--duplicates", 1, "--check", "none", "--states", 1000)
-    done = command("explore", *ring, *search, "--budget", 300, "--exercises", SOLUTIONS)
-    assert "HeartbeatTokenRing is not meant to survive delays" in done.out.splitlines()[-1]
+    search = ("--duplicates", 1, "--check", "none", "--states", 1000, "--budget", 300)
+    done = command("explore", *ring, *search, "--exercises", SOLUTIONS)
+    verdict = done.out.splitlines()[-1]
+    assert (done.status, "is not meant to survive delays" in verdict) == (3, True)
+    assert verdict.endswith("devices 0 and 1 are in the critical section at the same time")
 
 
 def test_a_wrong_election_is_still_found_and_its_schedule_runs_as_printed(tmp_path):
