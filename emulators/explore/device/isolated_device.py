@@ -368,9 +368,11 @@ class IsolatedDevice(EmulatorStub):
 
     def await_timed_response(self, duration: int, request: DeviceRequest) -> Any:
         """Like `await_response`, but advance the clock by `duration` unless a message arrives."""
+        task = self.scheduler.current
+        if request is WAIT and task is self.main_task and not self._has_begun:
+            return None  # In an ordinary run, a constructor's sleeps and clock reads take no time.
         if self.program.synchronous:  # Only a sleep comes here, which a run does within its round.
             self.has_slept_in_round = True
-        task = self.scheduler.current
         self._wait_durations[task] = duration
         response = self.await_response(request)
         del self._wait_durations[task]

@@ -103,6 +103,25 @@ def test_a_run_with_a_thread_of_the_constructor_happens_once_more(tmp_path):
     assert (answer.verdict, answer.because) == ("violated", [])
 
 
+TIMED_CONSTRUCTOR = """
+class Program(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        {statement}
+
+    def run(self):
+        self.medium.send(Note(self.index, 1 - self.index))
+        self.medium.wait_for_message()
+        assert time.monotonic() > 1
+"""
+
+
+@pytest.mark.parametrize("statement", ["self.born = time.monotonic()", "time.sleep(2)"])
+def test_a_constructor_takes_no_time_in_a_search_either(tmp_path, statement):
+    answer = ask_about(tmp_path, TIMED_CONSTRUCTOR.format(statement=statement), strategy="bfs")
+    assert (answer.verdict, answer.because) == ("violated", [])
+
+
 # -- schedules as a person writes them
 
 
