@@ -97,6 +97,8 @@ class OldRules:
     early_timeout_ignores_operations = _rule(UNTIL_1_4)
     """The device's clock keeps advancing after it has begun or ended an operation."""
     overdue_timer_sets_clock_back = _rule(UNTIL_1_4)
+    constructor_reads_global_clock = _rule(UNTIL_1_4)
+    """Under a schedule, a device's code outside its tasks does not see the device's own clock."""
     partition_disorders_inbox = _rule(UNTIL_1_4)
     stopped_device_may_go_on = _rule(UNTIL_1_4)
     """It does so in a thread that `finally` starts, through a kept `send`, or in another's hook."""

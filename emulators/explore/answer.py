@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from emulators.base import outcomes
-from emulators.base.device_names import Names
+from emulators.base.device_names import Names, with_names
 from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN, UNDECIDED
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
@@ -86,6 +86,11 @@ class Counterexample:
     is_seen_by_run: bool = True
     """Whether the run's own checks have found the violation, and not only the search."""
     fingerprint: RunFingerprint | None = None
+
+    @property
+    def one_line_reason(self) -> str:
+        """What has gone wrong, with the names of the devices."""
+        return " ".join(with_names(self.violation.reason, self.names).split())
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""
@@ -251,7 +256,7 @@ class ExploreAnswer:
             self.counterexample = None
             self.delay_warning = f"{example.delay_warning}; --type async shows that run"
             # The delay may be incidental, so the user should learn what went wrong.
-            self.because = [f"{self.delay_warning}, in which {example.violation.reason}"]
+            self.because = [f"{self.delay_warning}, in which {example.one_line_reason}"]
 
     def note_fallback_to_rounds(self, overdue: str) -> None:
         """Explain why this search ran in rounds, although the user did not ask for that.

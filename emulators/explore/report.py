@@ -194,8 +194,7 @@ def _format_verdict_with_example(answer: ExploreAnswer, example: Counterexample)
         line = format_not_implemented(*answer.todos)
     else:
         heading = _VIOLATION_HEADINGS.get(name, describe_violated(name))
-        one_line_reason = " ".join(with_names(example.violation.reason, example.names).split())
-        line = f"{heading}: {one_line_reason}"
+        line = f"{heading}: {example.one_line_reason}"
     if example.broken_assumptions:
         line += f"; {example.broken_assumptions}"
     return line

@@ -207,6 +207,8 @@ class Scheduler:
         """Whether a draw from `numpy.random` is one of the `choices`."""
         self.overdue_timer_sets_clock_back = False
         """One of the `OldRules`. Otherwise, a timer whose time has passed fires now."""
+        self.constructor_reads_global_clock = False
+        """One of the `OldRules`, for a run under a schedule."""
         self._last_idle_time = 0
         self.hash_counters: dict[Any, int] = {}
         """For each owner, how many of its objects were given a serial number as their hash."""

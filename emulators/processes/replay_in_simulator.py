@@ -273,8 +273,8 @@ class ReplayedTiming(ProcessTiming):
     def _restart(self, port: Port, incarnation: _RecordedIncarnation) -> None:
         """Replay the restart of a device, with the stable storage that it had in the real run."""
         self.simulation.lifecycle.stop_expecting_restart()
-        # If the device still runs, the recording is damaged, and the replay departs from it here.
-        if self._has_left_recording or not port.ended:
+        is_recording_damaged = not port.ended  # The replay then departs from it here.
+        if self._has_left_recording or is_recording_damaged:
             return
         self._down.discard(port.index)
         self._history_entries_left[port.index] = incarnation.entry_count

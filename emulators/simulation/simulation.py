@@ -149,6 +149,9 @@ class Simulation(EmulatorStub):
         """The seed that reproduces the run."""
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.scheduler.overdue_timer_sets_clock_back = self.old_rules.overdue_timer_sets_clock_back
+        self.scheduler.constructor_reads_global_clock = (
+            self.old_rules.constructor_reads_global_clock
+        )
         self.limits = limits or Limits()
         if self.old_rules.fifo_ignores_link_rules and network is not None:
             fifo = fifo or network.fifo

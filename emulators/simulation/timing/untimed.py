@@ -162,7 +162,9 @@ class UntimedScheduler(Scheduler):
         task = self.current
         if isinstance(task, Task):
             return self.local_times.get(task.owner, 0)
-        return self.now
+        if self.callback_owner is None or self.constructor_reads_global_clock:
+            return self.now
+        return self.local_times.get(self.callback_owner, 0)  # as in the constructor at a restart
 
     time_after = Scheduler.local_time_after
 

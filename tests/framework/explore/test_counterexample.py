@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from emulators.events.recording_reader import Recorded
+from emulators.explore.fault_model import Faults
 from emulators.runs.run import config_of, open_recording, prepared
 from tests.framework.command_line import command, refusal, words_of
 from tests.framework.explore.search_helpers import ask_about, written
@@ -119,6 +120,24 @@ class Program(Device):
 @pytest.mark.parametrize("statement", ["self.born = time.monotonic()", "time.sleep(2)"])
 def test_a_constructor_takes_no_time_in_a_search_either(tmp_path, statement):
     answer = ask_about(tmp_path, TIMED_CONSTRUCTOR.format(statement=statement), strategy="bfs")
+    assert (answer.verdict, answer.because) == ("violated", [])
+
+
+BORN_EARLY = """
+class Program(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.born = time.monotonic()
+
+    def run(self):
+        assert self.born < 0.5
+        time.sleep(1)
+        time.sleep(1)
+"""
+
+
+def test_the_constructor_of_a_restarted_device_reads_that_devices_clock(tmp_path):
+    answer = ask_about(tmp_path, BORN_EARLY, faults=Faults(crashes=1, restarts=1), strategy="bfs")
     assert (answer.verdict, answer.because) == ("violated", [])
 
 
