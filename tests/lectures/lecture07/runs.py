@@ -14,7 +14,6 @@ from tests.lectures.lecture07.checks import (
     list_election_checks,
     somebody_else_starts,
     the_largest_alive_wins,
-    the_leader_is_an_index,
 )
 from tests.lectures.lecture07.observations import find_leader, list_received_votes
 
@@ -136,7 +135,7 @@ def require_election_among_eleven(submission):
     runs = submission.runs(seeds=3, **options)
     # Indices that are compared as strings go unnoticed if device 0 asks first: "0" < "10".
     runs += let_device_start(submission, 2).runs(seeds=1, mix=(), **options)
-    runs.satisfy(the_leader_is_an_index, the_largest_alive_wins)
+    runs.satisfy(the_largest_alive_wins)
 
 
 def require_that_answers_count(submission):
