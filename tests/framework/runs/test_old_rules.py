@@ -123,3 +123,31 @@ def test_resume_by_the_user_says_if_the_scenario_keeps_the_device_paused():
         run.go()
     assert [event.subject for event in run.trace.of("log")] == ["the scenario keeps it paused"]
     assert len(list(run.trace.of("resume"))) == 1
+
+
+BORN = """
+import time
+from emulators.api.students import Device
+
+class Born(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.born = time.monotonic()
+
+    def run(self):
+        self.medium.log(f"born at {self.born}")
+        assert self.born < 0.5
+        time.sleep(1)
+        time.sleep(1)
+"""
+
+
+def test_a_restarted_constructor_reads_the_global_clock_under_old_rules(tmp_path):
+    file, path = tmp_path / "born.py", tmp_path / "run.jsonl"
+    file.write_text(BORN)
+    program = ("--file", file, "--algorithm", "Born", "--devices", 2)
+    command("explore", *program, "--crashes", 1, "--restarts", 1, "--record", path)
+    text = path.read_text("utf-8").replace(f'"release":"{__version__}"', '"release":"1.4"')
+    assert "born at 1.0" in command("--replay", path, "--file", file).out
+    path.write_text(text, "utf-8")
+    assert "born at 0.03" in command("--replay", path, "--file", file).err
