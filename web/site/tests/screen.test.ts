@@ -249,7 +249,8 @@ describe("a student of lecture 1", () => {
   test("moves the mark by stepping", async () => {
     const notes = new Set<string>();
     await student.chooseInPlayer("#first");
-    for (let step = 0; step < 5; step++) {
+    // In the failed run, all five devices send before the first one receives.
+    for (let step = 0; step < 7; step++) {
       await student.player.locator("#next").click();
       await page.waitForFunction(
         (seen) =>
