@@ -238,7 +238,7 @@ class ExploreAnswer:
             cause = "time or memory ran out"
             if self.stop_reason in STATE_LIMITS:
                 cause = "--states is too low"
-            self.because[0] = f"{extent}: there are too many schedules, and {cause}"
+            self.because[0] = f"{extent}: {cause}"
 
     def give_up_as_unfinished(self) -> None:
         """Change any verdict to `UNKNOWN`, with the `todos` as its reasons."""
