@@ -4,14 +4,17 @@ There are three measurements:
 
     reports  grades wrong programs in this version and in an earlier release, and scores the text
              in the terminal. A program that passes in one version is left out there.
-    time     compares the CPU time of a failing `grade` with and without tracing the failure.
+    time     compares the CPU time of a wrong program with that of its solution, in a plain run
+             and in `grade`.
     late     runs a program that fails long after its mistake.
 """
 
 from __future__ import annotations
 
 import argparse
+import math
 import re
+import shlex
 import shutil
 from collections import defaultdict
 from collections.abc import Sequence
@@ -30,8 +33,14 @@ from benchmarks.support.installations import (
 from benchmarks.support.paths import DATA
 from benchmarks.support.report_scoring import ReportScore, parse_code_rows, score_report
 from benchmarks.support.tables import format_share, print_table
-from benchmarks.support.wrong_programs import WrongProgram, add_program_options, choose_programs
+from benchmarks.support.wrong_programs import (
+    WrongProgram,
+    add_program_options,
+    choose_programs,
+    find_solution,
+)
 from emulators.base.files import temporary_folder
+from emulators.course.catalog import current_course
 
 MEASUREMENTS = ("reports", "time", "late")
 SCORE_HEADERS = (
@@ -42,6 +51,8 @@ SCORE_HEADERS = (
     "most rows",
     "`>` on another line",
 )
+SLOW_RATIO = 5
+"""A wrong program counts as slow if it takes more than this many times as long as its solution."""
 LATE_FAILURE_MESSAGES = (20_000, 80_000)
 _LATE_FAILURE_CAUSE = re.compile(r"self\.count -= 3\s+# .*count = ")
 """The faulty line of data/late_failure.py, as a report shows it together with its values."""
@@ -128,33 +139,58 @@ def _summarize_scores(scores: Sequence[ReportScore]) -> list[str]:
     ]
 
 
-def time_failing_grade(program: WrongProgram, mode: str) -> float:
-    """Return the CPU time of grading a wrong program. `mode` is ``traced`` or ``untraced``."""
-    with temporary_folder() as recordings:
-        options = ["--lecture", program.lecture, "--jobs=1"]
-        folders = ["--exercises", program.folder, "--record", recordings]
-        return CURRENT.measure_seconds(DATA / "failing_grade.py", mode, *options, *folders)
+def find_run_options(lecture: int, algorithm: str) -> list[str]:
+    """Return the options of the last plain run of an algorithm in the lecture's text.
+
+    The first one is often cut short, because it shows what the empty template does.
+    """
+    text = current_course().text_path(lecture).read_text(encoding="utf-8")
+    command = rf"^[$ ]*python3 {RUNNER} --lecture {lecture} --algorithm {algorithm} (.*)"
+    for line in reversed(re.findall(command, text, re.MULTILINE)):
+        options = shlex.split(line)
+        if "stepping" not in options and "--live" not in options:
+            return options
+    return []
 
 
-def report_tracing_time(programs: Sequence[WrongProgram], turns: int) -> None:
-    """Print the CPU time of `grade` with and without tracing, for one program of each lecture."""
-    program_by_lecture = {program.lecture: program for program in programs}
+def run_plainly(installation: Installation, program: WrongProgram) -> ProcessResult:
+    """Run a program's first algorithm as the lecture's text does, but with the seed 1."""
+    algorithm = program.algorithms[0]
+    options = ["--lecture", program.lecture, "--algorithm", algorithm, "--file", program.file]
+    text_options = find_run_options(program.lecture, algorithm)
+    return installation.run(RUNNER, *options, *text_options, "--seed=1")
+
+
+def report_waiting_time(
+    programs: Sequence[WrongProgram], solutions_folder: Path | None, turns: int
+) -> None:
+    """Print the CPU time of each program and of its solution, for a plain run and for `grade`."""
+    commands = {"plain run": run_plainly, "grade": grade}
+    ratios: dict[str, list[float]] = {name: [] for name in commands}
     rows = []
-    ratios = []
-    for _, program in sorted(program_by_lecture.items()):
-        untraced_times = []
-        traced_times = []
-        for _ in range(turns):
-            untraced_times.append(time_failing_grade(program, "untraced"))
-            traced_times.append(time_failing_grade(program, "traced"))
-        untraced_seconds = median(untraced_times)
-        traced_seconds = median(traced_times)
-        ratio = traced_seconds / untraced_seconds
-        ratios.append(ratio)
-        times = [f"{untraced_seconds:.1f} s", f"{traced_seconds:.1f} s"]
-        rows.append([program.name, *times, f"{ratio:.2f}"])
-    rows.append(["median", "", "", f"{median(ratios):.2f}"])
-    print_table("CPU time of a failing grade", ["program", "untraced", "traced", "ratio"], rows)
+    for program in programs:
+        row = [program.name]
+        with temporary_folder() as folder:
+            shutil.copy(find_solution(program.lecture, solutions_folder), folder)
+            solution = program._replace(folder=folder)
+            for name, command in commands.items():
+                wrong_seconds = solution_seconds = math.inf
+                for _ in range(turns):
+                    wrong_seconds = min(wrong_seconds, command(CURRENT, program).seconds)
+                    solution_seconds = min(solution_seconds, command(CURRENT, solution).seconds)
+                ratio = wrong_seconds / solution_seconds
+                ratios[name].append(ratio)
+                row.append(f"{wrong_seconds:.1f} s / {solution_seconds:.1f} s = {ratio:.1f}")
+        rows.append(row)
+
+    medians = [f"{median(column):.1f}" for column in ratios.values()]
+    slow_shares = [
+        format_share(sum(ratio > SLOW_RATIO for ratio in column), len(column))
+        for column in ratios.values()
+    ]
+    rows.append(["median", *medians])
+    rows.append([f"above {SLOW_RATIO}", *slow_shares])
+    print_table("CPU time of a wrong program / of its solution", ["program", *commands], rows)
 
 
 def run_late_failure(installation: Installation, messages: int) -> LateFailureCost:
@@ -221,7 +257,7 @@ def main(arguments: Sequence[str] = ()) -> None:
             if "reports" in options.measure:
                 report_scores(installations, programs, options.save)
             if "time" in options.measure:
-                report_tracing_time(programs, options.turns)
+                report_waiting_time(programs, options.solutions, options.turns)
             if "late" in options.measure:
                 report_late_failure(installations, options.turns)
 

@@ -14,6 +14,7 @@ import argparse
 import json
 import random
 from collections.abc import Iterator, Sequence
+from itertools import groupby
 from pathlib import Path
 from typing import NamedTuple
 
@@ -42,6 +43,14 @@ class WrongProgram(NamedTuple):
     def file(self) -> Path:
         """The exercise file, which contains the faulty lines."""
         return self.folder / current_course().template_path(self.lecture).name
+
+    @property
+    def algorithms(self) -> list[str]:
+        """The faulty algorithms, or all of the lecture's if `grade_arguments` names none."""
+        parser = argparse.ArgumentParser()
+        parser.add_argument("--algorithm", action="append")
+        options, _ = parser.parse_known_args(self.grade_arguments)
+        return options.algorithm or [case.algorithm for case in load_cases(self.lecture)]
 
 
 def read_indexed_programs(folder: Path) -> Iterator[WrongProgram]:
@@ -108,8 +117,12 @@ def add_program_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--only", type=split_at_commas, metavar="NAME,NAME", help="only these programs"
     )
-    parser.add_argument(
+    size = parser.add_mutually_exclusive_group()
+    size.add_argument(
         "--sample", type=parse_positive_integer, default=30, help="number of mutants (30)"
+    )
+    size.add_argument(
+        "--per-lecture", type=parse_positive_integer, metavar="N", help="N mutants of each lecture"
     )
     parser.add_argument("--seed", type=int, default=1, help="seed of the sample (1)")
 
@@ -148,4 +161,10 @@ def _choose_mutants(options: argparse.Namespace) -> list[Mutant]:
     if options.only:
         return [mutant for mutant in mutants if str(mutant) in options.only]
     rng = random.Random(options.seed)
-    return rng.sample(mutants, min(options.sample, len(mutants)))
+    if options.per_lecture is None:
+        return rng.sample(mutants, min(options.sample, len(mutants)))
+    sample = []
+    for _, group in groupby(mutants, key=lambda mutant: mutant.lecture):
+        candidates = list(group)
+        sample += rng.sample(candidates, min(options.per_lecture, len(candidates)))
+    return sample
