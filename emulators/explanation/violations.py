@@ -163,7 +163,7 @@ def find_subjects_in_run(
 
     Raises `CutShort` if the replay was cut too early, and `Untraceable` if it lacks the violation.
     """
-    if tracer.is_stuck and is_endless_loop(violation):
+    if tracer.is_in_endless_loop and is_endless_loop(violation):
         device = tracer.executions[-1].cause.device
         return [subjects.device(0 if device is None else device)]
     if tracer.is_cut and not tracer.is_in_endless_loop:
