@@ -7,6 +7,7 @@ therefore complete, even if the program changes it through an alias.
 from __future__ import annotations
 
 from collections.abc import Callable, Hashable
+from enum import Enum
 from types import CodeType
 from typing import Any, NamedTuple
 
@@ -86,7 +87,7 @@ class WatchedValue:
                 name += f".{key}"
             else:
                 name += f"[{format_value(key)}]"
-            value = part_of(value, key)
+            value = part_of(value, _resolve_key(value, key))
             if value is ABSENT:
                 return ABSENT
         self.name = name.removeprefix(".")
@@ -141,6 +142,19 @@ class ComputedValue(WatchedValue):
             # Between two statements, the device may be in a state that the function cannot handle.
             return self.value
         return ABSENT if text is None else Word(text)
+
+
+def _resolve_key(value: Any, key: Hashable) -> Hashable:
+    """Return the enum member that a string names among a dictionary's keys, or else `key`.
+
+    A typed question or a recorded violation has only the name of such a key.
+    """
+    if isinstance(key, str) and issubclass(type(value), dict) and not dict.__contains__(value, key):
+        for stored_key in dict.keys(value):
+            if issubclass(type(stored_key), Enum) and stored_key._name_ == key:
+                member: Enum = stored_key
+                return member
+    return key
 
 
 def _is_custom_object(value: Any) -> bool:
