@@ -55,7 +55,7 @@ class ExpressionRewriter:
     comprehension is a statement. Each `_rewrite_…` method returns a copy of a node with hooks, and
     never changes the original.
 
-    `counts_ticks` is set for a run that is too long to trace as a whole. Even untraced code then
+    `counts_ticks` is set for a replay that traces only parts of a run. Even untraced code then
     reports each statement (a *tick*) and the key of each item that it accesses. A first replay, the
     `Survey`, collects these to find the parts of the run that are worth tracing.
     """
@@ -401,7 +401,7 @@ class ExpressionRewriter:
     def _rewrite_untraced(self, node: Any) -> Any:
         """Return the version of a node, or of a list of nodes, that runs while tracing is off.
 
-        Normally this is the original code. In a long run (`_counts_ticks`), each item access also
+        Normally this is the original code. With `_counts_ticks`, each item access also
         reports its key, so that the tracer can find out when the item was last read or written.
         """
         if not self._counts_ticks:

@@ -127,7 +127,6 @@ class TraceHistory:
         """The parts of a long run that were not traced."""
         self.last_gap_end = 0
         """The number of the first execution after the last gap."""
-        self._last_wait_clock = 0
 
     @property
     def names(self) -> Names:
@@ -138,11 +137,6 @@ class TraceHistory:
     def devices(self) -> list[int]:
         """The indices of the devices."""
         return self.run.ids if self.run else []
-
-    @property
-    def is_stuck(self) -> bool:
-        """Whether the run was cut in a task that had not waited for half of all executions."""
-        return self.is_cut and self._last_wait_clock < len(self.executions) // 2
 
     @property
     def is_in_endless_loop(self) -> bool:

@@ -57,11 +57,11 @@ def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = Fa
 
     `about` are the subjects of the question. `is_flood` says that the run sends without end.
     """
-    divisor = _REPETITION_DIVISOR if is_flood or survey.is_stuck else 1
+    divisor = _REPETITION_DIVISOR if is_flood or survey.is_in_endless_loop else 1
     goal = survey.goal
     if goal is None:
         goal = SurveyGoal(survey.position, survey.last_seen)
-    if survey.is_stuck:
+    if survey.is_in_endless_loop:
         # An endless loop shows in its first iterations, together with what has led to it.
         end = survey.start_of_loop + _TICKS_AT_END
         goal = goal._replace(position=TickPosition(end, survey.burst))
@@ -77,7 +77,7 @@ def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = Fa
     targets = [goal.position, *survey.named_positions, *optional_positions]
     target_blocks = {position.tick // _BLOCK_TICKS for position in targets}
     stretches = _join_blocks(blocks_in_run, essential_blocks, target_blocks)
-    return TracePlan(stretches, is_endless=survey.is_stuck, ends_early=survey.is_cut)
+    return TracePlan(stretches, is_endless=survey.is_in_endless_loop, ends_early=survey.is_cut)
 
 
 def _iter_essential_ranges(

@@ -130,11 +130,6 @@ class SparseTracer(Tracer):
         """Whether the run was cut in an endless loop."""
         return self.is_cut and self._is_endless
 
-    @property
-    def is_stuck(self) -> bool:
-        """Whether the run was cut in an endless loop. After a survey, this needs no guessing."""
-        return self.is_in_endless_loop
-
     @contextmanager
     def paused(self) -> Iterator[None]:
         """Within this context, code of the program leaves no trace and counts no ticks."""

@@ -1,4 +1,4 @@
-"""The survey of a long run: a replay that traces nothing, but finds out where to look.
+"""The survey of a run: a replay that traces nothing, but finds out its length and where to look.
 
 It records only when each thing last happened. Its memory therefore depends on the size of the
 program and of its state, and not on the length of the run. `planning` uses the result.

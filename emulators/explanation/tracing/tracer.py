@@ -332,8 +332,6 @@ class Tracer(TraceHistory, Observer):
         """Record that a task has stopped running. The scheduler calls this after each step."""
         if self.run is None:  # detached, but still among the scheduler's callbacks
             return
-        if not self.is_cut:
-            self._last_wait_clock = len(self.executions)
 
         # A task that is interrupted, as when the user steps, is not waiting for anything.
         scheduler = self.run.scheduler

@@ -1,5 +1,7 @@
 """A failure or a question late in a long run is explained from the stretches that matter."""
 
+import cProfile
+import pstats
 from dataclasses import replace
 
 import pytest
@@ -259,3 +261,61 @@ def test_a_flood_is_explained_without_a_word_about_tracing(tmp_path):
     why = explain(config, violation)
     assert values_of(why, "medium.send")
     assert "traced" not in " ".join(why.text())
+
+
+@pytest.fixture
+def replays(monkeypatch):
+    """The kinds of tracers with which a run is repeated, in order."""
+    names = []
+    trace = queries.trace
+
+    def record(tracer, *arguments):
+        names.append(type(tracer).__name__)
+        trace(tracer, *arguments)
+
+    monkeypatch.setattr(queries, "trace", record)
+    return names
+
+
+def without_messages(folder, body):
+    """Devices that run the lines of `body`, and send nothing."""
+    lines = body.replace("\n", "\n" + " " * 8)
+    return config_of(folder, f"class Node(Device):\n    def run(self):\n        {lines}")
+
+
+@pytest.mark.parametrize(("turns", "second"), [(10, "Tracer"), (1_000, "SparseTracer")])
+def test_a_run_is_repeated_only_twice_whatever_its_length(tmp_path, replays, turns, second):
+    config = without_messages(
+        tmp_path, f"for turn in range({turns}):\n    self.x = turn\nassert not self.x"
+    )
+    assert not explain(config, FAILURE).problem
+    assert replays == ["Survey", second]
+
+
+def test_a_long_comprehension_in_a_short_run_is_explained(tmp_path):
+    config = without_messages(
+        tmp_path, "odd = [n for n in range(1_000) if n % 2]\nself.x = 1\nassert not odd"
+    )
+    assert line_with(explain(config, FAILURE), "assert").is_marked
+
+
+def test_tracing_a_growing_dictionary_takes_linear_work(tmp_path, monkeypatch):
+    monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 150_000)
+
+    def count_calls(words):
+        body = f"counts = {{}}\nfor n in range({words}):\n    counts[str(n)] = 1\nassert not counts"
+        with cProfile.Profile() as profile:
+            assert not explain(without_messages(tmp_path, body), FAILURE).problem
+        return pstats.Stats(profile).total_calls
+
+    assert count_calls(2_000) < 5 * count_calls(500)
+
+
+def test_an_enum_key_is_found_by_its_name_in_a_large_dictionary(tmp_path):
+    body = """import enum
+Seat = enum.Enum("Seat", [f"S{n}" for n in range(100)])
+self.table = dict.fromkeys(Seat, 0)
+self.table[Seat.S99] = 7"""
+    why = ask(without_messages(tmp_path, body), about.value(0, "table", "S99"))
+    assert "7" in why.sentence
+    assert line_with(why, "= 7").is_marked
