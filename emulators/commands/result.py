@@ -122,6 +122,11 @@ class CommandResult:
         """The lines that the command prints before the verdict."""
         return self._report
 
+    @property
+    def verdict_line(self) -> str:
+        """The last line that the command prints. It begins with the `summary`."""
+        return self.summary
+
     def as_dict(self) -> Any:
         """Return what the command writes with ``--json``."""
         if self._data is not None:
@@ -136,7 +141,7 @@ class CommandResult:
         return self.passed
 
     def __str__(self) -> str:
-        return "\n".join([*self.report, self.summary])
+        return "\n".join([*self.report, self.verdict_line])
 
     def __repr__(self) -> str:
         return f"<{self.tone}: {self.summary}>"

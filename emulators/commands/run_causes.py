@@ -18,7 +18,7 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_fail
 from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import has_chain, indent_chain
+from emulators.explanation.report_helpers import format_chain, has_chain
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
@@ -116,15 +116,18 @@ class FailureCause:
     failure: Failure | None = None
 
     def format_report(self, run: Result) -> list[str]:
-        """Return the lines that say what is wrong, and which steps of the program led to it."""
+        """Return the steps of the program that led to this cause, and then what is wrong.
+
+        That is the order of a traceback, in which the end of the output says the most.
+        """
         if self.failure is not None:
             text = self._format_failure(self.failure, run)
         else:
             text = self._format_violation(run)
-        return text.rstrip().split("\n")
+        return [*format_chain(self.why), *text.rstrip().split("\n")]
 
     def format_summary(self, run: Result) -> str:
-        """Return a single line that mentions this cause after the report on a more useful one."""
+        """Return a single line that mentions this cause beside the report on a more useful one."""
         if self.failure is not None:
             text = self.failure.headline
         else:
@@ -133,26 +136,19 @@ class FailureCause:
         return f"Also: {with_names(text, run.device_names)}"
 
     def _format_failure(self, failure: Failure, run: Result) -> str:
-        """Return the report on the run's first failure, including its explanation."""
-        # The later failures are passed too, because one report covers all that are alike.
-        failures = [self._add_explanation(failure, run), *run.failures[1:]]
-        reports = format_grouped_failures(failures)
-        return report_with_names(reports[0], run.device_names)
-
-    def _add_explanation(self, failure: Failure, run: Result) -> Failure:
-        """Return a copy of a failure whose details end with the explanation.
+        """Return the report on the run's first failure.
 
         An explanation that quotes the program makes some details redundant: the last message, and
         where each device of a deadlock waits. These are dropped.
         """
-        explanation = self.why.text()
-        details = failure.details
-        if not self.why.lines:
-            return replace(failure, details=[*details, *explanation])
-        if failure.kind == "deadlock" and is_deadlock(run):
-            requests = run.emulator.critical_section.requests
-            details = list(requests.describe_waits()) if requests else []
-        return replace(failure, details=[*details, "", *explanation, ""], last_message="")
+        if self.why.lines:
+            failure = replace(failure, last_message="")
+            if failure.kind == "deadlock" and is_deadlock(run):
+                requests = run.emulator.critical_section.requests
+                failure.details = list(requests.describe_waits()) if requests else []
+        # The later failures are passed too, because one report covers all that are alike.
+        reports = format_grouped_failures([failure, *run.failures[1:]])
+        return report_with_names(reports[0], run.device_names)
 
     def _format_violation(self, run: Result) -> str:
         """Return the report on the violation. A traced explanation replaces its list of events."""
@@ -163,6 +159,5 @@ class FailureCause:
             hint=with_names(self.violation.hint, names),
             events=() if has_chain(self.why) else self.violation.events,
         )
-        chain = indent_chain(self.why.text())
-        lines = format_violation(violation, run.source_locations, run.emulator.liars, chain, names)
+        lines = format_violation(violation, run.source_locations, run.emulator.liars, names)
         return "\n".join(lines)

@@ -9,11 +9,12 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import Failure, format_grouped_failures
 from emulators.base.phrases import devices
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
+from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Score
 from emulators.Device import Device
 from emulators.events.statistics import Statistics
 from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
-from emulators.properties.property_verdict import PropertyVerdict, all_applicable_hold
+from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
@@ -80,9 +81,14 @@ class RunResult(CommandResult):
         )
 
     @property
-    def passed(self) -> bool:
-        """Whether something was checked, and every check passed."""
-        return super().passed and all_applicable_hold(self.properties)
+    def verdict_line(self) -> str:
+        """The summary, and for a graded exercise that has passed, that one run proves little."""
+        lecture = self.run.config.lecture
+        if not self.passed or self._is_replay or lecture == NO_LECTURE:
+            return self.summary
+        if not current_course().suite_path(lecture).is_file():
+            return self.summary
+        return f"{self.summary} This was one run; `grade` tries many."
 
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]
@@ -124,8 +130,7 @@ class RunResult(CommandResult):
         lines += format_grouped_failures(self.list_warnings())
         lines += self.explain_endless_run()
         lines += self.format_limit_hint()
-        lines += self.format_causes()
-        lines += self.format_failures()
+        lines += self.format_problems()
         lines += self.format_repeat_hint()
         return lines
 
@@ -150,7 +155,7 @@ class RunResult(CommandResult):
         return [f"\t{line}" for line in lines]
 
     def format_properties(self, show_all: bool = False) -> list[str]:
-        """Return the verdicts of the properties that `format_causes` does not report.
+        """Return the verdicts of the properties that `format_problems` does not report.
 
         Verdicts with neither a violation nor a hint appear only with `show_all`, or if the user has
         chosen the checks.
@@ -202,33 +207,33 @@ class RunResult(CommandResult):
         hint = self._verdict.limit_hint
         return [f"The run has reached its limit ({hint})."] if hint else []
 
-    def format_causes(self, show_all: bool = False) -> list[str]:
-        """Return a report on the first cause and a line on each other one, or all reports."""
-        lines: list[str] = []
-        for position, cause in enumerate(self.causes):
-            if position == 0 or show_all:
-                lines.append("")
+    def format_problems(self, show_all: bool = False) -> list[str]:
+        """Return the report on what went wrong. It ends with the most useful cause.
+
+        The other causes and failures get a line or two each, unless `show_all` is set.
+        """
+        reports = format_grouped_failures(self.failures)
+        has_explained_failure = any(cause.failure for cause in self.causes)
+        if has_explained_failure:
+            reports = reports[1:]  # The first is about the failure that the cause explains.
+            if not show_all:
+                reports = [_abbreviate_failure_report(report) for report in reports]
+
+        lines = []
+        if reports:
+            from emulators.base.device_names import report_with_names
+
+            if len(reports) > 1 and not self.causes:
+                lines.append(f"{len(reports)} failures")
+            lines += [report_with_names(report, self.run.device_names) for report in reports]
+        for cause in reversed(self.causes):
+            if show_all or cause is self.causes[0]:
+                if lines:
+                    lines.append("")
                 lines += cause.format_report(self.run)
             else:
                 lines.append(cause.format_summary(self.run))
-        return lines
-
-    def format_failures(self, show_all: bool = False) -> list[str]:
-        """Return a report on each failure that `format_causes` does not cover.
-
-        If that covers the first failure, the others are abbreviated unless `show_all` is set.
-        """
-        reports = format_grouped_failures(self.failures)
-        if any(cause.failure for cause in self.causes):
-            # The first report is about the failure that the cause explains.
-            reports = reports[1:]
-            if not show_all:
-                reports = [_abbreviate_failure_report(report) for report in reports]
-        if not reports:
-            return []
-        from emulators.base.device_names import report_with_names
-
-        return [report_with_names(report, self.run.device_names) for report in reports]
+        return ["", *lines] if lines else []
 
     def format_repeat_hint(self) -> list[str]:
         """If the run went wrong, return a line on how to step through it or to repeat it."""

@@ -446,6 +446,10 @@ class Lecture(NamedTuple):
     """The provided classes, methods, functions, constants and inputs that the tasks allow students
     to change. Changes to them are neither noted nor undone.
     """
+    gave_up: str = ""
+    """The name of a method of the provided clients, which returns whether the client has given up
+    waiting. A run in which one has is *not finished*, even if all properties hold.
+    """
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"

@@ -220,7 +220,7 @@ _DURATION: FieldRule = (_is_duration, "a non-negative number of seconds")
 _RULES: dict[str, FieldRule] = {
     **dict.fromkeys(("promises", "breaks", "roles", "reads", "harness", "editable"), _NAMES),
     **dict.fromkeys(("data", "solutions"), _PATHS),
-    **dict.fromkeys(("title", "file"), _TEXT),
+    **dict.fromkeys(("title", "file", "gave_up"), _TEXT),
     **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),
     **dict.fromkeys(Picture._fields, _FUNCTION),  # except for those below
     "bookkeeping": _NAMES,

@@ -99,6 +99,7 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
     members = {name for name in lecture.editable if in_code.issuperset(name.split("."))}
     yield "editable", lecture.editable, parts | members
     yield "reads", lecture.reads, in_code
+    yield "gave_up", [lecture.gave_up] if lecture.gave_up else [], in_code
     yield "algorithms", lecture.algorithms, in_code
     algorithms = {name: lecture.algorithm([name]) for name in ("", *lecture.algorithms)}
     for algorithm in algorithms.values():

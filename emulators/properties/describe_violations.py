@@ -59,14 +59,12 @@ def format_violation(
     violation: Violation,
     witness: EventLocator,
     liars: Collection[int] = (),
-    chain: Iterable[str] = (),
     names: Names | None = None,
 ) -> Iterator[str]:
     """Yield the lines that report a violation: the reason, the events, and the hint.
 
     `witness` knows the round and the line of code of each event. `liars` are the Byzantine devices,
-    which are marked. `chain` has additional lines on the causes, which come before the hint.
-    `names` are what the events call the devices.
+    which are marked. `names` are what the events call the devices.
     """
     if violation.property == "deadlock":
         yield "deadlock:"
@@ -77,7 +75,6 @@ def format_violation(
         yield f"    {witness.format_event(event, liars, names)}"
     if any(witness.has_missed(event) for event in violation.events):
         yield f"    (--check {violation.property} shows the lines of code even for a run this long)"
-    yield from chain
     if violation.hint:
         yield f"  try: {violation.hint}"
 

@@ -12,6 +12,7 @@ else goes into the notes.
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from operator import itemgetter
@@ -57,8 +58,8 @@ class RunVerdict:
     """The verdict of a run. `str(verdict)` joins the headline and the notes into one sentence."""
 
     tone: str
-    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that the run has properties, and that each of them
-    holds or had nothing to check.
+    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that some property holds, and that any other had
+    nothing to check.
     """
     headline: str
     notes: Sequence[str] = ()
@@ -117,18 +118,19 @@ def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
 
 
 def _verdict_with_actions(result: Result) -> RunVerdict:
-    """Return the verdict of a run, with notes on the user's actions if there were any.
+    """Return the verdict of a run, with notes on open work and on the user's actions.
 
-    These notes name the user's open requests and the assumptions that the actions broke. They are
-    left out if the exercise is unfinished or the replay has diverged.
+    The latter name the assumptions that the actions broke. All these notes are left out if the
+    exercise is unfinished or the replay has diverged.
     """
     verdict = _base_verdict(result)
-    is_unfinished_or_diverged = bool(result.todos or result.departure)
-    if not result.config.user_actions or is_unfinished_or_diverged:
+    if result.todos or result.departure:
+        return verdict
+    verdict = _with_open_work(verdict, result)
+    if not result.config.user_actions:
         return verdict
     from emulators.runs.assumptions import describe_broken_assumptions
 
-    verdict = _with_open_requests(verdict, result)
     has_failed = verdict.tone == BAD
     note = describe_broken_assumptions(result.config, result.emulator, has_failed=has_failed)
     if not note:
@@ -137,24 +139,39 @@ def _verdict_with_actions(result: Result) -> RunVerdict:
     return replace(verdict, notes=[*verdict.notes, note], assumption_note=note, excuse=excuse)
 
 
-def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
-    """Add a note for each request of the user that is unfinished.
+def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
+    """Add notes on the clients that have given up, and on the user's unfinished requests.
 
     Unless the verdict already reports a worse problem, these notes come first, the tone becomes
     `OPEN`, and "Finished" becomes "Not finished".
     """
+    if _is_cut_short(result) or result.outcome == "interrupted":
+        return verdict
     notes = []
-    if not _is_cut_short(result) and result.outcome != "interrupted":
-        notes = [
-            f"device {index} has not finished your request to {task}"
-            for index, task in result.emulator.open_requests()
-        ]
+    if verdict.tone != BAD and (clients := _find_clients_that_gave_up(result)):
+        notes.append(f"{devices(clients)} gave up waiting")
+    if result.config.user_actions:
+        for index, task in result.emulator.open_requests():
+            notes.append(f"device {index} has not finished your request to {task}")
     is_blocked = any(judgement.outcome == BLOCKED for judgement in verdict.judgements)
     if not notes or verdict.tone == BAD or is_blocked:
         return replace(verdict, notes=[*verdict.notes, *notes])
     if result.outcome == "done" and verdict.outcome_text:
         verdict = replace(verdict, headline=NOT_FINISHED, outcome_text=NOT_FINISHED)
     return replace(verdict, tone=OPEN, notes=[*notes, *verdict.notes])
+
+
+def _find_clients_that_gave_up(result: Result) -> list[int]:
+    """Ask each device, by the method that the lecture names, whether it has given up."""
+    method_name = result.config.declared_lecture.gave_up
+    if not method_name:
+        return []
+    clients = []
+    for device in result.devices:
+        with contextlib.suppress(Exception):  # Only clients have it, and students may change them.
+            if getattr(device, method_name)():
+                clients.append(device._id)
+    return clients
 
 
 def _base_verdict(result: Result) -> RunVerdict:
@@ -304,11 +321,7 @@ def _no_violation_verdict(
         notes.append(exemptions)
     notes += fault_notes
 
-    had_nothing_to_check = bool(judgements) and all(
-        judgement.had_nothing_to_check for judgement in judgements
-    )
-    is_complete = not is_unfinished and not _is_cut_short(result)
-    is_good = is_complete and (had_nothing_to_check or all_applicable_hold(judgements))
+    is_good = not is_unfinished and not _is_cut_short(result) and all_applicable_hold(judgements)
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(
         tone=GOOD if is_good else OPEN,

@@ -24,7 +24,7 @@ from emulators.base.phrases import listed, plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import get_device_names, has_chain, indent_chain
+from emulators.explanation.report_helpers import format_chain, get_device_names, has_chain
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
@@ -183,7 +183,7 @@ def describe_counterexample(
     in_full: bool = False,
     why: Why | None = None,
 ) -> Iterator[str]:
-    """Yield the lines that describe the counterexample `find`: its violation, cause and run.
+    """Yield the lines that describe the counterexample `find`: its run, and then its violation.
 
     `story` has the steps of the run. If it is None, the run is not described. `why` is the chain of
     causes that leads to the violation. If there is such a chain, it takes the place of the steps,
@@ -191,8 +191,14 @@ def describe_counterexample(
     """
     violation = find.run.defect.violation
     shows_steps = in_full or not has_chain(why)
-    if story is not None and shows_steps:
+    if story is not None:
         yield from _describe_run(find.run.config, story, in_full, shows_steps)
+        # Shrinking leaves only faults that matter, so a chain that names none would mislead.
+        chain_has_fault = why is not None and any(step.is_fault for step in why.steps)
+        if find.shrink_summary and not shows_steps and not chain_has_fault:
+            yield from story.format_fault_lines()[:_MAX_LISTED_FAULTS]
+    yield from format_chain(why)
+
     if violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY):
         yield "The run fails:"
     else:
@@ -200,15 +206,8 @@ def describe_counterexample(
     names = story.names if story else get_device_names(why)
     for line in with_names(violation.reason, names).splitlines():
         yield f"  {line}"
-    if why is not None:
-        yield from indent_chain(why.text())
     if violation.hint:
         yield f"  try: {with_names(violation.hint, names)}"
-    if story is not None and not shows_steps:
-        yield from _describe_run(find.run.config, story, in_full, shows_steps)
-        # Shrinking leaves only faults that matter, so a chain that names none would mislead.
-        if find.shrink_summary and why and not any(step.is_fault for step in why.steps):
-            yield from story.format_fault_lines()[:_MAX_LISTED_FAULTS]
 
 
 def _describe_run(

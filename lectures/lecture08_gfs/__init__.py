@@ -105,6 +105,7 @@ LECTURE = Lecture(
         "RecordAppendRspMessage",
         "QuitMessage",
     ),
+    gave_up="has_given_up",
     workload=_load_workload,
     picture=PICTURE,
 )

@@ -114,6 +114,7 @@ LECTURE = Lecture(
         "TRANSACTIONS_PER_CLIENT",
     ),
     workload=_load_workload,
+    gave_up="has_given_up",
     picture=PICTURE,
     measures={"forks": Measure(_measure_forks)},
 )

@@ -113,6 +113,7 @@ LECTURE = Lecture(
         "JoinDoneMessage",
     ),
     workload=_load_workload,
+    gave_up="has_given_up",
     picture=PICTURE,
     measures={"hops": Measure(_measure_hops, "hops between nodes per GET", checks="few_hops")},
 )

@@ -130,6 +130,7 @@ class BaseChordClient(Device):
         self.found: dict[int, str] = {}  # the data returned by the latest GETs, by guid
         self.joined = False
         self.results: list[str] = []
+        self._has_timed_out = False
 
     def client_settings(self) -> ClientSettings:
         """Return the current settings. The subclass in the exercise file supplies them."""
@@ -181,6 +182,12 @@ class BaseChordClient(Device):
             for ingoing in self.medium.receive_all():
                 if self.handle_ingoing(ingoing):
                     quiet_rounds = 0
+        if not condition():
+            self._has_timed_out = True
+
+    def has_given_up(self) -> bool:
+        """Return whether the client has timed out in any step."""
+        return self._has_timed_out
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         """Handle one message and return whether it counts as progress."""

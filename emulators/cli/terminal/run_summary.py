@@ -83,43 +83,33 @@ def _print_sections(result: RunResult, show_all: bool) -> None:
 
 
 def _print_failures(result: RunResult, show_all: bool) -> None:
-    """Print the explained causes, then the remaining failures, and how to repeat the run.
+    """Print what went wrong, and how to repeat the run.
 
-    A cause is a violated property or a device's failure. If there are only violations, the causes
-    go to standard output.
+    If only properties were violated, and no device has failed, this goes to standard output.
     """
-    has_explained_failure = any(cause.failure for cause in result.causes)
-    has_only_violations = bool(result.causes) and not has_explained_failure
+    has_only_violations = bool(result.causes) and not result.failures
     stream = sys.stdout if has_only_violations else sys.stderr
-    _print_lines(result.format_causes(show_all), stream)
-
-    reports = result.format_failures(show_all)
-    # After an explained failure, the others are abbreviated and need no blank line above them.
-    are_abbreviated = has_explained_failure and not show_all
-    if reports and not are_abbreviated:
-        print(file=sys.stderr)
-        if len(reports) > 1 and not result.causes:
-            print(colorize(f"{len(reports)} failures", "red", sys.stderr), file=sys.stderr)
-    _print_lines(reports, sys.stderr)
-    for line in result.format_repeat_hint():
-        print(line, file=stream)
+    _print_lines(result.format_problems(show_all), stream)
+    _print_lines(result.format_repeat_hint(), stream)
 
 
 def _print_failures_without_code(result: RunResult) -> None:
     """Print the violations and failures, and the steps that led to them, but no program code."""
+    from emulators.explanation.report_helpers import format_chain  # A run that passes needs none.
+
     failure_explanation: list[str] = []
-    for cause in result.causes:
+    for cause in reversed(result.causes):
         explanation = cause.why.without_code()
         if cause.failure is None:  # a violated property, rather than a failed device
             report_lines = replace(cause, why=explanation).format_report(result.run)
             print("", *report_lines, sep="\n", flush=True)
         else:
-            failure_explanation = [f"  {line}".rstrip() for line in explanation.text()]
+            failure_explanation = format_chain(explanation)
 
     # Only the headlines are used, because the rest of a failure's report quotes the program.
     headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]
-    # The explanation is about the first failure, so it goes right below that headline.
-    lines = headlines[:1] + failure_explanation + headlines[1:]
+    # The explanation is about the first failure, so it goes right above that headline.
+    lines = headlines[1:] + failure_explanation + headlines[:1]
     # Hints about the program may quote its expressions, unlike those about a bug in the framework.
     hints = {failure.hint for failure in result.failures}
     lines += [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]

@@ -199,7 +199,7 @@ def is_due_to_scenario(tried: Sequence[TriedRun]) -> bool:
 
 
 def describe_closeness(tried: Sequence[TriedRun]) -> str:
-    """Return a phrase such as ``fails with 2 and 3 devices, passes with 4 to 8``."""
+    """Return a phrase such as ``fails with 2 devices, passes with 3 to 8 (20 runs tried)``."""
     fails_when: list[str] = []
     passes_when: list[str] = []
     # Name each circumstance that explains the failure, and narrow the runs down to those with it.
@@ -228,7 +228,8 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
     text = f"fails {' '.join(fails_when)}"
     if passes_when and not any(run.has_flooded and not run.has_failed for run in tried):
         text += f", passes {' and '.join(passes_when)}"
-    return text
+    # Other seeds may behave differently, so the phrase says what it rests on.
+    return f"{text} ({len(tried)} runs tried)" if len(tried) > 1 else text
 
 
 def count_failures(runs: Iterable[TriedRun]) -> int:

@@ -1,7 +1,7 @@
 """Groups the cases that did not pass by their cause, so that a report explains each mistake once.
 
 A case belongs to an earlier cause if it builds on a case that did not pass, or if it fails in the
-same way. The former may still show a second mistake, so reports keep its headline if that differs.
+same way. The former may still show a second mistake, so a page keeps its headline if that differs.
 """
 
 from __future__ import annotations
