@@ -84,7 +84,7 @@ class RunResult(CommandResult):
     def verdict_line(self) -> str:
         """The summary, and for a graded exercise that has passed, that one run proves little."""
         lecture = self.run.config.lecture
-        if not self.passed or self._is_replay or lecture == NO_LECTURE:
+        if not self.passed or lecture == NO_LECTURE:
             return self.summary
         if not current_course().suite_path(lecture).is_file():
             return self.summary

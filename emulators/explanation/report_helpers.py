@@ -7,6 +7,8 @@ docstring of the package says where.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
 from emulators.base.device_names import NO_NAMES, Names, explain_indices
@@ -61,9 +63,7 @@ def add_fallback_line(why: Why | None, location: SourceLocation | None = None) -
     return replace(why, lines=(line,))
 
 
-def format_chain(why: Why | None) -> list[str]:
-    """Return the indented text of an explanation, and a blank line to set off what follows."""
-    rows = [] if why is None else why.text()
-    if not rows:
-        return []
-    return [*(f"  {row}".rstrip() for row in rows), ""]
+def indent_chain(lines: Iterable[str]) -> list[str]:
+    """Indent the text of an explanation for a report. A blank line sets off what follows it."""
+    rows = [f"  {line}".rstrip() for line in lines]
+    return [*rows, ""] if rows else []

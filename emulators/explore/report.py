@@ -21,7 +21,7 @@ from emulators.base.outcomes import (
 from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import add_fallback_line, format_chain, has_chain
+from emulators.explanation.report_helpers import add_fallback_line, has_chain, indent_chain
 from emulators.explore.answer import (
     HOLDS,
     REACHED,
@@ -118,7 +118,8 @@ def _format_events(events: list[EventLine], events_before_search: int) -> Iterat
 def _format_violation(verdict: str, example: Counterexample, why: Why | None) -> Iterator[str]:
     """Yield the steps that led to a violation, and then what is wrong."""
     violation = example.violation
-    yield from format_chain(why)
+    if why is not None:
+        yield from indent_chain(why.text())
     for line in _format_headline(verdict, violation):
         yield with_names(line, example.names)
     failure = _device_failure(violation)

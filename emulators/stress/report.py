@@ -24,7 +24,7 @@ from emulators.base.phrases import listed, plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import format_chain, get_device_names, has_chain
+from emulators.explanation.report_helpers import get_device_names, has_chain, indent_chain
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
@@ -197,7 +197,8 @@ def describe_counterexample(
         chain_has_fault = why is not None and any(step.is_fault for step in why.steps)
         if find.shrink_summary and not shows_steps and not chain_has_fault:
             yield from story.format_fault_lines()[:_MAX_LISTED_FAULTS]
-    yield from format_chain(why)
+    if why is not None:
+        yield from indent_chain(why.text())
 
     if violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY):
         yield "The run fails:"

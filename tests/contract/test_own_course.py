@@ -133,7 +133,7 @@ def test_the_list_of_one_algorithm_shows_what_is_declared():
 def test_its_solution_keeps_its_promises(network):
     done = in_course(*LARGEST, *SOLVED, "--type", network, "--check", "all")
     assert done.status == 0
-    assert done.out.splitlines()[-1] == "Finished: all 3 properties hold."
+    assert done.out.splitlines()[-1].startswith("Finished: all 3 properties hold.")
 
 
 @pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])

@@ -73,7 +73,7 @@ def test_a_run_or_a_search_has_one_verdict(program, name):
     result = getattr(scripts, name)(**options)
     typed = command(*words)
     assert (result.tone, result.status) == (TONES[program], typed.status)
-    assert timeless(typed.out.splitlines()[-1]) == timeless(result.summary)
+    assert timeless(typed.out.splitlines()[-1]) == timeless(result.verdict_line)
     for outcome in (do(" ".join(words)), ask(kind="options", command=name, options=options)):
         assert outcome["verdict"]["tone"] == result.tone
         assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.summary))

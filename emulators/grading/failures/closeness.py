@@ -223,13 +223,13 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
     if failure_count < len(similar_runs):
         fails_when.insert(0, f"in {failure_count} of {len(similar_runs)} runs")
     elif not passes_when:
-        fails_when.insert(0, "in every run" if failure_count > 1 else "in the first run")
+        fails_when.insert(0, "in every run tried" if failure_count > 1 else "in the first run")
 
     text = f"fails {' '.join(fails_when)}"
     if passes_when and not any(run.has_flooded and not run.has_failed for run in tried):
-        text += f", passes {' and '.join(passes_when)}"
-    # Other seeds may behave differently, so the phrase says what it rests on.
-    return f"{text} ({len(tried)} runs tried)" if len(tried) > 1 else text
+        # Other seeds may fail there too, so the phrase says what it rests on.
+        text += f", passes {' and '.join(passes_when)} ({len(tried)} runs tried)"
+    return text
 
 
 def count_failures(runs: Iterable[TriedRun]) -> int:

@@ -14,6 +14,7 @@ from tests.framework.export.window_and_page_texts import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
+ONE_RUN = "This was one run; `grade` tries many."
 
 
 @pytest.fixture
@@ -55,7 +56,7 @@ def test_only_what_was_asked_for_decides_the_status(mute):
     assert command(*mute, "--check", "none,fifo").status == 2
 
 
-def test_green_needs_properties_that_hold_or_have_nothing_to_check(mute):
+def test_green_needs_a_property_that_holds_and_none_that_is_open(mute):
     runs = [
         PING,
         mute,
@@ -65,19 +66,20 @@ def test_green_needs_properties_that_hold_or_have_nothing_to_check(mute):
         (*PING, "--check", "termination,fairness"),
     ]
     tones = [as_json(*run)["verdict"]["tone"] for run in runs]
-    assert tones == ["good", "bad", "open", "open", "good", "good"]
+    assert tones == ["good", "bad", "open", "open", "open", "good"]
 
 
-def test_a_run_with_nothing_to_check_ends_green_but_has_not_passed():
+def test_a_run_with_nothing_to_check_is_not_green():
     result = scripts.run("PingPong", lecture=0, seed=1, checks=["fairness", "mutual_exclusion"])
-    assert (result.summary, result.tone) == ("Finished: 2 properties had nothing to check.", "good")
+    assert (result.summary, result.tone) == ("Finished: 2 properties had nothing to check.", "open")
     assert (result.passed, result.failed, result.status) == (False, False, 0)
 
 
 @pytest.mark.slow
 def test_a_correct_run_counts_its_properties_and_lists_them_on_request():
     bank = (*SOLVED, "--lecture", 13, "--algorithm", "Bank", "--seed", 1, "--quiet")
-    assert last(*bank) == last(*bank, "--show-all") == (0, "Finished: all 8 properties hold.")
+    assert last(*bank) == last(*bank, "--show-all")
+    assert last(*bank) == (0, f"Finished: all 8 properties hold. {ONE_RUN}")
     assert "conservation holds (" not in command(*bank).out
     assert "conservation holds (" in command(*bank, "--show-all").out
 
@@ -86,9 +88,37 @@ def test_a_run_that_is_meant_to_reach_its_limit_ends_green_and_says_how_to_go_on
     run = (*SOLVED, "--lecture", 4, "--algorithm", "SuzukiKasami", "--seed", 1, "--quiet")
     assert command(*run).out.splitlines()[-2:] == [
         "The run has reached its limit (--max-rounds sets another limit).",
-        "Stopped after 200 rounds: all 4 properties hold.",
+        f"Stopped after 200 rounds: all 4 properties hold. {ONE_RUN}",
     ]
     assert as_json(*run)["verdict"]["tone"] == "good"
+
+
+def test_only_a_passing_run_of_a_graded_exercise_says_that_it_was_one_run(mute):
+    runs = [(*GOSSIP, *SOLVED), PING, mute, GOSSIP]
+    assert [last(*run)[1].endswith(ONE_RUN) for run in runs] == [True, False, False, False]
+
+
+@pytest.mark.parametrize(
+    ("lecture", "algorithm", "send", "clients"),
+    [
+        (8, "GfsNetwork", "self.medium.send(StoredMessage(", "client 5"),
+        (11, "ChordNetwork", "self.medium.send(JoinDoneMessage(", "client 0"),
+    ],
+)
+def test_a_run_in_which_a_client_gives_up_is_not_green(tmp_path, lecture, algorithm, send, clients):
+    name = f"exercise{lecture}.py"
+    solution = (ROOT / "tests/solutions" / name).read_text(encoding="utf-8")
+    (tmp_path / name).write_text(solution.replace(send, f"pass  # {send}"), encoding="utf-8")
+    result = scripts.run(algorithm, lecture=lecture, exercises=tmp_path, seed=1)
+    assert result.summary.startswith(f"Not finished: {clients} gave up waiting; ")
+    assert (result.tone, result.status) == ("open", 0)
+
+
+@pytest.mark.parametrize("search", [(), ("explore",), ("stress",)])
+def test_the_steps_come_before_the_rule_that_is_broken(mute, search):
+    rows = command(*search, *mute).out.splitlines()
+    assert "Step by step" in "\n".join(rows[:-4])
+    assert "knows every secret" in "\n".join(rows[-7:])
 
 
 def test_a_template_is_neither_right_nor_wrong():

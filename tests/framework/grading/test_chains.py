@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 from dataclasses import replace
 
 import pytest
@@ -59,10 +60,31 @@ def test_in_full_a_passed_case_says_what_was_checked():
     assert "(7 runs)" in text_report.format_case_line(PASSED, io.StringIO(), in_full=True)
 
 
-def test_the_first_failure_is_told_first_and_alone_in_full():
+def test_the_first_failure_is_told_last_and_alone_in_full():
     text = ending(failed(FIRST, 5), failed(SECOND, 9))
-    assert text.index(f"{FIRST.name} is wrong") < text.index("second is wrong")
+    assert text.index(f"{FIRST.name} is wrong") > text.index("second is wrong")
     assert text.count("self.best") == 1
+
+
+def test_the_last_ten_rows_have_the_rule_the_headline_the_hint_and_the_points():
+    table = "\n".join(f"row {number}" for number in range(30))
+    first = replace(failed(FIRST, 5), happened=f"it is wrong\n{table}", hint="rule 7")
+    others = [failed(SECOND, 9), failed(replace(SECOND, name="third", task="2"), 9)]
+    rows = ending(first, *others, undone("7"), undone(FIRST.task)).splitlines()
+    screen = "\n".join(rows[-10:])
+    assert re.search(rf"FAILED 0/2  {FIRST.sentence}\n  it is wrong\n  look at:  rule 7", screen)
+    assert rows[-1].startswith("0 of 10 points")
+
+
+def test_a_verdict_is_wrapped_to_80_columns():
+    words = "word " * 30
+    verdict = Verdict(replace(FIRST, sentence=words), Outcome.FAILED, words, hint=words)
+    assert max(len(row) for row in ending(verdict).splitlines()) <= 80
+
+
+def test_in_full_a_failure_begins_with_its_verdict():
+    text = ending(failed(FIRST, 5), in_full=True)
+    assert text.index("FAILED") < text.index("Step by step")
 
 
 def test_each_failing_task_gets_its_explanation():
@@ -74,11 +96,11 @@ def test_a_different_failure_in_the_same_lines_is_not_hidden():
     assert "second is wrong" in ending(failed(FIRST, 5), failed(SECOND, 5))
 
 
-@pytest.mark.parametrize(("task", "is_second_first"), [(FIRST.task, True), ("later", False)])
-def test_a_broken_rule_comes_before_a_run_without_end_of_the_same_task(task, is_second_first):
+@pytest.mark.parametrize(("task", "is_second_last"), [(FIRST.task, True), ("later", False)])
+def test_a_broken_rule_outranks_a_run_without_end_of_the_same_task(task, is_second_last):
     endless = replace(failed(FIRST, 5), failure_kind=FailureKind.NO_END)
     text = ending(endless, failed(replace(SECOND, task=task), 9))
-    assert (text.index("second is wrong") < text.index(endless.happened)) == is_second_first
+    assert (text.index("second is wrong") > text.index(endless.happened)) == is_second_last
 
 
 def test_failures_of_different_checks_in_the_same_lines_are_not_merged():
@@ -87,14 +109,14 @@ def test_failures_of_different_checks_in_the_same_lines_are_not_merged():
     assert "it has 4" in ending(first, second)
 
 
-def test_a_case_that_builds_on_a_failed_one_keeps_a_different_headline():
+def test_a_case_that_builds_on_a_failed_one_is_counted_and_the_page_has_its_headline():
     floods = [
         Verdict(SECOND, Outcome.FAILED, f"device {index} floods", blocker=FIRST.name)
         for index in (1, 2)
     ]
     text = ending(failed(FIRST, 5), *floods)
-    assert "device 1 floods (2 cases)" in text
-    assert "device 2 floods" not in text
+    assert "2 more cases fail too (see --show-all)." in text
+    assert "floods" not in text
     assert "device 1 floods" in REPORT_FORMATS["html"](report_of(failed(FIRST, 5), *floods))
 
 
@@ -131,7 +153,7 @@ def test_the_consequences_of_a_cause_are_only_counted():
     first = failed(FIRST, 5)
     text = ending(first, replace(first, case=SECOND), BLOCKED)
     assert (text.count("self.best"), text.count("Step through it: again --gui")) == (1, 1)
-    assert "1 more case fails in the same way, and 1 more case waits for this one." in text
+    assert "1 more case fails too (see --show-all); 1 more case waits for this one." in text
     assert "has to pass first" not in text
 
 

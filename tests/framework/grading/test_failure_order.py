@@ -86,7 +86,7 @@ def test_a_device_that_has_read_everything_gets_no_hint_on_reading(tmp_path):
 
 def test_the_hint_of_a_case_is_shown_if_only_its_network_makes_the_program_fail(tmp_path):
     (verdict,) = graded(tmp_path, program(), checking(device_0_hears, network={"loss": 1}))
-    assert verdict.evidence.run.endswith("fails on this case's network, passes on the usual one")
+    assert "fails on this case's network, passes on the usual one" in verdict.evidence.run
     assert verdict.hint == "the hint of the case"
 
 
@@ -129,7 +129,7 @@ def test_a_failure_that_is_due_to_the_latency_is_not_put_down_to_the_size(tmp_pa
         runs(devices=(3,), latency=(2, 3)).satisfy(device_0_hears)
 
     (verdict,) = graded(tmp_path, program(), test_both)
-    assert verdict.evidence.run.endswith("fails in every run with 3 devices")
+    assert verdict.evidence.run.endswith("fails in every run tried with 3 devices")
 
 
 @pytest.mark.parametrize("evidence", [True, False])
@@ -175,16 +175,19 @@ def run_with(devices, has_failed, network="async", mix=()):
     [
         (
             [run_with(size, size < 4) for size in range(2, 9)],
-            "fails with 2 and 3 devices, passes with 4 to 8",
+            "fails with 2 and 3 devices, passes with 4 to 8 (7 runs tried)",
         ),
         (
             [run_with(2, False), run_with(3, True), run_with(3, False)],
-            "fails in 1 of 2 runs with 3 devices, passes with 2",
+            "fails in 1 of 2 runs with 3 devices, passes with 2 (3 runs tried)",
         ),
-        ([run_with(2, True), run_with(2, False, "sync")], "fails in async, passes in sync"),
+        (
+            [run_with(2, True), run_with(2, False, "sync")],
+            "fails in async, passes in sync (2 runs tried)",
+        ),
         (
             [*[run_with(2, True, mix=("equal_values",))] * 2, run_with(2, False)],
-            "fails with equal values, passes otherwise",
+            "fails with equal values, passes otherwise (3 runs tried)",
         ),
         (
             [run_with(2, True, mix=("equal_values",)), run_with(2, False)],

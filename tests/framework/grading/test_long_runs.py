@@ -121,7 +121,7 @@ def test_a_run_that_has_failed_for_good_is_stopped_and_so_is_its_repetition(tmp_
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=50_000)
     error = failed(asked, Quiet, lambda run: pytest.fail("what is not over is not judged"))
     assert error.happened == "somebody sends"
-    assert error.evidence.run.endswith("fails in every run with 2 devices")
+    assert error.evidence.run.endswith("fails in every run tried with 2 devices")
     assert max(sent(done)) < 300
 
 

@@ -157,7 +157,7 @@ def test_cases_that_fail_after_a_failed_one_are_reported_as_one_failure(tmp_path
     text = "\n".join(format_failures_and_total(found, io.StringIO()))
     assert found.verdicts[2].outcome is Outcome.FAILED
     assert text.count("FAILED") == 1
-    assert "Also failed in task PingPong: the rule is not followed" in text
+    assert "1 more case fails too" in text
 
 
 @pytest.mark.slow

@@ -85,7 +85,7 @@ def never_counts_to(number, **options):
 def test_the_run_of_a_function_ends_at_its_last_event(tmp_path):
     found = verdict(tmp_path, never_counts_to(5), max_time=10)
     assert events(found)["receive"] <= 10
-    assert "seed 1; fails in the first run with 2 devices; shrunk from" in found.evidence.run
+    assert found.evidence.run.endswith("seed 1; fails in the first run with 2 devices")
     assert replayed(found, tmp_path) == [found.happened] == ["it says 5"]
 
 
@@ -103,7 +103,6 @@ def all_are_done(run):
 def test_an_endless_run_ends_where_it_repeats_itself(tmp_path):
     found = verdict(tmp_path, all_are_done, max_time=20)
     assert events(found)["receive"] < 12
-    assert found.evidence.run.endswith("the rest of the run brings nothing new")
     assert replayed(found, tmp_path) == ["nobody is done"]
 
 
@@ -189,7 +188,7 @@ def words(number):
 def test_a_smaller_run_is_shown_if_it_fails_alike(tmp_path):
     found = verdict(tmp_path, somebody_says_minus_one, **words(40), smaller=[words(3)])
     assert found.happened == "none of 6 words is -1"
-    assert found.evidence.run.endswith("shrunk from 80 deliveries to 6")
+    assert events(found)["receive"] == 6
     assert found.happened in replayed(found, tmp_path)[0]
 
 

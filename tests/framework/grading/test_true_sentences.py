@@ -114,7 +114,7 @@ def test_a_size_whose_exception_is_excused_is_not_said_to_pass(tmp_path):
         runs.satisfy(lambda run: "too large" if run.config.devices > 2 else None)
 
     (verdict,) = graded(tmp_path, program(then="1 / 0"), test_small)
-    assert "fails in every run with 2 to" in verdict.evidence.run
+    assert "fails in every run tried with 2 to" in verdict.evidence.run
 
 
 def test_the_hint_is_about_the_device_that_the_report_explains(tmp_path):

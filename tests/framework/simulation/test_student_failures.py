@@ -85,8 +85,8 @@ def test_a_failure_is_said_at_once_and_explained_at_the_end_and_the_others_go_on
     answer = failing(row, "--type", network)
     report = report_of(answer)
     when = r"in round \d+ \(\S+ virtual seconds\)" if network == "sync" else r"at \S+ virtual secon"
-    assert re.match(rf"Device 1 failed (in its thread \S+ )?{when}", report)
-    assert re.search(r"\n  Step by step, in demo\.py:\n", report)
+    assert report.startswith("  Step by step, in demo.py:\n")
+    assert re.search(rf"\n\nDevice 1 failed (in its thread \S+ )?{when}", report)
     assert answer.err.count(answer.err.splitlines()[0]) == 2
     assert re.search(r"Step through it: .* --seed 1 .*--gui\n\Z", answer.err)
     assert re.findall(r"Device (\d) was here", answer.out) == ["0", "1", "2"]
