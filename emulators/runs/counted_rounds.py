@@ -1,8 +1,9 @@
-"""Recognizes the runs of a search in which a device has timed out because a message was slow.
+"""Recognizes the runs of a search in which a device has timed out while a message was in transit.
 
 A search has no clock, so a device may count its rounds as far as it likes while a message is in
 transit, and on request its timers may expire too. An algorithm that takes silence for a failure
-goes wrong in such a run, but it was never meant to survive one.
+may go wrong in such a run, but it was never meant to survive one. The delay may also be incidental,
+so the notes say only that it has occurred.
 """
 
 from __future__ import annotations
@@ -57,7 +58,7 @@ def describe_excessive_delay(config: RunConfig, rounds: int, device: int) -> str
     if "delay" in (config.declared_algorithm.survives or ()):
         return ""
     return (
-        f"{config.algorithm} is not meant to survive delays, and goes wrong when device {device} "
+        f"{config.algorithm} is not meant to survive delays, and in a failing run device {device} "
         f"counts {rounds} rounds while a message is in transit"
     )
 
