@@ -3,6 +3,7 @@
 import pytest
 
 from emulators.grading.mutants import SOLUTIONS, load_mutants
+from emulators.grading.reports.causes import group_by_cause
 from tests.framework.grading.suites import Outcome, judging, told
 
 pytestmark = pytest.mark.content
@@ -169,3 +170,9 @@ def test_a_put_in_another_message_earns_what_its_route_earns(destination, expect
     edits = {FORWARDS_A_PUT: WRAPS_A_PUT.format(destination=destination)}
     verdicts = verdicts_of(11, edited(11, tmp_path, edits), "3")
     assert points(verdicts) == expected, told(verdicts)
+
+
+def test_chord_report_leads_with_puts_if_ownership_is_wrong(tmp_path):
+    edits = {"guid, self.routing_data.prev[1]": "guid, self.routing_data.prev[0]"}
+    verdicts = verdicts_of(11, edited(11, tmp_path, edits), "3")
+    assert group_by_cause(verdicts)[0].verdict.case.name == "a_put_ends_at_the_owner"
