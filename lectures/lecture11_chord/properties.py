@@ -159,7 +159,7 @@ class KeysAtOwners(ChordProperty):
                 return "a node that forwards data or hands it over must not keep it"
             return ""
         if holders and owner == NEWCOMER:
-            return f"rule 6: device {owner} has owned this item since it joined; who hands it over?"
+            return "rule 6: the successor of a new node hands over the items that it no longer owns"
         has_passed_owner = self._is_circling(guid) and owner in self._list_receivers(guid)
         if holders or has_passed_owner:
             return OWNERSHIP_RULE

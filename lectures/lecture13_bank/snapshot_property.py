@@ -200,12 +200,11 @@ class SnapshotProperty(BankProperty):
         for value, path in values.iterate_amounts():
             if not isinstance(value, Number):
                 type_name = type(value).__name__
-                is_message = "Transfer" in type_name
                 self.violated(
                     f"snapshot {snapshot}: {self.format_node(node)} has recorded a value of type "
                     f"{type_name}, which is not an amount",
                     event,
-                    hint="record the amount of a transfer, not the message" if is_message else "",
+                    hint="a record holds numbers: the balance, and the amount of each transfer",
                     about=about.value(node, "records", snapshot, *path),
                 )
                 return False

@@ -354,6 +354,6 @@ class ChannelRules(_TemplateRules):
                 "(rule 3: each copy is acknowledged)",
                 first_receipt,
                 receipt,
-                hint="the first acknowledgment may have been lost",
+                hint="an acknowledgment can be lost too, so each copy needs its own",
                 about=[about.ignored(first_receipt), about.missing(receipt.device, "Received")],
             )

@@ -104,8 +104,8 @@ class BackupAgrees(NumberedCallProperty):
             "order",
             backup_execution,
             reply,
-            hint="does the backup have the state before its first request, and does the primary "
-            "execute anything that is neither in that state nor forwarded?",
+            hint="a backup first gets the whole state, "
+            "and then every request that its primary executes",
             about=[about.value(replica, "store", operation.key) for replica in (backup, primary)],
         )
 

@@ -159,8 +159,7 @@ class BoundedMemory(Property):
             f"and {new_size:,} after {later.answer_count}",
             earlier.response,
             later.response,
-            hint="a client makes one call at a time; what does its latest number imply about "
-            "earlier ones?",
+            hint="rule 7: a request implies that its client has received all earlier results",
             notes=[f"{old_size:,} values", f"{new_size:,} values"],
             about=about.value(SERVER, attribute),
         )

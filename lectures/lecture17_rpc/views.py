@@ -64,16 +64,13 @@ class SafeViews(ViewProperty):
         self._announcements.append(event)
         if problem := self._find_malformation(view):
             rule = _NEXT_VIEW_RULE
-            hint = ""
         elif problem := self._find_unsafe_promotion(view):
             rule = _SUCCESSOR_RULE
-            hint = "which replica does the view server know to have the whole state?"
         else:
             return
         self.violated(
             f"{problem}\n  {view} follows {self.view}\n  {rule}",
             *self._announcements[-2:],
-            hint=hint,
             about=about.message(event, "view"),
         )
 
@@ -204,7 +201,8 @@ class OnePrimary(ViewProperty, CallProperty):
             first_reply,
             self._invocations[client],
             response,
-            hint="a primary that is cut off does not know that it has been replaced",
+            hint="rule 15: a primary answers a request, even a get, "
+            "only after its backup has acknowledged it",
             notes=["the new primary answers", "", "from the old primary"],
             about=self._locate_stale_reply(client, old_primary),
         )

@@ -176,7 +176,7 @@ class CommitRule(ServerProperty):
         index = server.commit_index
         if index > server.last_index:
             problem = f"up to index {index}, but its log ends at {server.last_index}"
-            return problem, "how far does a follower know that its log agrees with the leader's?"
+            return problem, "a server commits only entries that are in its own log"
         if server.is_leader:
             return self._explain_leader_commit(server)
 
@@ -184,8 +184,10 @@ class CommitRule(ServerProperty):
         content = str(entry) if entry else "a snapshot"
         if index > self.safe_index:
             reason = "no leader may commit yet"
-        else:
+        elif index > self.announced_indices[server.device]:
             reason = "is more than its leader has told it"
+        else:
+            reason = "is further than its log is known to match the leader's"
         hint = (
             "a follower commits up to leader_commit, but only as far as the two logs are "
             "known to match"
@@ -205,8 +207,8 @@ class CommitRule(ServerProperty):
                 f"but it is from term {entry.term}"
             )
             hint = (
-                "a later leader could still overwrite it; from which term must an entry be for "
-                "its replicas to count?"
+                "a leader counts replicas only for an entry from its own term; "
+                "earlier entries are committed along with it"
             )
         else:
             problem = (

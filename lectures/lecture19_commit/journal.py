@@ -20,6 +20,7 @@ NO_ENTRY = None
 """Stands for the last entry of an account that has done nothing yet."""
 FINAL_ENTRIES = (REFUSED, COMMITTED, ABORTED)
 """The entries with which a bank has decided."""
+RESTART_RULE = "a restart keeps only the attributes that are listed in `stable`"
 
 
 def get_journal_entry(event: Event) -> str:

@@ -187,7 +187,6 @@ class AllDecide(FaultTrackingProperty):
             self._entry_events[bank],
             previous_send,
             send,
-            hint="a timeout that grows needs an upper limit",
             about=about.message(send),
         )
 

@@ -17,7 +17,7 @@ from lectures.lecture19_commit.given import (
     PREPARED,
     REFUSED,
 )
-from lectures.lecture19_commit.journal import AccountProperty, get_journal_entry
+from lectures.lecture19_commit.journal import RESTART_RULE, AccountProperty, get_journal_entry
 from lectures.lecture19_commit.progress import AllDecide, NoNeedlessAbort, NoNeedlessBlocking
 
 _VERB_BY_ENTRY = {
@@ -83,7 +83,7 @@ class Atomicity(AccountProperty):
             "  rules 5 and 8: a participant that has decided leaves its account alone",
             self._entry_events[bank],
             event,
-            hint="what does it remember after its restart?" if has_restarted else "",
+            hint=RESTART_RULE if has_restarted else "",
             about=about.event(event),
             notes=[_VERB_BY_ENTRY[last_entry], note],
         )

@@ -26,7 +26,7 @@ from lectures.lecture19_commit.given import (
     Prepare,
     Vote,
 )
-from lectures.lecture19_commit.journal import AccountProperty
+from lectures.lecture19_commit.journal import RESTART_RULE, AccountProperty
 from lectures.lecture19_commit.progress import DEADLINE
 
 if TYPE_CHECKING:
@@ -156,19 +156,16 @@ class CoordinatorRules(AccountProperty):
         """Report that the coordinator sends `outcome`, after the opposite in `first_send`."""
         if self._restart is None:
             rule = _FINAL_DECISION_RULE
-            hint = "a Decision is final, even when it is the answer to an Ask"
             events = [first_send, send]
             notes = [self.outcome, outcome]
         else:
             rule = _STORED_DECISION_RULE
-            hint = ""
             events = [first_send, self._restart, send]
             notes = [self.outcome, "restarts", outcome]
         self.violated(
             f"the coordinator sends {outcome.upper()} after it has sent {self.outcome.upper()}\n"
             f"  {rule}",
             *events,
-            hint=hint,
             notes=notes,
             about=[about.message(first_send, "outcome"), about.message(send, "outcome")],
         )
@@ -398,7 +395,7 @@ class ParticipantRules(AccountProperty):
             f"device {bank} {problem}\n  {rule}",
             *history,
             event,
-            hint="what does it remember after its restart?" if bank in self._restarts else "",
+            hint=RESTART_RULE if bank in self._restarts else "",
             about=subject,
         )
 

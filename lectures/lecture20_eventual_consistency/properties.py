@@ -35,6 +35,7 @@ _RESPONSE_DEADLINE = 0.1
 """The seconds after which a response no longer counts as immediate."""
 _MESSAGES_PER_SECOND = 25
 _EXTRA_MESSAGES = 50
+_SPREADING_RULE = "rule 5: every update must reach every replica, even if messages are lost"
 
 
 # -- base classes
@@ -196,8 +197,6 @@ def _locate_unsent_update(update: ReplicaUpdate) -> list[about.Subject]:
 class EventualUpdateHistory(UpdateHistory, EventualProperty):
     """A base class for properties that compare the final values with the updates."""
 
-    _has_lost_message = False
-
     def examine_result(self, response: Event) -> None:
         """Infer from a returned value which updates its replica has seen.
 
@@ -205,17 +204,6 @@ class EventualUpdateHistory(UpdateHistory, EventualProperty):
         """
         if not self.is_exact:
             super().examine_result(response)
-
-    def on_lose(self, event: Event) -> None:
-        """Remember that a message was lost, because that changes the hint."""
-        super().on_lose(event)
-        self._has_lost_message = True
-
-    def explain_missed_update(self, device: int) -> str:
-        """Return the hint for an update that never reaches `device`."""
-        if self._has_lost_message:
-            return f"rule 5: who tells device {device} about this if a message is lost?"
-        return f"rule 5: no message was lost, but nobody tells device {device}"
 
     def has_had_time(self, run: RunView) -> bool:
         """Return whether the replicas must have caught up by now.
@@ -294,7 +282,7 @@ class NoUpdateLost(EventualUpdateHistory):
             update = missed_updates[0]
             objection = Objection(
                 f"has not heard about “{update}” at device {update.device}",
-                hint=self.explain_missed_update(device),
+                hint=_SPREADING_RULE,
                 notes={update: f"never reaches {device}"},
             )
             subjects = _locate_unsent_update(update)
@@ -338,10 +326,6 @@ class Convergence(EventualUpdateHistory):
         values = (earlier.subject, later.subject)
         writes = [update for update in updates if update.argument in values]
         rival_writes = writes[-2:]  # In a register, these may have tied for the last write.
-        hint = "rule 4: the same updates give the same value, whatever the order of the merges"
-        if len(rival_writes) == 2:
-            hint += "; what breaks the tie between these two?"
-
         # The first event of an update is its call.
         write_calls = [self._update_events[write.number][0] for write in rival_writes]
         replicas = {later.device, earlier.device}
@@ -354,7 +338,7 @@ class Convergence(EventualUpdateHistory):
             *write_calls,
             earlier,
             later,
-            hint=hint,
+            hint="rule 4: the same updates give the same value, whatever the order of the merges",
             about=subjects[:_MAX_SUBJECTS],
         )
 
@@ -396,7 +380,7 @@ class Convergence(EventualUpdateHistory):
         self.violated(
             reason,
             *self._update_events[update.number],
-            hint=self.explain_missed_update(stale_replica),
+            hint=_SPREADING_RULE,
             notes=[f"never reaches {stale_replica}"],
             about=_locate_unsent_update(update),
         )

@@ -157,7 +157,6 @@ def test_the_ring_is_right_after_the_join(submission):
     points=1,
     task="4",
     after=[test_data_moves_to_the_new_node, test_the_ring_is_right_after_the_join],
-    hint="messages overtake each other: which step must not begin before another one is done?",
 )
 def test_a_slow_network_breaks_no_join(submission):
     """JOIN: ring and data are correct with slow messages, in rounds, and in a ring of two."""

@@ -65,7 +65,8 @@ def without_rounds(submission):
     "AodvNode",
     task="2",
     parts=REQUEST_METHODS,
-    hint="how does a device know that it has seen a request before?",
+    hint="rule 2: a device drops any request that it has seen; "
+    "`first` and the broadcast id identify a request",
 )
 def test_a_flood_ends(submission):
     """The flood ends: requests are sent, and no device forwards one that it has seen before."""
@@ -101,7 +102,7 @@ def test_a_request_reaches_its_last_device(submission):
     "AodvNode",
     task="3",
     after=[test_a_request_reaches_its_last_device],
-    hint="the reply travels back along the reverse path; what does each device on it learn?",
+    hint="rules 4 and 5: a reply sets up the forward path on its way back, and the data follows it",
 )
 def test_all_data_arrives(submission):
     """The data of every device arrives, whatever the network looks like."""
@@ -117,7 +118,7 @@ def test_all_data_arrives(submission):
     points=2,
     task="3",
     after=[test_all_data_arrives],  # Its report shows where data gets stuck.
-    hint="the reply travels back along the reverse path; what does each device on it learn?",
+    hint="rules 4 and 5: a reply sets up the forward path on its way back, and the data follows it",
 )
 def test_data_follows_discovered_routes(submission):
     """Most data arrives on routes learned from messages, even if its destination has no data."""
@@ -135,7 +136,7 @@ def test_data_follows_discovered_routes(submission):
     "AodvNode",
     task="3",
     after=[test_a_request_reaches_its_last_device, test_all_data_arrives],
-    hint="a route has many hops; `source` names only the previous one",
+    hint="a message goes one hop at a time, and only to a device in self.neighbors",
 )
 def test_every_device_sends_to_its_neighbors_only(submission):
     """No message goes to a device that is out of range."""
@@ -149,7 +150,7 @@ def test_every_device_sends_to_its_neighbors_only(submission):
     task="3",
     needs=[test_a_flood_ends],
     after=[test_all_data_arrives],
-    hint="a run ends when all data has arrived; is a piece of data lost, or sent twice?",
+    hint="the provided code ends the run when it has counted one delivery for each device",
 )
 def test_the_run_ends_by_itself(submission):
     """Every device stops once all data has arrived, even in rounds, and with 2 or 50 devices."""
@@ -170,7 +171,8 @@ def test_the_run_ends_by_itself(submission):
     task="4",
     needs=[test_a_flood_ends],
     after=[test_all_data_arrives],
-    hint="when a reply arrives late, is its route newer or shorter than the known one?",
+    hint="rule 6: a route is replaced only by a newer one, "
+    "or by a shorter one with the same sequence number",
 )
 def test_no_route_leads_in_a_circle(submission):
     """Data arrives on learned routes, without a loop even when replies overtake each other."""
@@ -187,7 +189,6 @@ def test_no_route_leads_in_a_circle(submission):
     "ImprovedAodvNode",
     bonus=True,
     task="5",
-    hint="what must a device know to answer for another one, and what goes into the reply?",
 )
 def test_others_may_answer(submission):
     """ImprovedAodvNode: a device that knows a route answers, and all data still arrives."""
@@ -203,7 +204,7 @@ def test_others_may_answer(submission):
     bonus=True,
     task="5",
     needs=[test_others_may_answer],  # Without such answers, there is nothing to check.
-    hint="how old is the route in the reply, and how many hops long is it?",
+    hint="rule 6 applies to every reply, whichever device sends it",
 )
 def test_answers_of_others_lead_in_no_circle(submission):
     """ImprovedAodvNode: no route has a loop, and data also arrives in rounds or with 2 devices."""
@@ -223,7 +224,7 @@ def test_answers_of_others_lead_in_no_circle(submission):
     bonus=True,
     points=1.25,
     task="6",
-    hint="who can notice that data has not arrived, and what must it forget before it asks again?",
+    hint="if a crash breaks a route, the data must arrive on another one within 40 virtual seconds",
 )
 def test_data_takes_another_way(submission):
     """RepairingAodvNode: if a device goes offline, data that has another route arrives."""
@@ -237,7 +238,6 @@ def test_data_takes_another_way(submission):
     points=0.75,
     task="6",
     needs=[test_data_takes_another_way],
-    hint="what if the first attempt was only slow, or the second one fails too?",
 )
 def test_repeated_data_is_saved_once(submission):
     """RepairingAodvNode: data is saved once, on long routes and slow links, whoever crashes."""

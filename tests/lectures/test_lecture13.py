@@ -142,7 +142,6 @@ def test_every_snapshot_has_all_money(submission):
     BANK,
     task="2.3",
     after=[test_every_snapshot_has_all_money],
-    hint="what in your rules depends on the number of nodes? Each sends a token to every other",
 )
 def test_twenty_nodes(submission):
     """With twenty nodes, with two, and in rounds, every snapshot accounts for all the money."""
@@ -160,7 +159,7 @@ def test_twenty_nodes(submission):
     BANK,
     task="2.3",
     after=[test_channels_are_exactly_what_is_on_its_way],
-    hint="draw the diagram of exercises/bank.txt: what crosses the cut?",
+    hint="money is in transit if it was sent before the cut and received after it",
 )
 def test_a_script_finds_what_is_on_its_way(submission):
     """In exercises/bank.txt, the snapshot finds 100 in transit from node 2 to node 1."""

@@ -77,7 +77,8 @@ def test_who_needs_the_token_asks_all_others(submission):
     task="2",
     parts=REQUEST_METHODS,
     after=[test_who_needs_the_token_asks_all_others],
-    hint="if you have the token, do not need it, and the request is open, why wait?",
+    hint="rule 2: "
+    "a device that does not need its token answers an open request with it immediately",
 )
 def test_a_token_that_is_not_used_is_given_away(submission):
     """A device that has the token but does not need it gives it to a device that asks."""
@@ -110,7 +111,8 @@ def test_never_two_are_inside(submission):
     task="3",
     parts=ALL_METHODS,
     after=[test_never_two_are_inside],
-    hint="who is waiting, and whose rn has its request? A request is open if rn is ln + 1",
+    hint="rules 2 and 4: every open request gets the token; "
+    "that of device j is open if rn[j] is ln[j] + 1",
 )
 def test_everybody_gets_in(submission):
     """{algorithm}: every device executes all its tasks, and the run ends by itself."""
@@ -127,7 +129,8 @@ def test_everybody_gets_in(submission):
     task="3",
     parts=ALL_METHODS,
     after=[test_everybody_gets_in],
-    hint="every device keeps asking here: which requests does the holder forget?",
+    hint="rule 4: after each task, the holder queues every device that has an open request, "
+    "and sends the token to the first",
 )
 def test_everybody_gets_in_when_all_want_to(submission):
     """No device starves, even if all keep asking, in rounds, or with 2 or 12 devices."""
@@ -148,7 +151,7 @@ def test_everybody_gets_in_when_all_want_to(submission):
     task="3",
     parts=ALL_METHODS,
     after=[test_everybody_gets_in],
-    hint="where does the state come from when the token arrives?",
+    hint="rule 3: the state travels in the token, and a device restores it when the token arrives",
 )
 def test_no_task_is_lost(submission):
     """{algorithm}: the state in the token reflects every task that was executed."""
@@ -193,7 +196,7 @@ def test_an_entry_costs_no_more_than_it_must(submission):
     task="3",
     parts=ALL_METHODS,
     after=[test_no_task_is_lost],
-    hint="an old request may arrive after a newer one, or after it was served: check rn and ln",
+    hint="rule 2: rn[j] never decreases, and only an open request gets the token",
 )
 def test_late_requests_do_no_harm(submission):
     """Late requests change nothing: the token goes only to devices that wait for it."""
@@ -256,7 +259,7 @@ def test_readers_work_at_the_same_time(submission):
     bonus=True,
     points=1,
     task="6",
-    hint="a request can be repeated with the same number",
+    hint="any message can be lost, even the token; a request may be repeated with the same number",
 )
 def test_lost_messages_stop_nobody(submission):
     """Every device executes all its tasks, even when messages are lost, with or without rounds."""
@@ -277,7 +280,7 @@ def test_lost_messages_stop_nobody(submission):
     bonus=True,
     points=2,
     task="6",
-    hint="who finds out that the token is lost, and what if two do so at the same time?",
+    hint="the token can be lost in a crash, and still only one device may be inside at a time",
 )
 def test_a_device_that_fails_stops_nobody(submission):
     """When a device crashes, with or without the token, the others continue, one at a time."""

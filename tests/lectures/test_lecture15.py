@@ -82,7 +82,11 @@ def test_the_gateway_hands_on_requests(submission):
 # -- task 1: one copy each
 
 
-@case(GAME, task="1", hint="what does an endpoint return, and when?")
+@case(
+    GAME,
+    task="1",
+    hint="whatever an endpoint returns is sent back as the reply; if it returns None, none is sent",
+)
 def test_without_faults_clients_are_answered(submission):
     """Without faults, reads and writes are answered."""
     game = build_full_game(submission, level=1, devices=(7,))
@@ -98,7 +102,7 @@ def test_without_faults_clients_are_answered(submission):
     points=1.25,
     task="2",
     after=[test_without_faults_clients_are_answered],
-    hint="a value is written at one node and read at another: how does it get there?",
+    hint="nodes share no memory, so a value gets from one to another only in a message",
 )
 def test_what_is_written_can_be_read_everywhere(submission):
     """Without faults, a read finds what was written before, no matter which node is asked."""
@@ -115,7 +119,7 @@ def test_what_is_written_can_be_read_everywhere(submission):
     points=0.75,
     task="2",
     needs=[test_what_is_written_can_be_read_everywhere],  # A single copy would pass.
-    hint="two writes reach two nodes in different orders: which value does each node keep?",
+    hint="two writes can arrive in either order, and all nodes must agree on which is newer",
 )
 def test_concurrent_writes_leave_one_value(submission):
     """After concurrent writes, all nodes have the same value."""
@@ -135,7 +139,7 @@ def test_concurrent_writes_leave_one_value(submission):
     points=2,
     task="3",
     after=[test_what_is_written_can_be_read_everywhere],
-    hint="which nodes have the latest value, and does every read ask one of them?",
+    hint="rules 2 and 3: a write reaches a majority and a read asks one, so the two overlap",
 )
 def test_no_read_misses_a_finished_write(submission):
     """A read finds the last completed write, even when messages are late and reordered."""
@@ -151,7 +155,8 @@ def test_no_read_misses_a_finished_write(submission):
     task="3",
     needs=[test_no_read_misses_a_finished_write],  # A node that waits for all would pass.
     after=[test_concurrent_writes_leave_one_value],
-    hint="how many of four nodes are a majority, and what if fewer have answered in time?",
+    hint="rule 2: a node answers only after hearing from more than half of the nodes, "
+    "itself included",
 )
 def test_nothing_is_answered_without_a_majority(submission):
     """Every answer rests on a majority, even when writes collide or nodes are cut off for long."""
@@ -172,7 +177,8 @@ def test_nothing_is_answered_without_a_majority(submission):
     points=2,
     task="4",
     after=[test_nothing_is_answered_without_a_majority],
-    hint="a read finds a write that is in progress: what must hold before the read is answered?",
+    hint="rule 4: "
+    "a read is answered only when every majority has a node with its value or a newer one",
 )
 def test_the_register_is_linearizable(submission):
     """The register is linearizable, even when writes are slow."""
@@ -187,7 +193,8 @@ def test_the_register_is_linearizable(submission):
     GAME,
     task="4",
     needs=[test_the_register_is_linearizable],  # A single copy would pass.
-    hint="while an operation waits, others change its node's copy: which value does it go on with?",
+    hint="rules 3 and 4 apply to the value of an operation, "
+    "even if its node's copy changes while it waits",
 )
 def test_overtaken_operations_are_linearizable(submission):
     """The register is linearizable, even when operations overtake each other or nodes are many."""
@@ -210,7 +217,7 @@ def test_overtaken_operations_are_linearizable(submission):
     points=2,
     task="3",
     after=[test_what_is_written_can_be_read_everywhere, test_no_read_misses_a_finished_write],
-    hint="how many answers do you wait for, and how many can there be after a crash?",
+    hint="a crashed node never replies, so the replies of a majority must be enough",
 )
 def test_a_node_may_crash(submission):
     """Reads and writes continue when any one node crashes."""
@@ -228,7 +235,8 @@ def test_a_node_may_crash(submission):
     points=2,
     task="5",
     after=[test_no_read_misses_a_finished_write],
-    hint="you can ask a node again if it has not answered: what does a repeated request change?",
+    hint="the server never resends a request, so the node has to; "
+    "a node that replies twice counts once",
 )
 def test_lost_messages_are_sent_again(submission):
     """When 30% of the messages between nodes are lost, many operations are still answered."""
@@ -242,7 +250,6 @@ def test_lost_messages_are_sent_again(submission):
     points=2,
     task="5",
     after=[test_overtaken_operations_are_linearizable],
-    hint="what do you do when too few nodes have answered?",
 )
 def test_all_levels_are_linearizable(submission):
     """Despite all kinds of faults, the register answers and stays linearizable, also in rounds."""
@@ -266,7 +273,13 @@ def test_all_levels_are_linearizable(submission):
 # -- task 6 (bonus): a leader
 
 
-@case(LEADER, bonus=True, task="6", hint="how does a node become leader, and whom does it tell?")
+@case(
+    LEADER,
+    bonus=True,
+    task="6",
+    hint="a leader keeps sending a LeaderMessage, "
+    "and the gateway forwards requests to the sender of the last one",
+)
 def test_a_leader_gets_the_requests(submission):
     """A leader announces itself to the gateway and answers the clients."""
     game = build_full_game(submission, level=1, devices=(7,), settings=LEADER_ROUTING)
@@ -279,7 +292,7 @@ def test_a_leader_gets_the_requests(submission):
     points=2,
     task="6",
     needs=[test_a_leader_gets_the_requests],  # Without a leader, any register would pass.
-    hint="how do the others learn that the leader has crashed, and who tells the gateway?",
+    hint="if the leader crashes, another node takes over and sends the gateway a LeaderMessage",
 )
 def test_another_leader_takes_over(submission):
     """Reads and writes continue when the leader or any other node crashes, also in rounds."""
@@ -296,7 +309,7 @@ def test_another_leader_takes_over(submission):
     points=2,
     task="6",
     needs=[test_a_leader_gets_the_requests],
-    hint="a leader was cut off and comes back: what does it know, and what does it believe?",
+    hint="a leader can be replaced without knowing it, and must still give no outdated answer",
 )
 def test_two_leaders_do_no_harm(submission):
     """The register stays linearizable when leaders are cut off and come back."""

@@ -76,8 +76,8 @@ def test_the_oldest_request_gets_the_vote(submission):
 @case(
     "ReliableSanders",
     task="4.2",
-    hint="two devices can use the same number, and a lower number may arrive after a higher one; "
-    "a message that a device sends to itself has no number",
+    hint="a number is unique only for its sender, numbers may arrive in any order, "
+    "and a message to oneself has no number",
 )
 def test_the_channel_changes_nothing(submission):
     """ReliableSanders: if nothing is lost, each of 2 to 12 devices gets in, one at a time."""

@@ -63,7 +63,7 @@ from tests.lectures.lecture19.stories import (
     no_vote_and_no_decision_comes,
 )
 
-SCENARIO_HINT = "follow the run without faults: in which round is each message sent and received?"
+SCENARIO_HINT = "a run without faults shows in which round each message is sent and received"
 UP_TO_FOUR_BANKS = (3, 4, 5)
 """Numbers of devices. Without them, the adversary sometimes chooses five banks."""
 

@@ -58,7 +58,7 @@ from tests.lectures.lecture20.runs import (
 @case(
     "CounterOnce",
     task="1",
-    hint="what does the data have to contain so that merge can tell what is new?",
+    hint="rule 1: the value is the sum of all updates that a replica has seen, each counted once",
 )
 def test_the_counter_counts(submission):
     """The counter goes up and down, and all concurrent updates count."""
@@ -85,7 +85,8 @@ def test_the_counter_in_any_order(submission):
     "RegisterOnce",
     points=1.25,
     task="2",
-    hint="is a new timestamp larger than every timestamp that its replica has seen?",
+    hint="rule 2: a write comes after every write that its replica has seen, "
+    "and no merge changes that",
 )
 def test_the_last_writer_wins(submission):
     """A write replaces every write its replica has seen, and the old value does not return."""
@@ -108,7 +109,11 @@ def test_the_register_in_any_order(submission):
 # -- task 3: a set in which an add wins
 
 
-@case("SetOnce", task="3", hint="what does a remove leave behind for merge to see?")
+@case(
+    "SetOnce",
+    task="3",
+    hint="rule 3: a remove undoes exactly those adds of the element that its replica has seen",
+)
 def test_the_set_adds_and_removes(submission):
     """An element can be added, removed at another replica, and added again."""
     script = [
@@ -159,7 +164,11 @@ def test_the_set_in_any_order(submission):
 # -- task 4: anti-entropy
 
 
-@case("AntiEntropy", task="4", hint="does each replica keep sending, and merge whatever arrives?")
+@case(
+    "AntiEntropy",
+    task="4",
+    hint="the replicas keep exchanging their states, and each merges those that it receives",
+)
 def test_updates_spread(submission):
     """Every update reaches every replica, without a flood of messages."""
     require_operations(submission, devices=3)
@@ -173,7 +182,8 @@ def test_updates_spread(submission):
     "AntiEntropy",
     task="4",
     after=[test_updates_spread],
-    hint="no replica knows when the network heals; who is still sending by then, and to whom?",
+    hint="rule 5: nobody tells the replicas that a partition has healed, "
+    "yet they must agree 10 seconds later",
 )
 def test_replicas_catch_up(submission):
     """Replicas respond during a long partition and catch up afterward."""

@@ -88,12 +88,12 @@ def report_lost_put(run, last_hop, put):
     if put.destination is None:
         reason = f"device {sender} passes on the data for {put.guid}: the destination is None"
         return run.wrong(reason, last_hop, about=about.message(last_hop, "destination"))
-    is_to_itself = put.destination == sender
+    rule = "rule 3: a request goes to a finger that lies after the node, or else to the successor"
     return run.wrong(
         f"the data for {put.guid} is not saved by any node; finally, device {sender} sends it to "
         f"{describe_destination(run, last_hop, put)}",
         last_hop,
-        hint="in a small ring a finger can be the node itself" if is_to_itself else "",
+        hint=rule if put.destination == sender else "",
         at_end=last_hop.kind == "send",
         about=blame_lost_put(run, put.guid, last_hop),
     )

@@ -83,7 +83,7 @@ def gives_it_away(run):
         return None
     request_subjects = locate_last_receipt(run, "MonitorRequest", device=0)
     return run.wrong(
-        "device 0 is asked for the token, does not use it, and sends it to nobody",
+        "device 0 starts with the token, and sends it to nobody",
         about=[*request_subjects, about.missing(0, "MonitorToken")],
     )
 

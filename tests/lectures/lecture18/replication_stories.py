@@ -376,6 +376,6 @@ def expect_few_refusals(story, server, refusals):
         max_count <= MOST_REFUSALS,
         f"server {server} has caught up after at most {MOST_REFUSALS} refusals",
         otherwise=f"server {server} has refused {max_count} AppendEntries from one leader",
-        hint="what could a refusal tell the leader so that it can skip more than one entry?",
+        hint="a refusal tells the leader where to try next, for example in its match_index",
         about=locate_typical_refusal,
     )

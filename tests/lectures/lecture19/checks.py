@@ -40,13 +40,12 @@ def build_missing_prepare_violation(run):
 def build_guess_violation(run, crash, entry_event):
     """Return the violation for a bank that commits or aborts after the coordinator's `crash`."""
     entry = get_journal_entry(entry_event)
-    alternative = "abort because a vote was lost" if entry == COMMITTED else "commit"
     return run.wrong(
         f"device {entry_event.device} voted yes, but has {entry} while the coordinator is down",
         crash,
         entry_event,
-        hint="can it tell this run apart from one in which the coordinator decided to "
-        f"{alternative}?",
+        hint="rule 7: once it has voted yes, it never decides on its own: "
+        "the coordinator may have decided otherwise",
         about=about.event(entry_event),
     )
 

@@ -124,7 +124,7 @@ def the_replicas_end_up_equal(run):
         if read_value(other) != read_value(first):
             return run.wrong(
                 f"in the end, {describe_values([first, other])}",
-                hint="rule 5: who repeats an update that the partition has cut off?",
+                hint="rule 5: once a partition has healed, every update must reach every replica",
                 about=about.missing(None, "State"),
             )
     return None
