@@ -158,6 +158,6 @@ def _describe_error(error: BaseException) -> str:
         device = error.obj
         attribute_names = list(vars(device)) + dir(type(device))
         suggestion = closest_match(error.name, attribute_names, _MIN_TYPO_SIMILARITY)
-        advice = f"did you mean {suggestion}?" if suggestion else "is it set in __init__?"
-        return f"device {device._id} has no attribute {error.name!r}; {advice}"
+        advice = f"; did you mean {suggestion}?" if suggestion else ""
+        return f"device {device._id} has no attribute {error.name!r}{advice}"
     return explain_missing_package(error) or describe(error)

@@ -287,7 +287,10 @@ class ShortestRoutes(Property):
         if get_distance(neighbor_row) != best_offer:
             return None
         if last_message is None:
-            advice = f"does device {neighbor} send its table?"
+            advice = (
+                f"device {neighbor} has the route, and a device sends its table to all neighbors "
+                "(rule 2)"
+            )
         else:
             advice = f"device {neighbor} has the route, but has not sent its table since it changed"
         unsent_table = about.missing(neighbor, "RipMessage")

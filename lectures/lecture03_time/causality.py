@@ -167,10 +167,13 @@ class _StampProperty(Property):
         """Report that the stamp of `effect` is not larger than the stamp of its `cause`."""
         if self._events[effect].kind == "receive":
             action = "a receipt"
-            hint = "a receipt has two causes: is its stamp larger than both?"
+            hint = (
+                "the stamp of a receipt is larger than both that of the message and the device's "
+                "previous one"
+            )
         else:
             action = "a send"
-            hint = "does the clock advance at each event, and does it store the stamp it returns?"
+            hint = "every event advances the clock, and the result is its stamp (rules 2 and 4)"
         device, _ = effect
         reason = (
             f"device {device} stamps {action} with {written(self.stamps[effect])}, "
@@ -184,7 +187,7 @@ class _StampProperty(Property):
         stamp = self.stamps[event_id]
         device, _ = event_id
         reason = f"device {device} returns the stamp {written(stamp)}, not {expected_type}"
-        hint = "does each of the two methods return the stamp?" if stamp is None else ""
+        hint = "stamp_send and stamp_receive both return the stamp" if stamp is None else ""
         subjects = self._locate_stamps(event_id)
         self._report_pair(reason, event_id, event_id, hint=hint, subjects=subjects)
 
@@ -269,8 +272,8 @@ class StrongClockCondition(_StampProperty):
             f"two events are concurrent, although their stamps say {comparison}",
             smaller,
             larger,
-            hint=f"device {larger_device} has not heard of {_describe_event(smaller)}: why is its "
-            f"entry for device {smaller_device} not smaller? Who may add to an entry, and when?",
+            hint=f"device {larger_device} has not heard of {_describe_event(smaller)}, so its "
+            f"entry for device {smaller_device} must be smaller (rules 3 and 4)",
             subjects=self._locate_stamps(larger, smaller),
         )
 
@@ -308,9 +311,9 @@ class Comparison(_StampProperty):
         if not answer:
             truth, hint = "the first event is a cause", ""
         elif first == second:
-            truth, hint = "they are the same event", "does an event happen before itself?"
+            truth, hint = "they are the same event", "the two stamps must differ (rule 5)"
         elif second in self.all_causes[first]:
-            truth, hint = "the second event is a cause", "which of the two has to be smaller?"
+            truth, hint = "the second event is a cause", "the cause has the smaller stamp (rule 5)"
         else:
             truth, hint = "the events are concurrent", "every entry counts (rule 5)"
         first_stamp = self.stamps[first]

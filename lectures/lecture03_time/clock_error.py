@@ -32,17 +32,17 @@ _CLEAR_OFFSET = 0.5
 """A device's own clock must be this many seconds off for a multiple of that to be recognized."""
 
 _HINTS_BY_MULTIPLE = {
-    2.0: "the correction doubles the error of its own clock: look at the sign",
-    -1.0: "the correction is twice what it should be: what is counted twice?",
+    2.0: "the error is about twice that of its own clock, as with a correction of the wrong sign",
+    -1.0: "the correction is about twice what it should be",
 }
 """The hints for an error that is a multiple of the error of the device's own clock."""
 _SLOW_EXCHANGE_HINT = (
-    "this slow exchange explains the error: which sample is the best? "
-    "The time that the server was busy does not count in a round trip"
+    "the error fits this slow exchange; the best sample has the shortest round trip, without the "
+    "server's busy time"
 )
 _LATE_ANSWER_HINT = (
-    "this answer arrived after a newer request was sent: which request does it belong to? "
-    "Does each request get a new number, even after a timeout?"
+    "this answer arrived after a newer request was sent; an answer counts only for its own "
+    "request (rule 9)"
 )
 
 
@@ -89,16 +89,22 @@ def _predict_errors(exchange: Exchange, age: float) -> Iterator[tuple[float, str
     # Even a correct client has this error, because it must assume that both delays are equal.
     asymmetry = (request_delay - answer_delay) / 2
     if age > MAX_SAMPLE_AGE:
-        hint = f"this sample explains the error, but it is {age:.0f} s old: why is it used?"
+        hint = (
+            f"the error fits this sample, which is {age:.0f} s old; clocks drift, so old samples "
+            "must go"
+        )
         yield asymmetry, hint
         return
     if abs(asymmetry) > _MAX_DRIFT_ERROR / 2:
         yield asymmetry, _SLOW_EXCHANGE_HINT
-    question = "how old is an answer when it arrives?"
+    question = "an answer is about half a round trip old when it arrives"
     yield -answer_delay, f"the error equals the answer's delay: {question}"
     yield request_delay, f"the error equals the request's delay: {question}"
     if exchange.server_time > _MAX_DRIFT_ERROR:
-        hint = "the time that the server was busy explains the error: where does it count?"
+        hint = (
+            "the error fits the time that the server was busy, which is no part of the round "
+            "trip (rule 10)"
+        )
         # The client may have added or subtracted half of the server's time, or all of it.
         for factor in (1 / 2, -1 / 2, 1, -1):
             yield asymmetry + factor * exchange.server_time, hint
@@ -272,7 +278,7 @@ class BoundedError(Property):
         """
         exchanges = self._exchanges_by_client[reading.device]
         if not exchanges:
-            return "it has no answer yet: does it ask right away, and again after a timeout?", None
+            return "it has not received any answer yet", None
         if hint := self._diagnose_correction(reading, error, exchanges[-1]):
             return hint, exchanges[-1]
         if diagnosis := self._find_miscalculation(reading, error):
@@ -288,7 +294,10 @@ class BoundedError(Property):
                 exchange.request.time < other.time < exchange.receipt.time for other in requests
             ):
                 return _LATE_ANSWER_HINT, exchange
-        hint = "work this exchange out on paper: what should your client make of it, if anything?"
+        hint = (
+            "the correction follows from the times of an exchange (rule 7 for Cristian, rules 10 "
+            "and 11 for Ntp)"
+        )
         return hint, recent_exchanges[0]
 
     def _diagnose_correction(self, reading: Event, error: float, last_exchange: Exchange) -> str:
@@ -299,10 +308,13 @@ class BoundedError(Property):
         """
         uncorrected_error = self.clock_of(reading.device).at(reading.seconds) - reading.seconds
         if abs(error - uncorrected_error) < _HINT_TOLERANCE:
-            return "that is the error of its own clock: when is self.correction set?"
+            return "that is the error of its own clock, as if self.correction were 0"
         age = reading.seconds - last_exchange.receipt.seconds
         if age > MAX_SAMPLE_AGE / 2:
-            return f"its last answer is {age:.0f} s old, and clocks drift: when does it ask?"
+            return (
+                f"its last answer is {age:.0f} s old; clocks drift, so a client asks again after "
+                "INTERVAL"
+            )
         if abs(uncorrected_error) > _CLEAR_OFFSET:
             multiple = round(2 * error / uncorrected_error) / 2  # To the nearest half.
             return _HINTS_BY_MULTIPLE.get(multiple, "")

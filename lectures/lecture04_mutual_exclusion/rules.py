@@ -53,7 +53,8 @@ class KeptWhileInside(Property):
                 "while it is inside (task 6: the thread calls release() after its work)",
                 self._last_entries[event.device],
                 event,
-                hint="`run` continues while the thread works: does it know that it is inside?",
+                hint="`run` continues while the thread works, and the device is inside for all "
+                "that time",
                 about=about.message(event),
             )
 

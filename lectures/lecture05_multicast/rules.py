@@ -85,8 +85,8 @@ class RisingProposals(Property):
                 "was proposed (rule 5: P = max(A, P) + 1)",
                 self._delivery_events[vote.device],
                 vote,
-                hint="does an agreed number raise A (rule 7)? Or was that payload delivered too "
-                "early (rule 8)?",
+                hint="an agreed number raises A (rule 7), and only an agreed payload with the "
+                "smallest number is delivered (rule 8)",
                 about=about.message(vote, "order"),
             )
 

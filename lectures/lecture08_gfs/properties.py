@@ -295,11 +295,8 @@ class SameRecords(Replicas):
     def _suggest_why_missing(self, server: int) -> str:
         """Return a hint for a server that lacks a record although no message is pending."""
         if any(destination == server for _, destination in self.pending_counts):
-            return (
-                f"follow the record: everything that other replicas sent to device {server} "
-                "has arrived"
-            )
-        return f"forward the record: no other replica has sent anything to device {server}"
+            return f"everything that other replicas sent to device {server} has arrived"
+        return f"no other replica has sent anything to device {server}"
 
     def _format_server(self, handle: Any, server: int) -> str:
         """Return "the primary 2" or "device 2", depending on the server's role for a chunk."""

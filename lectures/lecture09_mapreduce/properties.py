@@ -34,6 +34,12 @@ _MAX_SUBJECTS = 2
 """How many reports, and how many answers, are traced to explain a miscounted word."""
 
 
+def describe_repeated_reports(reports: list[Event]) -> str:
+    """Return a clause such as "reducer 4 reports twice", for several reports of one reducer."""
+    how_often = "twice" if len(reports) == 2 else f"{len(reports)} times"
+    return f"reducer {reports[0].device} reports {how_often}"
+
+
 class WordCounts(Property):
     """Property that the result files contain the correct count for each word of the books.
 
@@ -64,6 +70,7 @@ class WordCounts(Property):
         self.reducers: set[int] = set()
         self.finished_reducers: set[int] = set()
         self._reports: list[Event] = []  # those of the reducers
+        self._job_reports: dict[int, list[Event]] = {}  # those in the latest job, by reducer
         self._tasks_by_mapper: dict[int, Event] = {}
         self._sends_to_reducers: list[Event] = []
         self._paused_devices: set[int] = set()
@@ -80,6 +87,7 @@ class WordCounts(Property):
         self.silent_mappers.discard(sender)
         if envelope.is_a("ClientJobStartMessage"):
             self.client = sender
+            self._job_reports = {}
             self.job_books = list(envelope.required("filenames") or ())
         elif envelope.is_a("MapTaskMessage"):
             self.assigned_books.update(envelope.required("filenames") or ())
@@ -90,6 +98,7 @@ class WordCounts(Property):
         elif envelope.is_a("ReducingDoneMessage"):
             self.finished_reducers.add(sender)
             self._reports.append(event)
+            self._job_reports.setdefault(sender, []).append(event)
         elif destination in self.reducers and len(self._sends_to_reducers) < _MAX_STORED_SENDS:
             self._sends_to_reducers.append(event)
 
@@ -189,7 +198,7 @@ class WordCounts(Property):
                 f"{expected[worst_word]} times; {len(wrong_words)} of {len(expected | actual)} "
                 "words are wrong"
             )
-            self._report(reason, self._locate_miscount(worst_word))
+            self._report_miscount(reason, worst_word)
         elif not expected:
             self._reason_not_judged = "the books have no words"
         book_count = len(self.list_required_books())
@@ -203,6 +212,21 @@ class WordCounts(Property):
             return sorted(missing_or_extra_words - self.excused)
         all_words = expected.keys() | actual.keys()
         return sorted(word for word in all_words if actual[word] != expected[word])
+
+    def _report_miscount(self, reason: str, word: str) -> None:
+        """Report the wrong count of a word, beginning with any reducer that has reported twice.
+
+        A second report alone is no violation, because a master may ignore it.
+        """
+        for reports in self._job_reports.values():
+            if len(reports) > 1:
+                self._report(
+                    f"{describe_repeated_reports(reports)}, and {reason}",
+                    [about.message(reports[1])],
+                    hint="rule 5: a reducer reports once, when all mappers have replied",
+                )
+                return
+        self._report(reason, self._locate_miscount(word))
 
     def _report_unreadable_results(self, files: list[str], error: Exception) -> None:
         """Report result files that do not exist, or whose format is not understood."""

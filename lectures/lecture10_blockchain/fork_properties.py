@@ -238,8 +238,7 @@ class OneChain(CommonPrefix):
             f"blocks, from block {find_fork(chain, rival_chain)} on",
             *receipts,
             about=subjects,
-            hint="rule 5: each has seen the other's chain; which of two equally long "
-            "chains wins? All miners must make the same choice",
+            hint="rule 5: of two equally long chains, all miners must choose the same one",
         )
 
 

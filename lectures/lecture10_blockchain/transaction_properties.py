@@ -264,6 +264,7 @@ class MiningEnds(MinerProperty):
         self.violated(
             f"the transaction {_read_transaction(receipt)!r} is not in any chain",
             receipt,
-            hint=f"miner {receipt.device} is still running: why does it not mine this transaction?",
+            hint=f"miner {receipt.device} has received it and is still running; a miner packs its "
+            "whole pool into a block (rule 2)",
             about=[blame_pool(receipt.device), about.ignored(receipt)],
         )

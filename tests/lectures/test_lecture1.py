@@ -50,7 +50,7 @@ def secrets_come_from_messages(submission):
     points=2,
     task="1",
     fits=rate_class,
-    hint="which device failed to pass a secret on, or stopped listening too early?",
+    hint="a device learns the secrets of others only from the messages that it receives",
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
@@ -74,7 +74,7 @@ def test_no_secret_comes_from_nowhere(submission):
     "Gossip",
     task="1",
     after=[test_everybody_knows_everything],
-    hint="when has a device heard enough, and when does no other device need it anymore?",
+    hint="a device may return once it knows every secret, and no other device needs it anymore",
 )
 def test_every_run_returns(submission):
     """Every `run` returns, but not too early, even with two devices or very long delays."""
@@ -83,12 +83,7 @@ def test_every_run_returns(submission):
     build_very_late_run(submission).satisfy(*checks)
 
 
-@case(
-    "Gossip",
-    task="1",
-    after=[test_every_run_returns],
-    hint="does the number of messages or of rounds explode?",
-)
+@case("Gossip", task="1", after=[test_every_run_returns])
 def test_fifty_devices(submission):
     """The algorithm also works with many devices."""
     build_large_runs(submission).satisfy(everybody_learns_everything)
@@ -110,7 +105,7 @@ def test_improved_everybody_knows_everything(submission):
     "ImprovedGossip",
     task="2",
     after=[test_improved_everybody_knows_everything],
-    hint="count the messages that tell their receiver nothing new",
+    hint="a message that tells its receiver nothing new is a candidate for saving",
 )
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: it sends fewer messages than when everybody tells everybody."""
@@ -153,7 +148,7 @@ def test_the_ring_is_respected(submission):
     "RingGossip",
     task="1b",
     after=[test_the_ring_is_respected],
-    hint="news must travel all around the ring: which device stopped before passing it on?",
+    hint="on a ring, a secret reaches a distant device only if those in between pass it on",
 )
 def test_everybody_on_the_ring_knows_everything(submission):
     """RingGossip: every device learns every secret and returns, even if there are only two."""
@@ -171,7 +166,7 @@ def test_everybody_on_the_ring_knows_everything(submission):
     points=2,
     task="2b",
     after=[test_everybody_on_the_ring_knows_everything],
-    hint="which secrets does a message carry after it has gone around the ring once?",
+    hint="a message can carry all the secrets that its sender knows at that moment (rule 3)",
 )
 def test_the_ring_is_optimal(submission):
     """ImprovedRingGossip: on the ring, too, it sends no more messages than necessary."""

@@ -75,7 +75,11 @@ def test_one_miner_alone_puts_everything_into_its_chain(submission):
 # -- task 3: the rule for the chains of other miners
 
 
-@case("BlockchainNetwork", task="3", hint="when should a miner prefer another chain to its own?")
+@case(
+    "BlockchainNetwork",
+    task="3",
+    hint="a miner that receives a longer valid chain adopts it (rule 4)",
+)
 def test_a_longer_chain_is_taken(submission):
     """A miner gives up its own chain for a longer one that has really been mined."""
     miners = HonestMiners(submission, Counting)

@@ -65,7 +65,8 @@ def test_the_devices_form_a_ring(submission):
     task="2",
     after=[test_the_devices_form_a_ring],
     parts=MERGE_METHODS,
-    hint="add one link to the distance in an offer; when is the route new, and when is it better?",
+    hint="an offer counts one link more, and is accepted if the route is new or shorter (rules 3 "
+    "and 4)",
 )
 def test_the_tables_are_right(submission):
     """In the end, every table has the shortest routes, as found by breadth-first search."""
@@ -87,7 +88,7 @@ def test_the_tables_are_right(submission):
     # With its class, so that an exception raised directly in it fails the case. On a ring of three
     # no check would notice, since the tables are right from the start.
     parts=(*MERGE_METHODS, "RipCommunication.merge_tables"),
-    hint="does merge_tables return None when nothing changes, and leave the old table unchanged?",
+    hint="merge_tables leaves the old table as it is, and returns None if nothing changes",
 )
 def test_no_table_is_sent_without_a_change(submission):
     """The tables converge through offers, even on a ring of three, and no flood follows."""
@@ -119,7 +120,7 @@ def test_the_rule_says_when_a_table_is_complete(submission):
     needs=[test_the_rule_says_when_a_table_is_complete],
     after=[test_the_tables_are_right],
     parts=COMPLETENESS_METHODS,
-    hint="rule A counts rows; what does rule B know about a ring?",
+    hint="a table with a row for every device may still contain a detour",
 )
 def test_the_rule_never_says_so_too_early(submission):
     """`routing_table_complete` returns True just for right distances (rule B), on any ring."""
@@ -158,7 +159,7 @@ def test_messages_reach_far_devices(submission):
     points=2,
     task="6",
     after=[test_messages_reach_far_devices],
-    hint="whose messages would be stranded when this device stops?",
+    hint="a device is needed as long as a message may still be routed through it",
 )
 def test_all_stop_and_no_message_is_stranded(submission):
     """TerminatingRip: every device stops, but only after every RoutableMessage has arrived."""

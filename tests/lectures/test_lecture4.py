@@ -52,7 +52,7 @@ RING_CHECKS = (textbook.MutualExclusion, those_that_live_go_on)
 # -- provided: mutual exclusion
 
 
-@case(ALL_LOCKS, given=True, hint="what lets a device enter while another one is still inside?")
+@case(ALL_LOCKS, given=True)
 def test_never_two_are_inside(submission):
     """{algorithm}: at most one device is in the critical section (ME1)."""
     with excusing_timing_failures(submission):
@@ -65,7 +65,7 @@ def test_never_two_are_inside(submission):
     DEADLOCK_FREE_LOCKS,
     given=True,
     needs=[test_never_two_are_inside],
-    hint="follow the request of the waiting device: who received it, and who never answered?",
+    hint="every request must be granted in the end",
 )
 def test_everyone_gets_in(submission):
     """{algorithm}: every device that wants to enter gets in, repeatedly (ME2)."""
@@ -79,7 +79,7 @@ def test_everyone_gets_in(submission):
     DEADLOCK_FREE_LOCKS,
     given=True,
     needs=[test_everyone_gets_in],
-    hint="an old message may arrive after a newer one: does it undo the newer one's effect?",
+    hint="an old message may arrive after a newer one, and must not undo its effect",
 )
 def test_late_messages_do_no_harm(submission):
     """{algorithm}: every device gets in, no matter how late some messages are."""
@@ -96,7 +96,7 @@ def test_late_messages_do_no_harm(submission):
 @case(
     tuple(TYPES_BY_ELECTION),
     given=True,
-    hint="who announces the leader, and who has heard the announcement when the run ends?",
+    hint="every device has to learn who has won",
 )
 def test_all_agree_on_the_largest(submission):
     """{algorithm}: all devices name the same leader, the largest index."""
@@ -108,7 +108,7 @@ def test_all_agree_on_the_largest(submission):
     "Bully",
     given=True,
     needs=[test_all_agree_on_the_largest],
-    hint="who is told to be quiet, and by whom?",
+    hint="a device gives way only to a larger one that answers",
 )
 def test_the_largest_that_is_alive_leads(submission):
     """{algorithm}: when the largest device has failed, the others agree on the next largest."""
@@ -150,7 +150,7 @@ def test_the_ring_survives_a_failure(submission):
     points=2,
     task="5.2",
     after=[test_the_ring_survives_a_failure],
-    hint="who creates the new token, and what happens to an old one that turns up again?",
+    hint="exactly one device creates the new token, and an old one that turns up must not count",
 )
 def test_a_lost_token_is_replaced_by_one_only(submission):
     """After failures, even of device 0, exactly one new token is created, and work goes on."""
@@ -164,7 +164,8 @@ def test_a_lost_token_is_replaced_by_one_only(submission):
     points=2,
     task="5.3",
     after=[test_the_ring_works_while_nobody_fails],
-    hint="how do the others hear of a new device, and how does it learn who else is there?",
+    hint="messages sent to a device before it starts are lost, so it and the others have yet to "
+    "learn of each other",
 )
 def test_a_new_device_joins_the_ring(submission):
     """The last device may start late and join the ring, or fail. All others work, also in sync."""
@@ -200,7 +201,7 @@ def test_work_beside_lets_never_two_in(submission):
     points=1,
     task="6",
     needs=[test_work_beside_lets_never_two_in],
-    hint="does the thread call release(), and which requests are never answered?",
+    hint="the thread calls release() after its work, and every request is answered in the end",
 )
 def test_work_beside_lets_everyone_in(submission):
     """{algorithm}: every device gets in, repeatedly, also in sync and with only two devices."""

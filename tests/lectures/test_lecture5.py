@@ -22,6 +22,7 @@ from tests.lectures.lecture05.runs import (
     OVERTAKING,
     RELIABILITY,
     SHORT,
+    blaming_double_numbers,
     build_swapped_pair_runs,
     choose_group_agreement,
     has_payload_limit,
@@ -64,7 +65,7 @@ def test_a_given_multicast_keeps_its_promise(submission):
 @case(
     "FifoTOSEQMulticast",
     task="3",
-    hint="a held-back payload must be released eventually: which code checks it again, and when?",
+    hint="every payload that is held back must be delivered in the end",
 )
 def test_everything_is_delivered_once(submission):
     """FifoTOSEQMulticast: every payload is delivered exactly once by every device.
@@ -72,8 +73,9 @@ def test_everything_is_delivered_once(submission):
     """
     submission = submission.or_improved("TOSEQMulticast")
     require_attempt_at_fifo(submission)
-    require_some_delivery(submission, size=3)
-    require_reliability(submission, devices=(4,))
+    with blaming_double_numbers(submission):
+        require_some_delivery(submission, size=3)
+        require_reliability(submission, devices=(4,))
     seeds = 3 if has_payload_limit(submission) else 10
     submission.runs(devices=(3,), seeds=seeds, max_time=10, **OVERTAKING).satisfy(*RELIABILITY)
     require_edge_cases(submission, "fifo", "total_order")
@@ -83,7 +85,7 @@ def test_everything_is_delivered_once(submission):
     "FifoTOSEQMulticast",
     points=3,
     task="3",
-    hint="a sender numbers its payloads: which one may the sequencer number next?",
+    hint="the sequencer numbers a payload only after all earlier ones of its sender",
 )
 def test_the_total_order_is_fifo(submission):
     """FifoTOSEQMulticast: the one order of all devices keeps each sender's payloads in order."""
@@ -102,7 +104,7 @@ def test_the_total_order_is_fifo(submission):
     points=2,
     task="3",
     after=[test_the_total_order_is_fifo],
-    hint="who assigns the numbers, and does every device deliver in that order?",
+    hint="every device delivers in the order of the sequencer's numbers (rule 3)",
 )
 def test_the_order_is_total(submission):
     """FifoTOSEQMulticast: all devices deliver in the same order."""
@@ -139,7 +141,8 @@ def test_nobody_waits_for_another_group(submission):
     points=2,
     task="4",
     after=[test_nobody_waits_for_another_group],
-    hint="what has the sender sent before, and to which of the receiver's groups?",
+    hint="a payload waits for all earlier ones that its sender has sent to any of the receiver's "
+    "groups",
 )
 def test_fifo_holds_between_groups(submission):
     """FifoOverlapMulticast: each sender's payloads stay in order, whichever group they go to."""
@@ -160,7 +163,7 @@ def test_fifo_holds_between_groups(submission):
     "ISISMulticast",
     bonus=True,
     task="5",
-    hint="is the lowest-numbered message delivered once it has an agreed number (rule 8)?",
+    hint="the held-back message with the smallest number is delivered once it is agreed (rule 8)",
 )
 def test_isis_delivers_everything_once(submission):
     """ISISMulticast: all vote, and deliver every payload once, in one order, despite any delay.
@@ -180,7 +183,8 @@ def test_isis_delivers_everything_once(submission):
     points=2,
     task="5",
     after=[test_isis_delivers_everything_once],
-    hint="if two messages have the same number, what else in a Vote could break the tie?",
+    hint="two messages may get the same number, and all devices must break that tie in the same "
+    "way",
 )
 def test_isis_is_total_though_numbers_tie(submission):
     """ISISMulticast: all devices deliver in the same order, even when numbers are equal."""

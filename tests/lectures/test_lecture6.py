@@ -108,8 +108,8 @@ def test_king_decides(submission):
     points=2,
     task="1.2",
     after=[test_king_decides],
-    hint="when is a device sure enough to keep its majority value, and what does it adopt "
-    "otherwise?",
+    hint="a device keeps a majority value with more than n/2 + f votes, and otherwise adopts the "
+    "king's (rule 2)",
 )
 def test_king_agrees(submission):
     """King: all devices decide the same value, which is their proposal if that is unanimous."""
@@ -127,7 +127,7 @@ def test_king_agrees(submission):
     "King",
     task="1.4",
     after=[test_king_agrees],
-    hint="do the kings take turns, and does a value with more than n/2 + f votes always stay?",
+    hint="the kings take turns, and a value with more than n/2 + f votes always stays (rule 2)",
 )
 def test_king_keeps_what_all_propose(submission):
     """King: if all honest devices propose the same value, they decide it despite the liars.
@@ -148,7 +148,7 @@ def test_king_keeps_what_all_propose(submission):
     points=2,
     task="1.3",
     after=[test_king_keeps_what_all_propose],
-    hint="how many of the kings may be liars, and how many of the votes for a value may be lies?",
+    hint="up to f of the kings may be liars, and up to f of the votes for a value may be lies",
 )
 def test_king_agrees_though_a_device_lies(submission):
     """King: the honest devices decide the same value no matter who lies, even the king."""
@@ -168,7 +168,7 @@ def test_king_agrees_though_a_device_lies(submission):
     "King",
     task="1.3",
     after=[test_king_agrees_though_a_device_lies],
-    hint="check `source`: only one vote per device counts, and in round 2 only the king's",
+    hint="only one vote per device counts, and in the king's round only the king's (rules 1 and 2)",
 )
 def test_only_the_king_is_heard_in_its_round(submission):
     """King: the honest devices agree even if a liar votes twice or speaks out of turn.
@@ -253,7 +253,8 @@ def test_paxos_numbers_are_unique(submission):
     points=2,
     task="2.2",
     parts=PAXOS_METHODS,
-    hint="once a majority has promised, whose value must be proposed?",
+    hint="once a majority has promised, the value accepted under the largest number is proposed "
+    "(rule 4)",
 )
 def test_paxos_proposers_follow_the_rules(submission):
     """PAXOS: a proposer waits for a majority of promises, and proposes their newest value.
@@ -280,7 +281,7 @@ def test_paxos_proposers_follow_the_rules(submission):
     task="2.2",
     parts=PAXOS_METHODS,
     after=[test_paxos_numbers_are_unique, test_paxos_proposers_follow_the_rules],
-    hint="follow one attempt: who promises, who proposes, and who accepts?",
+    hint="an acceptor keeps its promises, and reports what it last accepted (rules 6 to 8)",
 )
 def test_paxos_chooses_one_value(submission):
     """PAXOS: values are accepted, but only one by a majority, and that one was proposed."""
@@ -322,7 +323,8 @@ def test_paxos_decides(submission):
     task="2.3",
     parts=PAXOS_METHODS,
     after=[test_paxos_decides],
-    hint="many proposers interrupt each other: let the timeout grow, or draw it from a wide range",
+    hint="proposers can interrupt each other, so each waits for a random time that grows with "
+    "every attempt (rule 5)",
 )
 def test_paxos_decides_among_many(submission):
     """PAXOS: 20 and 30 devices in async decide, too, and 2 devices agree."""
@@ -340,7 +342,7 @@ def test_paxos_decides_among_many(submission):
     task="2.3",
     parts=PAXOS_METHODS,
     after=[test_paxos_decides],
-    hint="a majority is enough: are you waiting for a device that will never answer?",
+    hint="a majority is enough, and a device that has crashed never answers",
 )
 def test_paxos_survives_a_crash(submission):
     """PAXOS: when one of five devices fails, at any time, the others decide the same value."""

@@ -33,7 +33,13 @@ ALL_RULES = ["election_rules", "election_ends"]
 # -- task 3 (bonus): the election
 
 
-@case("Bully", bonus=True, task="3", hint="who is asked, who answers, and who announces itself?")
+@case(
+    "Bully",
+    bonus=True,
+    task="3",
+    hint="a device asks all larger ones, and announces itself if none of them answers (rules 1 "
+    "and 4)",
+)
 def test_the_largest_becomes_the_leader(submission):
     """All devices follow the one with the largest index."""
     # The last case has 11 devices, unless the file is from the original course.
@@ -47,7 +53,7 @@ def test_the_largest_becomes_the_leader(submission):
     bonus=True,
     task="3",
     after=[test_the_largest_becomes_the_leader],
-    hint="why does a device keep sending once it knows its leader?",
+    hint="a device that receives an announcement is done (rule 5)",
 )
 def test_every_election_ends(submission):
     """The election ends once all devices know their leader."""
@@ -60,7 +66,7 @@ def test_every_election_ends(submission):
     bonus=True,
     task="3",
     after=[test_the_largest_becomes_the_leader],
-    hint="how long must silence last before it means “failed”, and what should happen then?",
+    hint="a device that gets no answer within PATIENCE rounds becomes the leader (rule 4)",
 )
 def test_the_largest_alive_becomes_the_leader(submission):
     """When a device with a large index has failed, the others follow the largest live one."""
@@ -72,7 +78,7 @@ def test_the_largest_alive_becomes_the_leader(submission):
     bonus=True,
     task="3",
     after=[test_the_largest_alive_becomes_the_leader],
-    hint="a larger device answered, and then nothing else arrived: what may have happened?",
+    hint="a device that waits in vain for an announcement starts an election (rule 6)",
 )
 def test_a_leader_that_fails_in_the_election(submission):
     """If a device fails just before it leads or starts the election, the others elect a leader."""
@@ -89,7 +95,7 @@ def test_a_leader_that_fails_in_the_election(submission):
     bonus=True,
     task="3",
     after=[test_every_election_ends, test_the_largest_alive_becomes_the_leader],
-    hint="how long does a device wait for an answer? In async it may take more than two rounds",
+    hint="in async, an answer may take more than two rounds",
 )
 def test_in_an_async_network(submission):
     """With 2 or 11 devices, or in async, too, the largest leads, and the election ends."""

@@ -60,7 +60,7 @@ STORAGE_CHECKS = ("same_records", "acknowledged_stored", everyone_is_answered)
     "GfsNetwork",
     given=True,
     parts=("do_allocate_request",),
-    hint="follow a File2ChunkReqMessage through the master",
+    hint="the master replies once all replicas have allocated the chunk (rule 2)",
 )
 def test_clients_find_their_chunk(submission):
     """The master creates one chunk, on several servers, and tells all clients where it is."""
@@ -72,7 +72,11 @@ def test_clients_find_their_chunk(submission):
 # So that one slip costs one case, only one case of each class has `sync`, or a single client.
 
 
-@case("GfsNetwork", task="4", hint="who answers the client, and what must happen first?")
+@case(
+    "GfsNetwork",
+    task="4",
+    hint="the primary answers the client once every other replica has stored the record (rule 4)",
+)
 def test_every_record_is_answered(submission):
     """Every client receives an ok for each of its records, from a primary that awaits replicas."""
     runs = build_runs(submission, devices=(7, 10), seeds=3)
@@ -84,7 +88,7 @@ def test_every_record_is_answered(submission):
     "GfsNetwork",
     points=2,
     task="4",
-    hint="who tells the replicas about a record, and where do they append it?",
+    hint="every replica appends each record to its own localchunks (rules 4 and 7)",
 )
 def test_all_replicas_have_all_records(submission):
     """All replicas end up with all records, and with none more often than it was requested."""
@@ -99,8 +103,8 @@ def test_all_replicas_have_all_records(submission):
     points=3,
     task="4",
     after=[test_all_replicas_have_all_records],
-    hint="two records are in transit to a replica: which one comes first, and how does the "
-    "replica know?",
+    hint="records may overtake each other, but all replicas store them in the primary's order "
+    "(rule 4)",
 )
 def test_all_replicas_have_the_same_order(submission):
     """All replicas have the same records, in the primary's order."""
@@ -117,7 +121,7 @@ def test_all_replicas_have_the_same_order(submission):
     points=3,
     task="4",
     after=[test_every_record_is_answered, test_all_replicas_have_all_records],
-    hint="what must the primary have heard, and from whom, before it answers?",
+    hint="the primary says ok only after every other replica has acknowledged the record (rule 4)",
 )
 def test_ok_means_stored_everywhere(submission):
     """A client is told ok when all replicas have its record, and not before."""
@@ -166,7 +170,7 @@ def test_ok_means_stored_though_messages_are_lost(submission):
         test_every_record_is_answered,
         test_all_replicas_have_all_records,
     ],
-    hint="several records are in progress at the same time: what do you remember about each?",
+    hint="several records may be in progress at the same time",
 )
 def test_many_clients_append_at_the_same_time(submission):
     """Even with 45 clients, all records are on all replicas, in the same order."""
@@ -182,8 +186,7 @@ def test_many_clients_append_at_the_same_time(submission):
     "GfsNetwork",
     task="5",
     after=[test_all_replicas_have_the_same_order, test_ok_means_stored_everywhere],
-    hint="a client retries while its first request is still in progress: is that one record or "
-    "two?",
+    hint="a client may retry while its first request is still in progress (rules 5 and 8)",
 )
 def test_impatient_clients_do_no_harm(submission):
     """When clients time out and retry, records are still stored in order, at least once."""
@@ -198,7 +201,7 @@ def test_impatient_clients_do_no_harm(submission):
 # -- task 6 (bonus): a shadow master
 
 
-@case(SHADOW, bonus=True, task="6", hint="does every device have the correct role for its index?")
+@case(SHADOW, bonus=True, task="6")
 def test_records_are_stored_as_before(submission):
     """Adding a shadow master does not change how records are stored."""
     runs = build_runs(submission, devices=(8, 10), seeds=2)
@@ -211,7 +214,7 @@ def test_records_are_stored_as_before(submission):
     points=2,
     task="6",
     after=[test_records_are_stored_as_before],
-    hint="how does the shadow learn what the master knows, and what do clients ask a replica?",
+    hint="the shadow tells a client where the chunk is, and the client reads it from a replica",
     review="Read a replica's reply to a read: it must carry the chunk or the client's records.",
 )
 def test_clients_read_with_the_help_of_the_shadow(submission):
@@ -225,7 +228,7 @@ def test_clients_read_with_the_help_of_the_shadow(submission):
     points=2,
     task="6",
     after=[test_clients_read_with_the_help_of_the_shadow],
-    hint="whom does the shadow ask, and whom do the clients?",
+    hint="neither the shadow nor a client can get an answer from a master that has failed",
 )
 def test_clients_read_while_the_master_is_down(submission):
     """When the master has failed, clients still find the file, and read it."""
@@ -237,7 +240,7 @@ def test_clients_read_while_the_master_is_down(submission):
     bonus=True,
     task="6",
     after=[test_clients_read_while_the_master_is_down],
-    hint="a client asks the shadow for a chunk that does not exist, or does not exist yet",
+    hint="a client may ask the shadow for a chunk that does not exist, or does not exist yet",
 )
 def test_the_shadow_is_read_only(submission):
     """The shadow creates no chunk when the clients ask it. They also append and read in sync."""
@@ -258,7 +261,7 @@ def test_the_shadow_is_read_only(submission):
     bonus=True,
     points=3,
     task="7",
-    hint="who notices that a chunk server is silent, and who needs to know which servers are left?",
+    hint="a chunk server that has failed never answers, so the others must go on without it",
 )
 def test_clients_are_served_though_a_chunk_server_fails(submission):
     """GfsFailoverNetwork: a chunk server fails, and the others store what clients append."""

@@ -74,7 +74,8 @@ def test_the_master_deals_out_the_tasks(submission):
     points=2,
     task="4",
     parts=("mapper_shuffle",),
-    hint="what is in M_cached_results and in M_stored_results before and after each book?",
+    hint="a mapper splits the counts of all its books by partition, and keeps them in "
+    "M_stored_results (rule 3)",
 )
 def test_the_shuffle_gives_each_word_its_partition(submission):
     """The shuffle puts every word that a mapper has counted into its partition, once."""
@@ -92,7 +93,8 @@ def test_the_shuffle_gives_each_word_its_partition(submission):
     points=2,
     task="4",
     parts=VISIT_METHODS,
-    hint="draw the messages between one reducer and two mappers",
+    hint="a reducer asks each finished mapper for its own partition, and the mapper replies "
+    "(rule 4)",
 )
 def test_reducers_visit_the_mappers(submission):
     """Every reducer visits every mapper: it sends a request and receives an answer."""
@@ -113,7 +115,7 @@ def test_reducers_visit_the_mappers(submission):
     points=3,
     task="4",
     after=[test_the_shuffle_gives_each_word_its_partition, test_reducers_visit_the_mappers],
-    hint="when is a mapper visited, what does it answer, and when does a reducer have everything?",
+    hint="a reducer adds up the counts, and reports once all mappers have replied (rule 5)",
 )
 def test_every_word_is_counted_once(submission):
     """Every word of every book is counted exactly once."""
@@ -144,7 +146,7 @@ def test_words_travel_by_visits_only(submission):
     points=2,
     task="4",
     after=[test_every_word_is_counted_once],
-    hint="in which order may messages reach a reducer? Its ReduceTaskMessage need not be first",
+    hint="messages may reach a reducer in any order: its ReduceTaskMessage need not be first",
 )
 def test_messages_may_overtake_each_other(submission):
     """The result is correct even if messages arrive far out of order."""
@@ -158,12 +160,7 @@ def test_messages_may_overtake_each_other(submission):
     probe_with_one_book(submission, results_come_from_the_mappers)
 
 
-@case(
-    "MapReduceNetwork",
-    task="4",
-    after=[test_every_word_is_counted_once],
-    hint="count the words of ex9data/books without MapReduce, and compare",
-)
+@case("MapReduceNetwork", task="4", after=[test_every_word_is_counted_once])
 def test_the_books_are_counted(submission):
     """The words of the 20 books in ex9data/books are counted correctly."""
     with prepare_job(submission, BOOKS_FOLDER=REAL_BOOKS, NUMBER_OF_BOOKS=0) as job:
@@ -180,7 +177,7 @@ def test_the_books_are_counted(submission):
     points=2,
     task="5",
     after=[test_every_word_is_counted_once],
-    hint="does your code assume how many mappers or reducers there are, or which devices they are?",
+    hint="the numbers of mappers and reducers vary, and a mapper may have no book",
 )
 def test_any_number_of_mappers_and_reducers(submission):
     """The job also works in rounds, with other numbers of reducers, and with idle mappers."""
@@ -199,7 +196,7 @@ def test_any_number_of_mappers_and_reducers(submission):
     bonus=True,
     points=2,
     task="7",
-    hint="who can take over a slow mapper's work, and how do the reducers learn of that?",
+    hint="another mapper takes over a slow one's books, and the reducers have to learn of that",
 )
 def test_another_mapper_does_the_work_of_a_slow_one(submission):
     """BackupMapReduceNetwork: every word is counted exactly once, even if a mapper stalls."""
@@ -219,7 +216,7 @@ def test_another_mapper_does_the_work_of_a_slow_one(submission):
     bonus=True,
     task="7",
     needs=[test_another_mapper_does_the_work_of_a_slow_one],  # It tells whether there are backups.
-    hint="can every mapper be replaced, and what happens if two mappers finish the same books?",
+    hint="any mapper may be slow, and books that two mappers have finished count only once",
 )
 def test_a_slow_mapper_may_finish_after_all(submission):
     """BackupMapReduceNetwork: any mapper may stall, and may resume later, also in rounds."""

@@ -162,17 +162,13 @@ def _may_have_sent(run: RunView) -> bool:
 
 
 def hint_for_running_device(run: RunView, device: int) -> str:
-    """Say where a device was at the end of a run, and ask the question that fits this end."""
+    """Say where a device was at the end of a run, and whether a limit has cut its work short."""
+    hint = f"device {device} was at {run.standing[device]}"
     if run.stopped_by and run.is_still_sending:  # A search sets no `stopped_by`, and cannot tell.
-        question = (
-            "The run reached its limit while messages were still being sent. "
-            "Do the devices need more time, or do they never stop sending?"
-        )
-    elif run.stopped_by in Limits._fields and not run.standstill:
-        question = "Does it need more time, or does it never end?"
-    else:
-        question = "Which message was it waiting for?"
-    return f"device {device} was at {run.standing[device]}. {question}"
+        return f"{hint}; the run reached its limit while messages were still being sent"
+    if run.stopped_by in Limits._fields and not run.standstill:
+        return f"{hint} when the run reached its limit"
+    return hint
 
 
 class Termination(Property):

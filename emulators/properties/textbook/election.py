@@ -190,10 +190,7 @@ class EveryoneKnows(Election):
             hint = ""
         else:  # No device knows a leader, so look at the one that should have won.
             suspect = max(leaders)
-            hint = (
-                f"there is no leader: what keeps device {suspect}, the largest, from becoming "
-                "leader?"
-            )
+            hint = f"no device knows a leader, not even device {suspect}, the largest"
         verb = "knows" if len(uninformed) == 1 else "know"
         self.violated(
             f"{devices(uninformed)} {verb} no leader when the run ends",

@@ -69,7 +69,7 @@ class AllReceived(Property):
                     f"device {device} ends without having received a {self._class_name} "
                     f"that device {sender} sends to it",
                     send_event,
-                    hint=f"what tells device {device} that it is done?",
+                    hint="a device may return only when no more of these messages can come",
                     about=[about.device(device), about.ignored(send_event)],
                 )
 

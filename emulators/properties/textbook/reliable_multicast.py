@@ -230,10 +230,7 @@ class Multicast(Property):
     def undelivered_hint(self, device: int, content: Hashable) -> str:
         """Say whether an undelivered payload reached a device, or return "" if that is unknown."""
         if self.receive_events(device, content):
-            return (
-                f"device {device} received it: is it still held back? "
-                "One arrival can release several payloads"
-            )
+            return f"device {device} has received a message that contains it"
         # Claim that it never arrived only if the search above could not have missed it.
         is_plain_text = type(content) is str
         has_stored_all_receives = 0 < len(self._receive_events) < _MAX_STORED_RECEIVES

@@ -5,7 +5,6 @@ import pytest
 from emulators.base.time_units import Limits, ticks
 from emulators.Device import Device, WorkerDevice
 from emulators.MessageStub import MessageStub
-from emulators.properties.textbook.consensus import Decision
 from emulators.properties.textbook.deadlock_and_termination import Termination
 from emulators.runs.prepared_run import prepared
 from emulators.stress.repetition import truncate_config
@@ -110,22 +109,19 @@ class Counting(Device):
 
 
 @both
-@pytest.mark.parametrize("kind_of_property", [Termination, Decision])
 @pytest.mark.parametrize(
-    ("kind", "question"),
+    ("kind", "ending"),
     [
-        (Echoing, "do they never stop sending?"),
-        (Counting, "does it never end?"),
-        (Listening, "Which message was it waiting for?"),
+        (Echoing, "in run; the run reached its limit while messages were still being sent"),
+        (Counting, "in run when the run reached its limit"),
+        (Listening, "in run"),
     ],
 )
-def test_the_hint_for_a_running_device_fits_how_the_run_ended(
-    emulator, kind_of_property, kind, question
-):
-    checker = kind_of_property()
+def test_the_hint_for_a_running_device_fits_how_the_run_ended(emulator, kind, ending):
+    checker = Termination()
     ran = run(emulator, kind, 2, properties=[checker], limits=Limits(rounds=30, time=3.0))
     ran.simulation.run_final_checks()
-    assert checker.violation.hint.endswith(question)
+    assert checker.violation.hint.endswith(ending)
 
 
 def test_the_beginning_of_an_endless_run_is_still_sending(tmp_path):

@@ -259,7 +259,7 @@ def test_a_property_says_that_there_was_nothing_to_judge(
         ),
         (
             "carry 0 0 a; hear 0 0 a",
-            "device 0 received it: is it still held back? One arrival can release several payloads",
+            "device 0 has received a message that contains it",
         ),
     ],
 )

@@ -142,11 +142,11 @@ def the_tables_come_to_rest(run):
     if not sends:
         return run.wrong(
             "the run reaches its limit of messages, although no device has sent a table",
-            hint="send tables in a RipMessage, and look for a loop that sends other messages",
+            hint="a table travels in a RipMessage",
             about=[],
         )
     reason = "the network is flooded: more and more tables are sent"
-    hint = "send a table only after a change: merge_tables must return None unless a row differs"
+    hint = "a table is sent at the start, and again whenever it changes (rule 2)"
     return run.wrong(reason, sends[-1], hint=hint, about=about.message(sends[-1]))
 
 

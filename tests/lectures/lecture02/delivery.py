@@ -91,7 +91,10 @@ def all_arrive(run):
         addressee = subjects[0].device
         hint = ""
         if any(end.device == addressee for end in run.trace.of("end")):
-            hint = f"device {addressee} has stopped too early: how can it know that no more comes?"
+            hint = (
+                f"device {addressee} has stopped, but a device is needed as long as a message may "
+                "reach it"
+            )
         return run.wrong(
             f"the message from device {ends.first} to device {ends.last} does not arrive",
             event,

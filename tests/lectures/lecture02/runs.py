@@ -270,7 +270,8 @@ def require_failure_learned_from_messages(submission):
             f"device {middle} gives up working routes, although no message can have told it "
             "about the failure",
             losses[0],
-            hint="only the two ends of the link notice the failure; how do the others find out?",
+            hint="only the two ends of the link notice the failure; the others learn of it from "
+            "messages",
             about=about.value(middle, "routing_table"),
         )
         raise runs.blame(run, "both ends of the link are cut off from the start", violation)

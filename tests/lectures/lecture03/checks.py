@@ -191,7 +191,11 @@ def lasts_the_minute(run):
     if run.stopped_by != "messages":
         return None
     reason = f"the run is stopped early, after {run.statistics.sent:,} messages"
-    return run.wrong(reason, hint="does the client pause?", about=about.device(1))
+    return run.wrong(
+        reason,
+        hint="a client pauses for INTERVAL after it has set its clock (rules 8 and 12)",
+        about=about.device(1),
+    )
 
 
 def the_server_is_busy(run):

@@ -167,7 +167,10 @@ def suggest_why_leader_is_wrong(leaders, index, largest):
     `leaders` maps each live device to the leader that it follows, or to None.
     """
     if leaders[largest] != largest:
-        return f"device {largest} does not take itself for the leader: what keeps it from winning?"
+        return f"device {largest} does not take itself for the leader"
     if leaders[index] is None:
-        return f"device {largest} has won: does its announcement reach every device?"
+        return (
+            f"device {largest} takes itself for the leader, and every other device has to learn "
+            "that"
+        )
     return ""

@@ -31,7 +31,7 @@ def excusing_timing_failures(submission):
     except Failed as failure:
         if failure.expected in LIVENESS_SENTENCES and is_only_slow(submission):
             raise NotYetImplemented(
-                f"{submission.algorithm} is unchanged, but too slow to check: does it sleep?"
+                f"{submission.algorithm} is unchanged, but too slow to check"
             ) from None
         if is_token_ring_with_heartbeats(submission):
             raise NotAsked(

@@ -8,12 +8,13 @@ Most of them expose a shortcut that would satisfy the textbook's properties. Tho
 from collections import defaultdict
 from itertools import combinations
 
-from emulators.api.lectures import ROUND, Property, about, frozen, multicast, words
+from emulators.api.lectures import ROUND, Property, about, attribute, frozen, multicast, words
 from lectures.lecture05_multicast.groups import (
     AgreementInGroups,
     GroupProperty,
     list_provided_groups,
 )
+from lectures.lecture05_multicast.messages import Order
 
 # -- all tasks: payloads are delivered
 
@@ -117,6 +118,25 @@ class MostIsDelivered(multicast.Multicast):
 
 
 # -- task 3: a total order that is FIFO too
+
+
+def one_number_per_message(run):
+    """The sequencer assigns one number to each message."""
+    first_numbers = {}
+    for event, message in run.messages(of="MulticastMessage"):
+        order = attribute(message, "content")
+        if not isinstance(order, Order):
+            continue
+        first_number = first_numbers.setdefault(frozen(order.message_id()), order.order())
+        if order.order() != first_number:
+            return run.wrong(
+                f"device {event.device} gives the same message two Orders, with the numbers "
+                f"{first_number} and {order.order()}",
+                event,
+                hint="rules 2 and 3: each message gets one number, and is delivered under it",
+                about=about.message(event),
+            )
+    return None
 
 
 class OrderOfArrival(Property):

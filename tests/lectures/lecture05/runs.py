@@ -1,5 +1,7 @@
 """Chooses the runs for the suite of lecture 5, and has the steps that several cases share."""
 
+from contextlib import contextmanager
+
 from emulators.api.lectures import Limits, multicast, textbook
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented
 from tests.lectures.lecture05.checks import (
@@ -10,6 +12,7 @@ from tests.lectures.lecture05.checks import (
     NoSequencer,
     NothingHeldBack,
     OrderOfArrival,
+    one_number_per_message,
 )
 
 SYNC = ("sync",)
@@ -70,6 +73,20 @@ def build_stress_runs(submission, runs):
 
 
 # -- steps of several cases
+
+
+@contextmanager
+def blaming_double_numbers(submission):
+    """If the `with` block fails, report instead a sequencer that numbers one message twice.
+
+    That is closer to the mistake than the payload which is then missing.
+    """
+    try:
+        yield
+    except Failed:
+        runs = submission.runs(devices=(3,), seeds=1, mix=(), smaller=FEW_PAYLOADS, **LONG_DELAYS)
+        runs.satisfy_only(one_number_per_message)
+        raise
 
 
 def require_some_delivery(submission, size):

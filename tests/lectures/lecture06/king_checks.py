@@ -4,7 +4,7 @@ A check takes a finished run, and returns a violation or None. Reports show its 
 docstring as what was expected.
 """
 
-from emulators.api.lectures import about, consensus, frozen
+from emulators.api.lectures import ROUND, about, consensus, frozen
 from tests.lectures.lecture06.lies import get_payload
 
 AGREEMENT = (consensus.Agreement, consensus.Decision)
@@ -40,14 +40,30 @@ def build_deaf_device_violation(run, receiver, senders):
     reason = f"device {receiver} receives messages from {len(senders) - 1} of the {size - 1} others"
     for send in run.trace.of("send"):
         if send.envelope.destination == receiver and send.device not in senders:
-            hint = (
-                "more messages were sent to it: wait for the next round, then receive all of them"
-            )
+            hint = "more messages were sent to it; a message arrives in the round after it is sent"
             subjects = [about.ignored(send), about.device(receiver)]
             return run.wrong(reason, hint=hint, at_end=True, about=subjects)
     silent_device = min(set(range(size)) - senders)
     hint = "the other devices send it nothing"
     return run.wrong(reason, hint=hint, at_end=True, about=about.device(silent_device))
+
+
+def the_king_reads_the_votes(run):
+    """A king sends its value only after it has read the votes of its phase."""
+    if 0 in run.liars:  # It also sends what its program does not.
+        return None
+    own_events = [event for event in run.trace.of("send", "receive") if event.device == 0]
+    for event in own_events:
+        if event.kind == "receive":
+            return None
+        if event.time // ROUND > own_events[0].time // ROUND:  # Its vote is in an earlier round.
+            return run.wrong(
+                "device 0, the first king, sends again before it has read any vote",
+                event,
+                hint="rule 1: the votes arrive in the round after they are sent",
+                about=about.message(event, "value"),
+            )
+    return None
 
 
 class DecidesWhatItHasHeard(consensus.Consensus):
@@ -98,7 +114,7 @@ def device_0_lies(run):
 
     sends = [event for event in run.trace.of("send") if event.device == 0]
     subject = about.message(sends[0]) if sends else about.device(0)
-    reason = "device 0 sends the same value to all devices, although it is meant to lie"
+    reason = "device 0 never tells different devices different things, although it is meant to lie"
     return run.wrong(reason, about=subject)
 
 

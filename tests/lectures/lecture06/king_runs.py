@@ -6,7 +6,12 @@ from enum import Enum, auto
 from emulators.api.lectures import Limits, consensus
 from emulators.api.suites import CouldNotRun
 from lectures.lecture06_consensus import original_properties
-from tests.lectures.lecture06.king_checks import SIDES, DecidesWhatItHasHeard, IsOutvoted
+from tests.lectures.lecture06.king_checks import (
+    SIDES,
+    DecidesWhatItHasHeard,
+    IsOutvoted,
+    the_king_reads_the_votes,
+)
 from tests.lectures.lecture06.lies import find_renamed_votes
 from tests.lectures.lecture06.proposals import TEN_VALUES
 from tests.lectures.lecture06.runs import (
@@ -115,6 +120,7 @@ def satisfy_with_rules(runs, checks, rule_use):
             return
         # A broken rule is closer to the mistake, so report it, if the rules can follow the program.
         with suppress(CouldNotRun):
+            runs.satisfy_only(the_king_reads_the_votes)
             runs.satisfy(rules=["king_rules"])
     runs.satisfy(*checks, rules=["king_rules"])
 

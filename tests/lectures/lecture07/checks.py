@@ -107,7 +107,10 @@ def check_announcements(run, allowed_leaders):
         sender = event.device
         if leader == sender:
             nominee = "itself"
-            hint = f"which larger device was alive, and why did device {sender} not wait for it?"
+            hint = (
+                "a device becomes the leader only if no larger one answers within PATIENCE "
+                "rounds (rule 4)"
+            )
         else:
             nominee = f"device {leader}"
             hint = ""

@@ -117,14 +117,18 @@ def everyone_is_answered(run):
             # An ok need not name its record, so the oks are matched with the records in order.
             unanswered_record = records[ok_count]
             all_records = ", ".join(format_record(record) for record in records)
-            return run.wrong(
-                f"client {client} has {ok_count} answers when the run ends; it "
-                f"asked for {all_records}",
-                find_first_request(run, unanswered_record),
-                *run.trace.of("crash"),
-                at_end=True,
-                about=locate_missing_answer(run, unanswered_record),
-            )
+            reason = f"client {client} has {words.plural(ok_count, 'ok')} when the run ends"
+            if stray_ok := find_stray_ok(run, unanswered_record):
+                reason += (
+                    f"; device {stray_ok.device} sends an ok to device "
+                    f"{stray_ok.envelope.destination}, which is not a client"
+                )
+                subjects = about.message(stray_ok, "destination")
+            else:
+                reason += f"; it asked for {all_records}"
+                subjects = locate_missing_answer(run, unanswered_record)
+            request = find_first_request(run, unanswered_record)
+            return run.wrong(reason, request, *run.trace.of("crash"), at_end=True, about=subjects)
     return None
 
 
@@ -150,7 +154,7 @@ def the_primary_waits_for_replicas(run):
                 f"device {device} tells client {message.destination} ok before any other replica "
                 "has acknowledged a record",
                 event,
-                hint="rule 4: what must the primary have heard, and from whom, before it answers?",
+                hint="rule 4: reply ok only after every other replica has acknowledged the record",
                 about=about.message(event),
             )
         elif device in servers_by_device or (device in clients and message.destination in servers):
@@ -161,6 +165,17 @@ def the_primary_waits_for_replicas(run):
 def build_no_request_violation(run):
     """Return the violation for a run in which no client tries to append a record."""
     return run.wrong(NO_RECORD, about=about.missing(None, "RecordAppendReqMessage"))
+
+
+def find_stray_ok(run, record):
+    """Return the first ok to a non-client from the server that was asked for `record`, or None."""
+    server = find_first_request(run, record).envelope.destination
+    clients = find_clients(run)
+    for send in run.trace.of("send"):
+        is_stray = is_ok(send.envelope) and send.envelope.destination not in clients
+        if is_stray and send.device == server:
+            return send
+    return None
 
 
 def locate_missing_answer(run, record):
@@ -248,11 +263,11 @@ def build_missing_record_violation(run, copy, record, reason):
     """
     server = copy.server
     if list_arrivals(run, record, {server}):
-        hint = f"it reached chunk server {server}: what happened to it there?"
+        hint = f"it reached chunk server {server}"
     elif any(event.envelope.destination == server for event in list_server_traffic(run)):
         hint = ""  # One of those messages may have had the record in another form.
     else:
-        hint = f"it never reached chunk server {server}: who should have sent it there?"
+        hint = f"it never reached chunk server {server}"
     events = trace_record(run, record, server)
     crashes = run.trace.of("crash")
     subjects = [about.ignored(events[-1]), locate_copy(server, copy.handle)]
@@ -445,7 +460,8 @@ def what_comes_again_is_confirmed_again(run):
                 f"client {client} is not answered: a message is resent to chunk server "
                 f"{replica}, which does not acknowledge it again",
                 *events,
-                hint="rule 8: the first acknowledgment was lost, so the primary needs another",
+                hint="rule 8: an acknowledgment may be lost, so a replica acknowledges a "
+                "duplicate again",
                 about=about.ignored(events[-1]),
                 at_end=True,
             )
@@ -542,6 +558,6 @@ def build_unanswered_retry_violation(run, client):
         first_request,
         second_request,
         about=about.ignored(second_request),
-        hint="rule 8: the first reply was lost, so the retry needs a reply too",
+        hint="rule 8: a reply may be lost, so a retry needs a reply too",
         at_end=True,
     )

@@ -19,7 +19,7 @@ from lectures.lecture10_blockchain.forged_transactions import SIGNATURE_BYTES, c
 from lectures.lecture10_blockchain.miners import blame_chain, blame_pool, is_miner, read_difficulty
 from lectures.lecture10_blockchain.properties import read_honest_chains
 
-TEMPLATE_HINT = "the template already does this: what have you changed?"
+TEMPLATE_HINT = "the template already does this"
 
 
 def list_chain_events(run, kind="send"):
@@ -145,7 +145,8 @@ def only_messages_bring_transactions(run):
                 f"miner {send.device} has “{min(leaked_transactions)}” in its chain before a "
                 "message brings it",
                 send,
-                hint="what do all miners share that each should have its own copy of?",
+                hint="each miner has its own pool and chain, and learns of transactions only "
+                "from messages",
                 about=[blame_pool(send.device), about.message(send, "chain")],
             )
     return None
@@ -196,7 +197,7 @@ def transactions_are_signed(run):
             return run.wrong(
                 f"client {event.device} sends a transaction that has no room for a signature",
                 event,
-                hint="an Ed25519 signature is 64 bytes long: is it part of message.transaction?",
+                hint="an Ed25519 signature is 64 bytes long, and travels in message.transaction",
                 about=about.message(event, "transaction"),
             )
     return None
