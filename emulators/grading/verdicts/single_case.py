@@ -249,7 +249,7 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
 def _is_case_hint_relevant(error: NotPassed) -> bool:
     if error.outcome in (Outcome.COULD_NOT_RUN, Outcome.NOT_ASKED):
         return False
-    if error.evidence:  # A run that shows the failure says more than a general hint.
+    if error.evidence or error.check:  # A run has shown the failure, whether or not it is kept.
         return False
     return error.expected not in GENERAL_EXPECTATIONS
 
