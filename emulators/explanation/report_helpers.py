@@ -64,6 +64,6 @@ def add_fallback_line(why: Why | None, location: SourceLocation | None = None) -
 
 
 def indent_chain(lines: Iterable[str]) -> list[str]:
-    """Indent the text of an explanation for a report. Several lines are set off by blank ones."""
+    """Indent the text of an explanation for a report. A blank line sets off what follows it."""
     rows = [f"  {line}".rstrip() for line in lines]
-    return ["", *rows, ""] if len(rows) > 1 else rows
+    return [*rows, ""] if rows else []
