@@ -378,6 +378,7 @@ class Validity(Multicast):
                     hint=self.undelivered_hint(sender, content),
                     about=self.undelivered(sender, content),
                 )
+                return
 
     def looked_at(self) -> str:
         """Return a summary such as "3 of 3 payloads reached their senders"."""
@@ -447,7 +448,8 @@ class Agreement(Multicast):
                 self._complete_count += 1
                 continue
             first_delivery = self._events[content, correct_deliverers[0]]
-            if self.is_old(run, first_delivery):
+            # Only the first violation counts, and its evidence takes a search of all receipts.
+            if self.violation is None and self.is_old(run, first_delivery):
                 verb = "has" if len(missing) == 1 else "have"
                 self.violated(
                     f"device {correct_deliverers[0]} has delivered {self._view.show(content)}, "

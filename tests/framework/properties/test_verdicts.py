@@ -5,6 +5,7 @@ At `|` the run is over, after 1000 rounds or after so many.
 
 import re
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -400,3 +401,11 @@ def test_a_multicast_may_hand_up_sender_and_number_with_the_content():
     steps = [("call", 0, ("send", "hi")), ("call", 1, ("deliver", (0, 3, "hi")))]
     assert not reason(broadcast.Integrity(), steps)
     assert reason(broadcast.Integrity(), [*steps, steps[1]])
+
+
+@pytest.mark.parametrize("checker_class", [broadcast.Validity, broadcast.Agreement])
+def test_evidence_is_gathered_only_for_the_first_missing_delivery(checker_class):
+    checker = checker_class()
+    checker.undelivered = Mock(wraps=checker.undelivered)
+    assert judged(checker, "say 0 a; say 0 b; deliver 1 a; deliver 1 b |")
+    checker.undelivered.assert_called_once()
