@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 from emulators.base.device_names import report_with_names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
@@ -31,7 +32,7 @@ _MAX_CAUSES = 3
 def find_causes(
     run: Result, verdict: RunVerdict, explain: Callable[[Violation], Why]
 ) -> list[FailureCause]:
-    """Choose the most useful causes of a failed run, and trace each of them with `explain`.
+    """Choose the most useful causes of a failed run, each of which `explain` can trace.
 
     A failure comes first, then a broken safety property, then a lack of progress. A program that is
     not implemented yet has no causes worth tracing.
@@ -50,7 +51,7 @@ def find_causes(
         if verdict.flood is not None:
             # A broken rule may have caused the flood. What is missing at the end follows from it.
             violations = sorted([verdict.flood, *violations], key=violation_order)
-    return [FailureCause(violation, explain(violation)) for violation in violations[:_MAX_CAUSES]]
+    return [FailureCause(violation, explain) for violation in violations[:_MAX_CAUSES]]
 
 
 def _find_causes_of_aborted_run(
@@ -74,12 +75,11 @@ def _find_causes_of_aborted_run(
         if not violation.at_end and violation is not fatal_violation
     ]
     causes = [
-        FailureCause(violation, explain(violation))
-        for violation in earlier_violations[: _MAX_CAUSES - 1]
+        FailureCause(violation, explain) for violation in earlier_violations[: _MAX_CAUSES - 1]
     ]
     if fatal_violation is None:
         return causes
-    fatal_cause = FailureCause(fatal_violation, explain(fatal_violation), failure)
+    fatal_cause = FailureCause(fatal_violation, explain, failure)
     if fatal_violation.property == "deadlock":  # a lack of progress, which comes last
         return [*causes, fatal_cause]
     return [fatal_cause, *causes]
@@ -112,8 +112,17 @@ class FailureCause:
     """A violation and its explanation. `failure` is set if the violation stands for a failure."""
 
     violation: Violation
-    why: Why
+    explain: Callable[[Violation], Why]
     failure: Failure | None = None
+
+    @cached_property
+    def why(self) -> Why:
+        """The explanation. It takes repetitions of the run, so it is found only if it is read."""
+        return self.explain(self.violation)
+
+    def without_code(self) -> FailureCause:
+        """Return this cause with an explanation that does not quote the program."""
+        return replace(self, explain=lambda violation: self.why.without_code())
 
     def format_report(self, run: Result) -> list[str]:
         """Return the steps of the program that led to this cause, and then what is wrong.

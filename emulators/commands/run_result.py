@@ -100,7 +100,7 @@ class RunResult(CommandResult):
 
     @cached_property
     def causes(self) -> list[FailureCause]:
-        """What went wrong and why, with the most useful cause first. This repeats the run."""
+        """What went wrong and why, with the most useful cause first."""
         run = self.run
         if self.explain is None or not self.failed or run.departure or run.outcome == "interrupted":
             return []
@@ -161,8 +161,8 @@ class RunResult(CommandResult):
         chosen the checks.
         """
         run = self.run
-        explanations = self._get_explanations()
-        verdicts = [verdict for verdict in self.properties if verdict.name not in explanations]
+        reported = {cause.violation.property for cause in self.causes}
+        verdicts = [verdict for verdict in self.properties if verdict.name not in reported]
         if run.config.uses_default_checks and run.failures:
             # The report of the failure already describes a deadlock.
             verdicts = [verdict for verdict in verdicts if verdict.name != "deadlock"]
@@ -249,9 +249,6 @@ class RunResult(CommandResult):
             return [f"Repeat this run with --seed {self.seed}"]
         return []
 
-    def _get_explanations(self) -> dict[str, Why]:
-        return {cause.violation.property: cause.why for cause in self.causes}
-
     # -- JSON
 
     def as_dict(self) -> dict[str, Any]:
@@ -282,7 +279,7 @@ class RunResult(CommandResult):
         return data
 
     def _serialize_properties(self) -> list[dict[str, Any]]:
-        explanations = self._get_explanations()
+        explanations = {cause.violation.property: cause.why for cause in self.causes}
         entries = []
         for verdict in self.properties:
             entry = verdict_as_dict(verdict, self.run.source_locations, self.run.emulator.liars)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-from dataclasses import replace
 from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT
@@ -99,12 +98,11 @@ def _print_failures_without_code(result: RunResult) -> None:
 
     failure_explanation: list[str] = []
     for cause in reversed(result.causes):
-        explanation = cause.why.without_code()
         if cause.failure is None:  # a violated property, rather than a failed device
-            report_lines = replace(cause, why=explanation).format_report(result.run)
+            report_lines = cause.without_code().format_report(result.run)
             print("", *report_lines, sep="\n", flush=True)
         else:
-            failure_explanation = indent_chain(explanation.text())
+            failure_explanation = indent_chain(cause.why.without_code().text())
 
     # Only the headlines are used, because the rest of a failure's report quotes the program.
     headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]

@@ -2,9 +2,12 @@
 
 import json
 import re
+from unittest.mock import Mock
 
 import pytest
 
+from emulators.explanation import queries
+from emulators.explanation.answer import Why
 from tests.framework.command_line import command, write_exercise
 
 GREEDY = """
@@ -23,6 +26,14 @@ RICART = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--seed", 1, "--max-r
 def greedy(tmp_path):
     """Options of a program whose devices enter together."""
     return (*write_exercise(tmp_path, GREEDY), "--algorithm", "Greedy", "--seed", 1, "--quiet")
+
+
+@pytest.mark.parametrize(("options", "traced"), [((), 1), (("--show-all",), 2), (("--json",), 2)])
+def test_a_violation_is_traced_only_if_its_steps_are_shown(greedy, monkeypatch, options, traced):
+    explain = Mock(return_value=Why())
+    monkeypatch.setattr(queries, "explain", explain)
+    command(*greedy, "--check", "mutual_exclusion", *options)
+    assert explain.call_count == traced
 
 
 def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypatch):
