@@ -6,6 +6,7 @@ from benchmarks.support.changed_lines import find_changed_lines
 from benchmarks.support.paths import DATA
 from benchmarks.support.report_scoring import ReportScore, parse_code_rows, score_report
 from benchmarks.support.wrong_programs import write_mutant
+from benchmarks.why import find_run_options
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
@@ -92,3 +93,9 @@ def test_the_lines_of_an_explanation_are_read_from_its_text(second_file):
 def test_a_mutant_of_a_solution_in_another_style_is_caught(mutant, tmp_path):
     program = write_mutant(mutant, tmp_path, DATA / "other_styles")
     assert mutant.find_misses(load_cases(mutant.lecture), program.folder, mutant.seed) == []
+
+
+def test_a_plain_run_is_timed_with_the_options_of_the_lecture_and_without_a_window():
+    options = find_run_options(7, "Bully")
+    assert "--devices" in options
+    assert not {"stepping", "--live"} & set(options)
