@@ -122,18 +122,19 @@ class MostIsDelivered(multicast.Multicast):
 
 def one_number_per_message(run):
     """The sequencer assigns one number to each message."""
-    first_numbers = {}
+    first_numbers = {}  # by the device that sends the Order, and the message ID
     for event, message in run.messages(of="MulticastMessage"):
         order = attribute(message, "content")
         if not isinstance(order, Order):
             continue
-        first_number = first_numbers.setdefault(frozen(order.message_id()), order.order())
+        message_id = order.message_id()
+        first_number = first_numbers.setdefault((event.device, frozen(message_id)), order.order())
         if order.order() != first_number:
             return run.wrong(
-                f"device {event.device} gives the same message two Orders, with the numbers "
+                f"device {event.device} sends two Orders for the ID {message_id}, with the numbers "
                 f"{first_number} and {order.order()}",
                 event,
-                hint="rules 2 and 3: each message gets one number, and is delivered under it",
+                hint="rules 1 and 2: each message has an ID of its own, and gets one number",
                 about=about.message(event),
             )
     return None

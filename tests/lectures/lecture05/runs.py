@@ -77,13 +77,15 @@ def build_stress_runs(submission, runs):
 
 @contextmanager
 def blaming_double_numbers(submission):
-    """If the `with` block fails, report instead a sequencer that numbers one message twice.
+    """If the `with` block finds the multicast unreliable, look for a message with two numbers.
 
-    That is closer to the mistake than the payload which is then missing.
+    That is closer to the mistake than the payload which is then missing, so it is reported instead.
     """
     try:
         yield
-    except Failed:
+    except Failed as failure:
+        if failure.check not in RELIABILITY:
+            raise
         runs = submission.runs(devices=(3,), seeds=1, mix=(), smaller=FEW_PAYLOADS, **LONG_DELAYS)
         runs.satisfy_only(one_number_per_message)
         raise
