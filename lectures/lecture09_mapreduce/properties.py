@@ -98,7 +98,8 @@ class WordCounts(Property):
         elif envelope.is_a("ReducingDoneMessage"):
             self.finished_reducers.add(sender)
             self._reports.append(event)
-            self._job_reports.setdefault(sender, []).append(event)
+            if sender in self.reducers:  # A master may pass the reports on.
+                self._job_reports.setdefault(sender, []).append(event)
         elif destination in self.reducers and len(self._sends_to_reducers) < _MAX_STORED_SENDS:
             self._sends_to_reducers.append(event)
 
