@@ -153,12 +153,9 @@ def _diagnose_futile_wait(run: GradedRun, device: int, returned_devices: set[int
     if _list_unread_messages(device, run) or not senders.issubset(returned_devices):
         return None
     if not senders:
-        return f"nothing is ever sent to device {device}: which device should send to it?"
+        return f"nothing is ever sent to device {device}"
     verb = "has" if len(senders) == 1 else "have"
-    return (
-        f"{devices(senders)} {verb} returned, and device {device} has read all its mail: is a "
-        "last message missing, or does it wait for too much?"
-    )
+    return f"{devices(senders)} {verb} returned, and device {device} has read all its messages"
 
 
 # -- what a run shows about a device
