@@ -109,7 +109,7 @@ class EveryoneKnowsAll(Property):
             value = about.value(index, "secrets")
         hint = ""
         if index in missing_secrets:
-            hint = "it lacks even its own secret: new secrets are added to those that it has"
+            hint = "it lacks even its own secret: new secrets must be added to those that it has"
         self.violated(reason, hint=hint, about=[value, about.device(index)])
 
     def not_judged(self) -> str:

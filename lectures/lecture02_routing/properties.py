@@ -287,10 +287,7 @@ class ShortestRoutes(Property):
         if get_distance(neighbor_row) != best_offer:
             return None
         if last_message is None:
-            advice = (
-                f"device {neighbor} has the route, and a device sends its table to all neighbors "
-                "(rule 2)"
-            )
+            advice = f"device {neighbor} has the route, but has sent device {device} no RipMessage"
         else:
             advice = f"device {neighbor} has the route, but has not sent its table since it changed"
         unsent_table = about.missing(neighbor, "RipMessage")

@@ -167,10 +167,7 @@ class _StampProperty(Property):
         """Report that the stamp of `effect` is not larger than the stamp of its `cause`."""
         if self._events[effect].kind == "receive":
             action = "a receipt"
-            hint = (
-                "the stamp of a receipt is larger than both that of the message and the device's "
-                "previous one"
-            )
+            hint = "a receipt needs a larger stamp than both its message and the previous event"
         else:
             action = "a send"
             hint = "every event advances the clock, and the result is its stamp (rules 2 and 4)"
@@ -273,7 +270,7 @@ class StrongClockCondition(_StampProperty):
             smaller,
             larger,
             hint=f"device {larger_device} has not heard of {_describe_event(smaller)}, so its "
-            f"entry for device {smaller_device} must be smaller (rules 3 and 4)",
+            f"entry for device {smaller_device} must be smaller than that event's (rules 3 and 4)",
             subjects=self._locate_stamps(larger, smaller),
         )
 

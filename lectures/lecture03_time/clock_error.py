@@ -97,9 +97,9 @@ def _predict_errors(exchange: Exchange, age: float) -> Iterator[tuple[float, str
         return
     if abs(asymmetry) > _MAX_DRIFT_ERROR / 2:
         yield asymmetry, _SLOW_EXCHANGE_HINT
-    question = "an answer is about half a round trip old when it arrives"
-    yield -answer_delay, f"the error equals the answer's delay: {question}"
-    yield request_delay, f"the error equals the request's delay: {question}"
+    rule = "an answer is about half a round trip old when it arrives"
+    yield -answer_delay, f"the error equals the answer's delay: {rule}"
+    yield request_delay, f"the error equals the request's delay: {rule}"
     if exchange.server_time > _MAX_DRIFT_ERROR:
         hint = (
             "the error fits the time that the server was busy, which is no part of the round "

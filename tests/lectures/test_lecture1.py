@@ -105,7 +105,7 @@ def test_improved_everybody_knows_everything(submission):
     "ImprovedGossip",
     task="2",
     after=[test_improved_everybody_knows_everything],
-    hint="a message that tells its receiver nothing new is a candidate for saving",
+    hint="a message that tells its receiver nothing new need not be sent",
 )
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: it sends fewer messages than when everybody tells everybody."""
@@ -122,7 +122,7 @@ def test_improved_sends_fewer_messages(submission):
     points=2,
     task="3",
     after=[test_improved_sends_fewer_messages],
-    hint="all devices but one must send before any knows everything; what must happen next?",
+    hint="all devices but one must send before any can know everything",
 )
 def test_improved_is_optimal(submission):
     """ImprovedGossip: it sends no more messages than necessary."""

@@ -204,7 +204,7 @@ def test_others_may_answer(submission):
     bonus=True,
     task="5",
     needs=[test_others_may_answer],  # Without such answers, there is nothing to check.
-    hint="rule 6 applies to every reply, whichever device sends it",
+    hint="a request may reach a device whose own route leads through the device that asks",
 )
 def test_answers_of_others_lead_in_no_circle(submission):
     """ImprovedAodvNode: no route has a loop, and data also arrives in rounds or with 2 devices."""

@@ -111,8 +111,8 @@ def test_never_two_are_inside(submission):
     task="3",
     parts=ALL_METHODS,
     after=[test_never_two_are_inside],
-    hint="rules 2 and 4: every open request gets the token; "
-    "that of device j is open if rn[j] is ln[j] + 1",
+    hint="rules 2 and 4: device j has an open request if rn[j] is ln[j] + 1, "
+    "and must then get the token in its turn",
 )
 def test_everybody_gets_in(submission):
     """{algorithm}: every device executes all its tasks, and the run ends by itself."""

@@ -177,8 +177,7 @@ def test_nothing_is_answered_without_a_majority(submission):
     points=2,
     task="4",
     after=[test_nothing_is_answered_without_a_majority],
-    hint="rule 4: "
-    "a read is answered only when every majority has a node with its value or a newer one",
+    hint="once a read has returned a value, no later read may return an older one",
 )
 def test_the_register_is_linearizable(submission):
     """The register is linearizable, even when writes are slow."""
@@ -193,8 +192,7 @@ def test_the_register_is_linearizable(submission):
     GAME,
     task="4",
     needs=[test_the_register_is_linearizable],  # A single copy would pass.
-    hint="rules 3 and 4 apply to the value of an operation, "
-    "even if its node's copy changes while it waits",
+    hint="while an operation waits, other operations may change its node's copy",
 )
 def test_overtaken_operations_are_linearizable(submission):
     """The register is linearizable, even when operations overtake each other or nodes are many."""

@@ -85,7 +85,7 @@ def test_everything_is_delivered_once(submission):
     "FifoTOSEQMulticast",
     points=3,
     task="3",
-    hint="the sequencer numbers a payload only after all earlier ones of its sender",
+    hint="a sender's payloads can overtake each other on their way to the sequencer",
 )
 def test_the_total_order_is_fifo(submission):
     """FifoTOSEQMulticast: the one order of all devices keeps each sender's payloads in order."""
@@ -104,7 +104,7 @@ def test_the_total_order_is_fifo(submission):
     points=2,
     task="3",
     after=[test_the_total_order_is_fifo],
-    hint="every device delivers in the order of the sequencer's numbers (rule 3)",
+    hint="rules 2 and 3 give a total order, and your change for FIFO order must keep it",
 )
 def test_the_order_is_total(submission):
     """FifoTOSEQMulticast: all devices deliver in the same order."""

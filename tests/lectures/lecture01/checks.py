@@ -299,7 +299,7 @@ def as_few_as_possible(run):
         return
     assert message_count <= optimum, run.wrong(
         f"{message_count} messages were sent among {devices} devices; {optimum} are enough",
-        hint="all devices but one must send before any knows everything; what must happen next?",
+        hint="all devices but one must send before any can know everything",
         about=locate_needless_message(run),
     )
 

@@ -146,7 +146,7 @@ def the_tables_come_to_rest(run):
             about=[],
         )
     reason = "the network is flooded: more and more tables are sent"
-    hint = "a table is sent at the start, and again whenever it changes (rule 2)"
+    hint = "merge_tables must return None if no row changes, or the table is sent again (rule 2)"
     return run.wrong(reason, sends[-1], hint=hint, about=about.message(sends[-1]))
 
 

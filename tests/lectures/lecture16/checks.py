@@ -47,7 +47,7 @@ def nobody_enters_without_a_quorum(run):
     return run.wrong(
         f"device {entry.device} enters, although it can reach only one of the five others",
         entry,
-        hint="a device enters only with the votes of its whole quorum, on any channel",
+        hint="a device may enter only with the votes of its whole quorum",
         about=about.event(entry),
     )
 

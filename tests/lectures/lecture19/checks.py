@@ -44,8 +44,8 @@ def build_guess_violation(run, crash, entry_event):
         f"device {entry_event.device} voted yes, but has {entry} while the coordinator is down",
         crash,
         entry_event,
-        hint="rule 7: once it has voted yes, it never decides on its own: "
-        "the coordinator may have decided otherwise",
+        hint="rule 7: once it has voted yes, it never decides on its own, "
+        "because the coordinator may have decided otherwise",
         about=about.event(entry_event),
     )
 
