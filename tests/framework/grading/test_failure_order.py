@@ -1,5 +1,6 @@
 """A report leads with the most useful failure, says how close the program is, and hints at it."""
 
+from dataclasses import replace
 from functools import partial
 
 import pytest
@@ -88,6 +89,13 @@ def test_the_hint_of_a_case_is_shown_if_only_its_network_makes_the_program_fail(
     (verdict,) = graded(tmp_path, program(), checking(device_0_hears, network={"loss": 1}))
     assert "fails on this case's network, passes on the usual one" in verdict.evidence.run
     assert verdict.hint == "the hint of the case"
+
+
+def test_the_hint_of_a_case_is_left_out_although_the_failed_run_is_not_kept(tmp_path):
+    (first,) = get_cases(checking(device_0_hears))
+    submission = handed_in(tmp_path, source=program(then="self.heard = False"))
+    verdict = grade_case(first, replace(submission, evidence=False))
+    assert (verdict.happened, verdict.hint) == ("device 0 hears nothing", "")
 
 
 def test_a_device_that_has_waited_on_a_network_without_delay_is_not_said_never_to_wait(tmp_path):

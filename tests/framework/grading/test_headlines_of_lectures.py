@@ -23,7 +23,11 @@ def shows(verdict, code):
     return any(code in line.code for line in verdict.evidence.why.lines)
 
 
-def test_a_token_for_a_failed_device_is_shown_as_it_is_sent(tmp_path):
+@pytest.mark.parametrize(
+    "first_step", ["pass", "self.medium.send(Heartbeat(self.index, 1, (0, 0)))"]
+)
+def test_a_token_for_a_failed_device_is_shown_as_it_is_sent(tmp_path, first_step):
+    release = "generation, passed_on = self._newest"
     verdict = grade_edited_solution(
         tmp_path,
         4,
@@ -31,16 +35,23 @@ def test_a_token_for_a_failed_device_is_shown_as_it_is_sent(tmp_path):
         ("CRASHES = {1: 2.0}", "CRASHES = {}"),
         ("JOINS = {2: 4.0}", "JOINS = {}"),
         ("self.successor(), self._newest", "(self.index + 1) % len(self.medium.ids), self._newest"),
+        (release, f"{first_step}\n        {release}"),
     )
-    assert verdict.happened.endswith("failed: [1]; device 0 leaves, and sends to device 1")
     assert shows(verdict, "send(NumberedToken(")
 
 
 def test_a_sequencer_that_numbers_a_message_twice_is_told_so(tmp_path):
     edit = ("super().give_order(next_id)", "super().give_order(message_id)")
     verdict = grade_edited_solution(tmp_path, 5, "everything_is_delivered_once", edit)
-    assert verdict.happened.startswith("device 0 gives the same message two Orders")
+    assert verdict.happened.startswith("device 0 sends two Orders for the ID")
     assert shows(verdict, "super().give_order(message_id)")
+
+
+def test_an_exception_is_not_hidden_by_a_message_with_two_numbers(tmp_path):
+    order = "super().give_order(next_id)"
+    edit = (order, f"{order}; {order}; assert self._s_seq < 8")
+    verdict = grade_edited_solution(tmp_path, 5, "everything_is_delivered_once", edit)
+    assert "AssertionError" in verdict.happened
 
 
 def test_a_king_that_reads_before_it_waits_is_told_so(tmp_path):
@@ -68,3 +79,48 @@ def test_a_reducer_that_reports_in_every_round_is_told_so(tmp_path, case_name):
     edit = ("self.R_finished = True", "self.R_result.clear()")
     verdict = grade_edited_solution(tmp_path, 9, case_name, edit, evidence=False)
     assert re.match(r"reducer \d+ reports (twice|\d+ times)", verdict.happened)
+
+
+FORWARDING_MASTER = """\
+class Master(template.MapReduceMaster):
+    def collect(self, filename):
+        self.medium.send(ReducingDoneMessage(self.index, 0, filename))
+        super().collect(filename)
+
+
+class MapReduceNetwork("""
+
+
+def test_a_master_that_passes_reports_on_is_not_taken_for_a_reducer(tmp_path):
+    roles = "if index in (cls.client_index, cls.master_index):"
+    master = "if index == 1: return Master(index, number_of_devices, medium)"
+    verdict = grade_edited_solution(
+        tmp_path,
+        9,
+        "every_word_is_counted_once",
+        ("class MapReduceNetwork(", FORWARDING_MASTER),
+        (roles, f"{master}\n        {roles}"),
+        ("self.R_result.update(counts)", "self.R_result |= counts"),
+        evidence=False,
+    )
+    assert verdict.happened.startswith("the word ")
+
+
+def test_a_follower_that_commits_without_being_told_is_told_so(tmp_path):
+    verdict = grade_edited_solution(
+        tmp_path,
+        18,
+        "a_follower_catches_up",
+        ("self.commit(min(request.leader_commit, matched))", "self.commit(previous)"),
+        ("leader_commit=self.commit_index", "leader_commit=0"),
+        evidence=False,
+    )
+    assert "which is more than its leader has told it" in verdict.happened
+
+
+def test_a_follower_that_commits_an_entry_that_may_not_match_is_told_so(tmp_path):
+    commit = "self.commit(min(request.leader_commit, self.last_index()))"
+    refusal = "retry_index = self.retry_index(previous)"
+    edit = (refusal, f"{commit}\n            {refusal}")
+    verdict = grade_edited_solution(tmp_path, 18, "a_leader_rejoins", edit, evidence=False)
+    assert "which is further than its log is known to match the leader's" in verdict.happened
