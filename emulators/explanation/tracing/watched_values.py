@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable
 from enum import Enum
+from itertools import islice
 from types import CodeType
 from typing import Any, NamedTuple
 
@@ -18,6 +19,8 @@ from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.properties.subjects import Subject
 
+_MAX_KEYS_TO_FIND_ENUM = 32
+"""How many keys of a dictionary are searched for an enum. Each read of a missing key pays this."""
 _SNAPSHOT_WIDTH = 200
 _SNAPSHOT_DEPTH = 5
 
@@ -150,10 +153,12 @@ def _resolve_key(value: Any, key: Hashable) -> Hashable:
     A typed question or a recorded violation has only the name of such a key.
     """
     if isinstance(key, str) and issubclass(type(value), dict) and not dict.__contains__(value, key):
-        for stored_key in dict.keys(value):
-            if issubclass(type(stored_key), Enum) and stored_key._name_ == key:
-                member: Enum = stored_key
-                return member
+        for stored_key in islice(dict.keys(value), _MAX_KEYS_TO_FIND_ENUM):
+            key_type = type(stored_key)
+            if issubclass(key_type, Enum):
+                member: Enum | None = key_type._member_map_.get(key)
+                if member is not None and dict.__contains__(value, member):
+                    return member
     return key
 
 

@@ -3,6 +3,7 @@
 import cProfile
 import pstats
 from dataclasses import replace
+from functools import partial
 
 import pytest
 
@@ -299,13 +300,24 @@ def test_a_long_comprehension_in_a_short_run_is_explained(tmp_path):
     assert line_with(explain(config, FAILURE), "assert").is_marked
 
 
-def test_tracing_a_growing_dictionary_takes_linear_work(tmp_path, monkeypatch):
+@pytest.mark.parametrize(
+    "question",
+    [
+        partial(explain, violation=FAILURE),
+        partial(ask, subject=about.value(0, "counts", "missing")),
+    ],
+    ids=["failure", "missing key"],
+)
+def test_tracing_a_growing_dictionary_takes_linear_work(tmp_path, monkeypatch, question):
     monkeypatch.setattr(tracer, "MAX_EXECUTIONS", 150_000)
 
     def count_calls(words):
-        body = f"counts = {{}}\nfor n in range({words}):\n    counts[str(n)] = 1\nassert not counts"
+        body = f"""self.counts = {{}}
+for n in range({words}):
+    self.counts[str(n)] = 1
+assert not self.counts"""
         with cProfile.Profile() as profile:
-            assert not explain(without_messages(tmp_path, body), FAILURE).problem
+            assert not question(without_messages(tmp_path, body)).problem
         return pstats.Stats(profile).total_calls
 
     assert count_calls(2_000) < 5 * count_calls(500)
