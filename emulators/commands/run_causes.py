@@ -26,7 +26,7 @@ from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, is_deadlock, unfinished_parts, violation_order
 
 _MAX_CAUSES = 3
-"""The limit on traced violations. Each of them costs a repetition of the run."""
+"""The limit on traced violations. Tracing one costs at least two repetitions of the run."""
 
 
 def find_causes(
