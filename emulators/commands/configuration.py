@@ -52,7 +52,8 @@ def build_run_config(
     if recorded is None:
         _add_lecture_and_type(fields, request.command, default_type)
         _add_network(fields, request, recorded=None)
-        return _create_config(fields, checks)
+        config = _create_config(fields, checks)
+        return config.for_plain_run() if request.command == "run" else config
     _add_network(fields, request, recorded)
     config = replace(_restore_config(recorded, fields), checks=checks)
     return with_recorded_checks(config, recorded.header)

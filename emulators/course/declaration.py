@@ -450,6 +450,11 @@ class Lecture(NamedTuple):
     """The name of a method of the provided clients, which returns whether the client has given up
     waiting. A run in which one has is *not finished*, even if all properties hold.
     """
+    messages_per_device: int | None = None
+    """Far more messages than a correct program sends, for each device of a run. A plain run stops
+    at that number, so that a flood in a small network need not go on to the one in `limits`.
+    Grading, `stress`, `explore`, `sweep` and runs in real processes ignore it.
+    """
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"

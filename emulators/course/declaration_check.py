@@ -252,6 +252,10 @@ _RULES: dict[str, FieldRule] = {
         "the smallest and the largest number, both at least 2, such as (3, 7)",
     ),
     "limits": (_are_limits, "Limits(rounds=…, time=…, messages=…) with positive numbers"),
+    "messages_per_device": (
+        lambda value: type(value) is int and value > 0,
+        "a positive whole number",
+    ),
     "properties": (_are_properties, "a tuple of properties, or a function that returns one"),
     "picture": (lambda value: isinstance(value, Picture), "a Picture(…)"),
     "assumes": (lambda value: isinstance(value, Assumptions), "Assumptions(…)"),

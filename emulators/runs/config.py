@@ -290,6 +290,15 @@ class RunConfig(ConfigOptions):
         messages = defaults.messages if self.max_messages is None else self.max_messages
         return Limits(rounds=rounds, time=time, messages=messages)
 
+    def for_plain_run(self) -> RunConfig:
+        """Return the configuration with a plain run's limit on messages, unless it has its own."""
+        lecture = current_course().get(self.lecture, Lecture())
+        is_simulated = self.type not in REAL_PROCESS_TYPES
+        if self.max_messages is not None or not lecture.messages_per_device or not is_simulated:
+            return self
+        messages = lecture.messages_per_device * self.devices
+        return replace(self, max_messages=min(messages, lecture.limits.messages or messages))
+
     def for_stepping(self) -> RunConfig:
         """Return the configuration for stepping through the same run."""
         return replace(

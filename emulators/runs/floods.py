@@ -64,7 +64,8 @@ def _has_reached_usual_limit(result: Result) -> bool:
     if config.type in REAL_PROCESS_TYPES or result.outcome != "limit":
         return False
     limit_name = result.emulator.stopped_by
-    usual_limits = replace(config, max_rounds=None, max_time=None, max_messages=None).limits
+    with_defaults = replace(config, max_rounds=None, max_time=None, max_messages=None)
+    usual_limits = with_defaults.for_plain_run().limits
     limit = getattr(config.limits, limit_name, None)
     usual_limit = getattr(usual_limits, limit_name, None)
     return limit is not None and usual_limit is not None and limit >= usual_limit

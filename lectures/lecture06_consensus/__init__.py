@@ -174,6 +174,7 @@ LECTURE = Lecture(
     },
     devices=(3, 13),
     limits=Limits(rounds=200, time=100.0, messages=1_000_000),
+    messages_per_device=10_000,
     properties=_load_common_properties,
     harness=("SimpleRequester",),
     editable=("PAXOSNetwork", "Learner"),

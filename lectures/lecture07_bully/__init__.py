@@ -78,6 +78,7 @@ LECTURE = Lecture(
     ),
     devices=(2, 9),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
+    messages_per_device=5_000,
     properties=_load_properties,
     reads=("leader", "Vote", "STARTER", "FAILED"),
     workload=_load_workload,

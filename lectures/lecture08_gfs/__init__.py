@@ -91,6 +91,7 @@ LECTURE = Lecture(
     survives=("delay",),
     assumes=_ANY_DELAY._replace(corners=_CORNERS),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
+    messages_per_device=5_000,
     properties=_load_properties,
     editable=("GfsClient", "GfsMaster", "GfsNetwork"),
     reads=(

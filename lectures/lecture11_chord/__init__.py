@@ -96,6 +96,7 @@ LECTURE = Lecture(
         limits=Limits(rounds=2_000, time=200.0, messages=20_000),
     ),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
+    messages_per_device=5_000,
     properties=_load_properties,
     harness=("ChordClient",),
     editable=("RoutingData", "ChordNetwork.create_device", "ChordNetwork.__new__"),

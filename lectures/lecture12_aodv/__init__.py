@@ -57,6 +57,7 @@ LECTURE = Lecture(
     assumes=_ASSUMPTIONS,
     devices=(2, 50),
     limits=Limits(rounds=500, time=50.0, messages=1_000_000),
+    messages_per_device=4_000,
     properties=_load_properties,
     harness=("TopologyCreator", "probability_arc"),
     reads=(

@@ -98,6 +98,7 @@ LECTURE = Lecture(
         },
     ),
     limits=Limits(rounds=20_000, time=2000.0, messages=1_000_000),
+    messages_per_device=5_000,
     properties=_load_properties,
     harness=("Master", "Observer", "TRANSFERS", "SNAPSHOTS", "Bank.master_settings"),
     editable=("Bank.node", "SCRIPT"),

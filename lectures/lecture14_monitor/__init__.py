@@ -112,6 +112,7 @@ LECTURE = Lecture(
     assumes=_ASSUMPTIONS,
     devices=(2, 12),
     limits=Limits(rounds=2000, time=200.0, messages=1_000_000),
+    messages_per_device=10_000,
     properties=_load_properties,
     harness=(
         "MonitorDevice.program",

@@ -116,6 +116,7 @@ LECTURE = Lecture(
     survives=("loss", "duplicate", "delay", "partition", "crash"),
     assumes=_ANY_DELAY,
     limits=Limits(rounds=5000, time=500.0, messages=1_000_000),
+    messages_per_device=10_000,
     harness=(
         "Gateway",
         "BaseGateway",

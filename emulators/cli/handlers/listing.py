@@ -176,6 +176,9 @@ def _describe_algorithm(config: RunConfig) -> dict[str, str]:
     lecture = config.declared_lecture
     algorithm = config.declared_algorithm
     rounds, seconds, messages = lecture.limits
+    message_limit = f"{messages:,} messages"
+    if lecture.messages_per_device:
+        message_limit = f"{lecture.messages_per_device:,} messages per device"
     device_range = ""
     if algorithm.devices:
         min_devices, max_devices = algorithm.devices
@@ -192,5 +195,5 @@ def _describe_algorithm(config: RunConfig) -> dict[str, str]:
         "needs": requirement,
         "roles": ", ".join(algorithm.roles),
         "the grader reads": ", ".join(lecture.reads),
-        "stops after": f"{rounds:,} rounds, {seconds:g} virtual seconds or {messages:,} messages",
+        "stops after": f"{rounds:,} rounds, {seconds:g} virtual seconds or {message_limit}",
     }

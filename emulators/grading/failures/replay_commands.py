@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 import zlib
 from dataclasses import replace
+from math import inf
 from pathlib import Path
 
 from emulators.base.time_units import Limits, seconds
@@ -64,6 +65,10 @@ def format_rerun_command(run: GradedRun) -> str | None:
     if not _is_expressible_as_options(config):
         return None
 
+    if run.statistics.sent >= (config.for_plain_run().max_messages or inf):
+        # The command must not stop sooner than the graded run, whose default limit may be higher.
+        config = replace(config, max_messages=config.limits.messages)
+
     arguments = []
     for name in _BASIC_FIELDS:
         arguments += [f"--{name}", str(getattr(config, name))]
@@ -93,7 +98,7 @@ def _drop_unreached_limits(run: GradedRun) -> RunConfig:
     if has_reached_limit or not _is_within_limits(run, run.config):
         return run.config
     with_defaults = replace(run.config, max_rounds=None, max_time=None, max_messages=None)
-    return with_defaults if _is_within_limits(run, with_defaults) else run.config
+    return with_defaults if _is_within_limits(run, with_defaults.for_plain_run()) else run.config
 
 
 def _is_within_limits(run: GradedRun, config: RunConfig) -> bool:
