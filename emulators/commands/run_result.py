@@ -10,7 +10,6 @@ from emulators.base.errors import Failure, format_grouped_failures
 from emulators.base.phrases import devices
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
-from emulators.Device import Device
 from emulators.events.statistics import Statistics
 from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
 from emulators.properties.property_verdict import PropertyVerdict, all_applicable_hold
@@ -18,6 +17,7 @@ from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.device_results import capture_results, mark_byzantine_lines
+from emulators.runs.loaded_run import may_have_names
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, is_deadlock, judgements_of, verdict_of
 from emulators.simulation.deadlock import explain_standstill
@@ -145,7 +145,7 @@ class RunResult(CommandResult):
     def format_statistics(self) -> list[str]:
         """Return the counts of messages and faults, in total and for each device."""
         lines = list(self.statistics.format_lines())
-        if self.failed or _may_have_names(self.devices):
+        if self.failed or may_have_names(self.devices):
             lines = [self.run.name_devices_in(line) for line in lines]
         return [f"\t{line}" for line in lines]
 
@@ -303,16 +303,6 @@ def compute_exit_status(run: Result) -> int:
         if run.property_errors or any(judgement.violation for judgement in judgements):
             return EXIT_FAILURE
     return EXIT_SUCCESS
-
-
-def _may_have_names(run_devices: Sequence[Device]) -> bool:
-    """Return whether reports might call the devices by names, such as "Server", not by index.
-
-    Names come from different classes or from a custom `appearance`. This quick test spares most
-    runs the import of the code that works them out.
-    """
-    classes = {type(device) for device in run_devices}
-    return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
 
 
 def _find_flooding_devices(statistics: Statistics) -> list[int]:

@@ -11,6 +11,7 @@ from emulators.base.device_names import (
     Names,
     capitalize_first,
     device_name,
+    hides_index,
     label_byzantine,
     list_devices,
     with_names,
@@ -91,6 +92,16 @@ class EventDescriber:
     def name_devices_in(self, text: str) -> str:
         """Replace mentions such as "device 0" in a text with the names of those devices."""
         return with_names(text, self.names)
+
+    def route_note(self, sender: object, destination: object) -> str:
+        """Return a note such as " (node 41 to node 16)" for a text that says ``6 -> 3``.
+
+        The note is empty if the names of both devices show their indices.
+        """
+        ends = [end for end in (sender, destination) if isinstance(end, int)]
+        if not any(hides_index(end, self.names) for end in ends):
+            return ""
+        return f" ({self._name(sender)} to {self._name(destination)})"
 
     def clause(self, event: RawEvent) -> str:
         """Describe an event without a capital letter, as in "server 0 crashes"."""

@@ -1,12 +1,14 @@
 """A selector says which messages a rule, a filter or a condition is about.
 
 A selector is the name of a class or, in double quotes, the beginning of a label. A label is needed
-where one class is drawn in several ways, such as "Request" and "Grant".
+where one class is drawn in several ways, such as "REQUEST" and "GRANT".
 """
 
 from __future__ import annotations
 
 import re
+
+from emulators.base.former_names import read_former_labels
 
 
 def is_label_selector(selector: str) -> bool:
@@ -32,6 +34,8 @@ def label_starts_with(label: str, words: str) -> bool:
 
 def selects_message(selector: str, class_name: str, label: str) -> bool:
     """Return whether a selector matches a message. An empty one matches all."""
-    if is_label_selector(selector):
-        return label_starts_with(label, selector)
-    return selector in ("", class_name)
+    if not is_label_selector(selector):
+        return selector in ("", class_name)
+    first_word, _, rest = normalize_label(selector).partition(" ")
+    spellings = [first_word, *read_former_labels().get(first_word, ())]
+    return any(label_starts_with(label, f"{words} {rest}") for words in spellings)

@@ -12,6 +12,7 @@ from functools import cache
 from typing import TYPE_CHECKING, Any
 
 from emulators.course.templates.unchanged import UnchangedCode
+from emulators.Device import Device
 from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import draw_seed
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
@@ -149,6 +150,16 @@ class LoadedRun:
         return emulator
 
 
+def may_have_names(run_devices: Iterable[Device]) -> bool:
+    """Return whether reports might call the devices by names, such as "Server", not by index.
+
+    Names come from different classes or from a custom `appearance`. This quick test spares most
+    runs the import of the code that works them out.
+    """
+    classes = {type(device) for device in run_devices}
+    return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
+
+
 def _name_devices_on(console: ConsolePrinter, emulator: Simulation, config: RunConfig) -> None:
     """Make a console show the names of the devices instead of their indices.
 
@@ -162,6 +173,7 @@ def _name_devices_on(console: ConsolePrinter, emulator: Simulation, config: RunC
         return CurrentDescriber(emulator, config.declared_lecture.picture)
 
     console.get_describer = lambda: create_describer().get()
+    console.may_have_names = cache(lambda: may_have_names(emulator.devices))
 
 
 def _announce_takeovers_on(console: ConsolePrinter, emulator: Simulation) -> None:

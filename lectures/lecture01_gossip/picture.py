@@ -53,7 +53,7 @@ PICTURE = Picture(
     },
     key_moments=GossipMoments,
     labels={
-        "GossipMessage": "secrets {secrets}",
+        "GossipMessage": "Gossip {secrets}",
     },
     reasons={
         "len(secrets) > known": "it has learned something new",

@@ -25,8 +25,8 @@ def _annotate_device(device: object) -> dict[str, Any]:
 def _label_chat(chat: Any) -> str:
     """Label a chat message with its stamp, which is a number or a vector."""
     if isinstance(chat.stamp, (int, float)):
-        return f"Message (time {chat.stamp})"
-    return f"Message {chat.stamp}".replace(", ", ",")
+        return f"Chat (time {chat.stamp})"
+    return f"Chat {chat.stamp}".replace(", ", ",")
 
 
 def _label_answer(answer: Any) -> str:

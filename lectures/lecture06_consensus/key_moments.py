@@ -24,7 +24,7 @@ class _RequestKind(NamedTuple):
 
 _REQUEST_KINDS = (
     _RequestKind("PrepareMessage", "Prepare", "PromiseMessage"),
-    _RequestKind("RequestAcceptMessage", "Accept", "AcceptMessage"),
+    _RequestKind("RequestAcceptMessage", "RequestAccept", "AcceptMessage"),
 )
 
 

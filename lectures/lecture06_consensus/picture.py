@@ -192,8 +192,8 @@ PICTURE = Picture(
         "Propose": "Propose {value}",
         "PrepareMessage": "Prepare #{uid}",
         "PromiseMessage": _label_promise,
-        "RequestAcceptMessage": "Accept {value} (#{uid})",
-        "AcceptMessage": "Accepted {value} (#{uid})",
+        "RequestAcceptMessage": "RequestAccept {value} (#{uid})",
+        "AcceptMessage": "Accept {value} (#{uid})",
     },
     reasons={
         "*.uid > promised_id": _compare_with_promise,

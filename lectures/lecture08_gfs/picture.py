@@ -33,7 +33,7 @@ def _annotate_device(device: object) -> Marks:
     # The default name comes from the class, which would give "readable chunkserver 2".
     index = peek.index(device)
     if peek.has(device, "localchunks"):
-        return {"name": f"chunkserver {index}", **_annotate_chunk_server(device)}
+        return {"name": f"chunk server {index}", **_annotate_chunk_server(device)}
     if peek.has(device, "metadata"):
         name = "master 0" if index == 0 else ""  # A shadow master keeps its default name.
         return {"name": name, **_annotate_master(device)}
@@ -126,20 +126,20 @@ PICTURE = Picture(
     results={"records": "{devices} stored {count:record}"},
     key_moments=GfsMoments,
     labels={
-        "File2ChunkReqMessage": _create_label("Find chunk {chunkindex} of {filename}"),
-        "File2ChunkRspMessage": _create_label("Locations {locations}"),
-        "AllocateChunkReqMessage": _create_label("Allocate on {chunkservers}"),
-        "AllocateChunkRspMessage": _create_label("Allocation {result}"),
-        "RecordAppendReqMessage": _create_label("Append {data}"),
-        "RecordAppendRspMessage": _create_label("Append {result}"),
+        "File2ChunkReqMessage": _create_label("File2ChunkReq {filename}, chunk {chunkindex}"),
+        "File2ChunkRspMessage": _create_label("File2ChunkRsp {locations}"),
+        "AllocateChunkReqMessage": _create_label("AllocateChunkReq on {chunkservers}"),
+        "AllocateChunkRspMessage": _create_label("AllocateChunkRsp {result}"),
+        "RecordAppendReqMessage": _create_label("RecordAppendReq {data}"),
+        "RecordAppendRspMessage": _create_label("RecordAppendRsp {result}"),
         "ReplicateMessage": _create_label("Replicate {data} as #{serial}"),
         "ReplicatedMessage": _create_label("Replicated #{serial}"),
-        "StoredMessage": _create_label("Append {data} {result}"),
-        "ForwardedAppendMessage": _create_label("Append {data} of client {client}"),
+        "StoredMessage": _create_label("Stored {data} {result}"),
+        "ForwardedAppendMessage": _create_label("ForwardedAppend {data} of client {client}"),
         "CopyMessage": lambda copy: f"Copy up to #{copy.serial}",
         "MetadataMessage": lambda message: "Metadata",
-        "ReadReqMessage": _create_label("Read"),
-        "ReadRspMessage": lambda message: f"Chunk of {len(message.content)} bytes",
+        "ReadReqMessage": _create_label("ReadReq"),
+        "ReadRspMessage": lambda message: f"ReadRsp ({len(message.content)} bytes)",
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",
     },

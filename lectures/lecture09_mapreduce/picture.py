@@ -105,13 +105,16 @@ def _place_column(worker_count: int, x: float) -> list[tuple[float, float]]:
 
 def _label_visit(visit: Any) -> str:
     """Return the label of a `ReducerVisitMapperMessage`, whose fields the student chooses."""
-    has_usual_fields = set(visit) == {"partition", "counts"}
-    if has_usual_fields:
-        if visit.counts is None:
-            return f"Fetch partition {visit.partition}"
-        return f"Word counts (partition {visit.partition})"  # The counts are too long to show.
-    fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
-    return f"Visit({fields})" if fields else "Visit"
+    if set(visit) != {"partition", "counts"}:
+        fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
+        return f"ReducerVisitMapper({fields})" if fields else "ReducerVisitMapper"
+    if visit.counts is None:
+        return f"ReducerVisitMapper (partition {visit.partition})"
+    return f"ReducerVisitMapper (counts of partition {visit.partition})"
+
+
+def _label_task(task: Any) -> str:
+    return f"{task.short_name} ({words.plural(len(task.filenames), 'book')})"
 
 
 PICTURE = Picture(
@@ -127,13 +130,13 @@ PICTURE = Picture(
     results={"result files": "{devices} got {count:result file}"},
     key_moments=MapReduceMoments,
     labels={
-        "ClientJobStartMessage": lambda job: f"Job ({words.plural(len(job.filenames), 'book')})",
-        "MapTaskMessage+": lambda task: f"Map {words.plural(len(task.filenames), 'book')}",
-        "MappingDoneMessage+": lambda message: f"Mapper {message.mapper} done",
-        "ReduceTaskMessage": lambda task: f"Reduce partition {task.my_partition}",
+        "ClientJobStartMessage": _label_task,
+        "MapTaskMessage+": _label_task,
+        "MappingDoneMessage+": lambda message: f"{message.short_name} (mapper {message.mapper})",
+        "ReduceTaskMessage": lambda task: f"ReduceTask (partition {task.my_partition})",
         "ReducerVisitMapperMessage": _label_visit,
-        "ReducingDoneMessage": lambda message: "Reducer done",
-        "ClientJobCompletedMessage": lambda message: "Job done",
+        "ReducingDoneMessage": lambda message: "ReducingDone",
+        "ClientJobCompletedMessage": lambda message: "ClientJobCompleted",
         "QuitMessage": "Quit",
     },
     reasons={

@@ -66,7 +66,7 @@ class BaseBlockchainMiner(Device):
         transaction_count = sum(len(block.transactions) for block in chain)
         last_hashes = " ".join(block.hash[:6] for block in chain[-4:])
         print(
-            f"Miner {self.index}: blocks after genesis: {len(chain) - 1}"
+            f"Miner {self.index}: blocks including genesis: {len(chain)}"
             f" (found here: {self.blocks_mined}), transactions: {transaction_count},"
             f" last: {last_hashes}"
         )

@@ -66,13 +66,14 @@ def _annotate_client(client: object) -> dict[str, Any]:
 
 def _label_chain(message: Any) -> str:
     """Label a chain with its length and its last block, to tell it from other chains."""
+    name = message.short_name
     chain = message.chain
     if len(chain) == 1:
-        return "Chain of 1 block"
+        return f"{name} of 1 block"
     try:
-        return f"Chain of {len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
+        return f"{name} of {len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
     except (AttributeError, LookupError, TypeError):  # The student's blocks have another form.
-        return f"Chain of {len(chain)} blocks"
+        return f"{name} of {len(chain)} blocks"
 
 
 def _name_block(block: Any, parent: Any) -> str:
@@ -106,9 +107,11 @@ def _compute_template_hash(block: Any) -> str:
 
 
 def _label_transaction(message: Any) -> str:
-    """Return a label such as "Payment 3", even if the payment is wrapped to add a signature."""
+    """Return a label such as "Transaction (payment 3)", even if the payment is signed."""
     payment = re.search(r"payment (\d+) of client", str(message.transaction))
-    return f"Payment {payment[1]}" if payment else f"Transaction {message.transaction!r}"
+    if payment:
+        return f"Transaction (payment {payment[1]})"
+    return f"Transaction {message.transaction!r}"
 
 
 PICTURE = Picture(
@@ -124,8 +127,8 @@ PICTURE = Picture(
     key_moments=ForkMoments,
     labels={
         "BlockchainMessage": _label_chain,
-        "ForkMessage": lambda message: f"Secret {_label_chain(message).lower()}",
-        "BlockchainRequestMessage": "Chain request",
+        "ForkMessage": _label_chain,
+        "BlockchainRequestMessage": "BlockchainRequest",
         "TransactionMessage": _label_transaction,
         "QuitMessage": "Quit",
     },

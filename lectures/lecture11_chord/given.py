@@ -103,7 +103,11 @@ class BaseChordNode(Device):
     def print_result(self) -> None:
         """Print the node's position in the ring and the data it stores."""
         place = self.routing_data.to_string() if self.routing_data else "not in the ring"
-        print(f"Device {self.index}: {place}; saved data {self.saved_data}")
+        chord_id = getattr(self.routing_data, "chord_id", None)
+        name = f"Newcomer {self.index}"
+        if chord_id is not None:
+            name = f"Node {chord_id} (device {self.index})"
+        print(f"{name}: {place}; saved data {self.saved_data}")
 
 
 @dataclass

@@ -91,9 +91,8 @@ def _format_field(name: str, value: Any) -> str:
 
 def _label_join_message(message: Any) -> str:
     """Label a message of the join protocol with all the fields that the student has given it."""
-    kind = str(message.class_name).removesuffix("Message")
     fields = ", ".join(_format_field(name, message[name]) for name in message)
-    return f"{kind} ({fields})" if fields else kind
+    return f"{message.short_name} ({fields})" if fields else str(message.short_name)
 
 
 def _create_key_moments() -> KeyMoments:
@@ -120,8 +119,8 @@ PICTURE = Picture(
     },
     labels={
         "PutMessage": "Put {data!r} (key {guid})",
-        "GetReqMessage": lambda request: f"Get (key {request.guid})",
-        "GetRspMessage": "Reply {data!r} (key {guid})",
+        "GetReqMessage": lambda request: f"GetReq (key {request.guid})",
+        "GetRspMessage": "GetRsp {data!r} (key {guid})",
         "StartJoinMessage": "StartJoin",
         "JoinReqMessage": _label_join_message,
         "JoinRspMessage": _label_join_message,

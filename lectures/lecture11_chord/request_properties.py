@@ -105,8 +105,9 @@ class FewHops(ChordProperty):
         if circle := _find_final_circle(route):
             devices = [send.device for send in circle]
             devices.append(circle[-1].envelope.destination)
+            path = " to ".join(f"device {device}" for device in devices)
             self.violated(
-                f"the request for {guid} goes in a circle: devices {' - '.join(map(str, devices))}",
+                f"the request for {guid} goes in a circle: from {path}",
                 *circle,
                 about=[about.message(send, "destination") for send in circle],
             )

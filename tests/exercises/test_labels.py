@@ -22,16 +22,16 @@ def watch(lecture, algorithm, devices, steps):
 
 def test_a_routing_table_gives_its_distance_to_device_0():
     _, labels = watch(2, "RipCommunication", 4, 8)
-    assert {"Table (2 routes)", "Table (2 routes, 1 hop to 0)"} <= set(labels)
+    assert {"Rip (2 routes)", "Rip (2 routes, 1 hop to 0)"} <= set(labels)
 
 
 @pytest.mark.parametrize(
     ("algorithm", "pattern"),
     [
-        ("BasicMulticast", r"Message \d#1"),
-        ("ReliableMulticast", r"Message \d#1"),
-        ("COMulticast", r"Message \d#1 \[\d,\d,\d\]"),
-        ("FifoGroupMulticast", r"Message \d#1 \((low|high) group\)"),
+        ("BasicMulticast", r"Multicast \d#1"),
+        ("ReliableMulticast", r"Multicast \d#1"),
+        ("COMulticast", r"Multicast \d#1 \[\d,\d,\d\]"),
+        ("FifoGroupMulticast", r"Multicast \d#1 \((low|high) group\)"),
     ],
 )
 def test_a_multicast_is_named_by_its_content(algorithm, pattern):
@@ -48,4 +48,4 @@ def test_a_chain_is_named_by_the_hash_of_its_last_block():
 
 def test_a_monitors_token_shows_the_state_that_it_carries():
     _, labels = watch(14, "MonitorDevice", 3, 12)
-    assert next(label for label in labels if "Token" in label).startswith("Token (state: 1")
+    assert next(label for label in labels if "Token" in label).startswith("MonitorToken (state: 1")

@@ -58,14 +58,14 @@ RUNS = {
     "06-paxos": PictureRun(
         SOLUTIONS,
         "PAXOS --type async --devices 3 --seed 1354 --latency=0.02:0.4",
-        r"^(Prepare|Promise) #[23]\b|^Accept ",
+        r"^(Prepare|Promise) #[23]\b|^RequestAccept ",
     ),
     "07": PictureRun(SOLUTIONS, "Bully --type sync --devices 4 --seed 1 --set STARTER=0"),
     "08": PictureRun(SOLUTIONS, "GfsNetwork --type sync --devices 6 --seed 1", r"5\.1|#0"),
     "09": PictureRun(
         SOLUTIONS,
         "MapReduceNetwork --type sync --devices 6 --seed 1 --set NUMBER_OF_BOOKS=2",
-        "Mapper . done from . to [14]|partition 0|Reducer done from 4|Job done",
+        r"mapper .\) from . to [14]|partition 0|ReducingDone from 4|ClientJobCompleted",
     ),
     "10": PictureRun(
         SOLUTIONS, "BlockchainNetwork --type async --devices 6 --seed 32", "of [23] .* to [024]"
@@ -81,7 +81,7 @@ RUNS = {
     "13": PictureRun(
         SOLUTIONS,
         "Bank --type async --devices 5 --seed 1 --set TRANSFERS=2 --set SNAPSHOTS=1",
-        "r 53|Marker",
+        "r 53|SnapshotToken",
     ),
     "14": PictureRun(SOLUTIONS, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1"),
     "15": PictureRun(
@@ -94,7 +94,7 @@ RUNS = {
     "18": PictureRun(
         SOLUTIONS,
         "Replication --type async --devices 4 --seed 3 --set COMMANDS=1 --max-time 1.15",
-        "Vote|Submit|Append|up to 1",
+        r"Vote|Submit|AppendEntries \w|up to 1",
     ),
     "19": PictureRun(SOLUTIONS, "TwoPhaseCommit --type async --devices 4 --seed 1"),
     "20": PictureRun(SOLUTIONS, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "."),

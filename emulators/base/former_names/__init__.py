@@ -19,6 +19,7 @@ HAS_LEFTOVERS = any(os.path.exists(f"{_PACKAGE}/{name}") for name in FILES_OF_EA
 """Whether this release was unpacked over an earlier one, so that a file may be a former module."""
 
 _successors: dict[str, list[str]] = {}
+_labels: dict[str, list[str]] = {}
 _renamed: dict[str, dict[str, dict[str, str]]] = {}
 
 
@@ -43,6 +44,13 @@ def read_renamed_names() -> dict[str, dict[str, str]]:
 def read_renamed_members() -> dict[str, dict[str, str]]:
     """Return, for each module, the current name of each ``Class.member`` that was renamed."""
     return _read_renamed("members.txt")
+
+
+def read_former_labels() -> dict[str, list[str]]:
+    """Return, for the former first word of a label, the words that have taken its place."""
+    if not _labels:
+        _labels.update({word: words.split(", ") for word, words in _read_rows("labels.txt")})
+    return _labels
 
 
 def _read_renamed(table: str) -> dict[str, dict[str, str]]:

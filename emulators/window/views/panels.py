@@ -24,7 +24,7 @@ _MARGIN = 4
 
 # The columns of the tables are made wide enough for these samples.
 _WIDEST_NUMBER = "10000"
-_WIDEST_DEVICE_NAME = "chunkserver 10"
+_WIDEST_DEVICE_NAME = "chunk server 10"
 
 
 class Panels(TextTabs):

@@ -151,7 +151,7 @@ def test_a_request_that_nobody_passes_on_says_nothing_about_hops():
 
 def test_a_request_that_takes_too_many_hops_is_found_at_the_hop():
     checker = asked("few_hops", 11, address_size=2)
-    circle = "the request for 4 goes in a circle: devices 1 - 2 - 3 - 1"
+    circle = "the request for 4 goes in a circle: from device 1 to device 2 to device 3 to device 1"
     assert reason(checker, put(0, 1, 2, 3, 1), 4) == circle
     assert guilty(checker) == ["send 1", "send 2", "send 3"]
     checker = asked("few_hops", 11, address_size=2)

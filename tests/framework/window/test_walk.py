@@ -262,7 +262,7 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
             5,
             lambda shown: (0, 2) not in shown.network.edges and len(shown.network.edges) == 4,
         ),
-        (8, "GfsNetwork", 6, lambda shown: shown.devices[1].name == "chunkserver 1"),
+        (8, "GfsNetwork", 6, lambda shown: shown.devices[1].name == "chunk server 1"),
         (
             8,
             "GfsNetwork",
