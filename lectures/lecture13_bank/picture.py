@@ -139,22 +139,23 @@ def _label_reply(reply: Any) -> str:
         return f"{title} ({balance} left)" if is_sent else f"{title} (not sent, {balance} left)"
     # A node's record starts with the number of its snapshot. The observer sends a list per node.
     is_single_record = bool(values) and isinstance(values[0], int)
-    records = _format_record(*values) if is_single_record else "records of all nodes"
-    return f"{title} ({records})"
+    if is_single_record:
+        return f"{title} {_format_record(*values)}"
+    return f"{title} (records of all nodes)"
 
 
 def _format_record(
     snapshot: int, exists: bool, balance: Any, channels: Any, open_sources: Any
 ) -> str:
-    """Return a text such as "record 1: 917 + 53 in transit" for a node's record.
+    """Return a text such as "1 (917 + 53 in transit)" for a node's record.
 
     Each item of `channels` is a list that holds a source, followed by the amounts from it.
     """
     if not exists:
-        return f"no record of snapshot {snapshot}"
+        return f"{snapshot} (none)"
     in_transit = sum(sum(amounts) for _source, *amounts in channels)
-    title = "unfinished record" if open_sources else "record"
-    return f"{title} {snapshot}: {balance} + {in_transit} in transit"
+    note = ", unfinished" if open_sources else ""
+    return f"{snapshot} ({balance} + {in_transit} in transit{note})"
 
 
 def _create_key_moments() -> KeyMoments:

@@ -177,4 +177,4 @@ def test_the_record_of_a_bank_node_can_be_read_aloud(monkeypatch):
 
     monkeypatch.setitem(LABEL_BY_CLASS, Reply, current_course().get(13).picture.labels["Reply"])
     reply = Reply(0, 3, "Record", [1, True, 900, [[1, 53], [2]], []], [])
-    assert format_value(reply) == "Record 1 (900 + 53 in transit)"
+    assert format_value(reply) == "Reply Record 1 (900 + 53 in transit)"
