@@ -76,9 +76,9 @@ DUEL = ("request 0 propose", 10, "request 4 propose", 72)
 @pytest.mark.slow
 def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it():
     assert key_moments(PAXOS, *DUEL) == [
-        "Device 1 rejects Accept #0: it has promised #4",
+        "Device 1 rejects RequestAccept #0: it has promised #4",
         "Value 1 is chosen: 3 of 5 devices have accepted it under #0",
-        "Device 4 rejects Accept #0: it has promised #4",
+        "Device 4 rejects RequestAccept #0: it has promised #4",
         "Device 4 adopts value 1, not its own 4: device 0 has accepted 1",
     ]
 
@@ -125,7 +125,7 @@ SNAPSHOT = ("request 0 transfer 100 1", "request 1 snapshot", 30)
 @pytest.mark.slow
 def test_a_snapshot_ends_with_its_total():
     moments = key_moments(BANK, *SNAPSHOT)
-    assert "Node 1 records 100 as in transit: it came before node 0's marker" in moments
+    assert "Node 1 records 100 as in transit: it came before node 0's token" in moments
     assert moments[-1] == "Snapshot 1: 2900 in nodes + 100 in transit = 3000, all the money"
 
 

@@ -1,7 +1,7 @@
 """Translates the names on the screen, which the user types, into those that a run stores.
 
-The screen says "node 41", "RequestAccept" and "Look up key 42". Actions, conditions and scripts say 6,
-`RequestAcceptMessage` and ``get 42``. A typed text is translated once, before it is parsed. What is
+The screen says "node 41", "Prepare" and "Look up key 42". Actions, conditions and scripts say 6,
+`PrepareMessage` and ``get 42``. A typed text is translated once, before it is parsed. What is
 shown wins over what is hidden, and whatever names nothing is left for the parser to reject.
 """
 
