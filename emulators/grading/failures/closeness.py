@@ -199,7 +199,7 @@ def is_due_to_scenario(tried: Sequence[TriedRun]) -> bool:
 
 
 def describe_closeness(tried: Sequence[TriedRun]) -> str:
-    """Return a phrase such as ``fails with 2 and 3 devices, passes with 4 to 8``."""
+    """Return a phrase such as ``fails with 2 devices, passes with 3 to 8 (20 runs tried)``."""
     fails_when: list[str] = []
     passes_when: list[str] = []
     # Name each circumstance that explains the failure, and narrow the runs down to those with it.
@@ -223,11 +223,12 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
     if failure_count < len(similar_runs):
         fails_when.insert(0, f"in {failure_count} of {len(similar_runs)} runs")
     elif not passes_when:
-        fails_when.insert(0, "in every run" if failure_count > 1 else "in the first run")
+        fails_when.insert(0, "in every run tried" if failure_count > 1 else "in the first run")
 
     text = f"fails {' '.join(fails_when)}"
     if passes_when and not any(run.has_flooded and not run.has_failed for run in tried):
-        text += f", passes {' and '.join(passes_when)}"
+        # Other seeds may fail there too, so the phrase says what it rests on.
+        text += f", passes {' and '.join(passes_when)} ({len(tried)} runs tried)"
     return text
 
 
