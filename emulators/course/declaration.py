@@ -294,17 +294,16 @@ class Picture(NamedTuple):
     `{"Vote": "Vote for {candidate}"}`. Without one, a message reads `Vote(candidate=2)`.
 
     A label is a template over the fields, or a function such as
-    `lambda vote: "Vote yes" if vote.granted else "Vote no"`. Fields that a template does not name
-    are appended to it, so that those which a student adds are seen. A label applies wherever an
-    instance is shown, except in the `Send` and `Receive` lines of a plain run. Begin it with the
-    name of the class, so that students recognize it there, in the statistics and in their code. A
-    key such as `"Vote+"` also covers the subclasses.
+    `lambda vote: "Yes" if vote.granted else "No"`. Fields that a template does not name are
+    appended to it, so that those which a student adds are seen. A label applies wherever an
+    instance is shown, except in the `Send` and `Receive` lines of a plain run. A key such as
+    `"Vote+"` also covers the subclasses.
 
     A label sees fields, with or without their leading underscores, but no methods or properties. It
-    also sees `class_name`, `short_name` (the same without the ending "Message"), and a message's
-    `source` and `destination`. It can index, measure and iterate over a collection, and iterate
-    over the field names of an object. A member of an enumeration is its name. If a field is
-    missing, or the function raises an exception or returns None, the default is shown.
+    also sees `class_name`, and a message's `source` and `destination`. It can index, measure and
+    iterate over a collection, and iterate over the field names of an object. A member of an
+    enumeration is its name. If a field is missing, or the function raises an exception or returns
+    None, the default is shown.
     """
     reasons: Mapping[str, str | Callable[[int, Any, Any], str | None]] = _EMPTY
     """The sentences that say why a device answers a message or does not, as in

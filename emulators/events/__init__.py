@@ -8,7 +8,6 @@ copies            fast deep copies of messages
 value_text        the text of a value or a message, within a length limit
 scalar_text       the text of a number or a string
 value_layout      fits a collection or an object into a line
-message_names     what a message is called
 message_texts     a cache for the texts of messages
 differences       texts for two values that keep them apart
 error_text        the text of an exception, with the values in it

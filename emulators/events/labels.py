@@ -12,7 +12,6 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.events.message_names import short_name
 from emulators.events.outlines import Collection, Record, Word, outline
 
 _Format = Callable[[Any], str]
@@ -82,8 +81,7 @@ class View:
     def __getattr__(self, name: str) -> Any:
         """Return a field of the object, by its real name or by its `display_name`.
 
-        A label can also ask for `class_name` and `short_name`, and for a message's `source` and
-        `destination`.
+        A label can also ask for `class_name`, and for a message's `source` and `destination`.
         """
         if isinstance(self.__node, Record):
             for attribute, value in (*self.__node.fields, *self.__node.route):
@@ -91,8 +89,6 @@ class View:
                     return self.__view(value)
             if name == "class_name":
                 return self.__node.name
-            if name == "short_name":
-                return short_name(self.__node.name)
         raise AttributeError(name)
 
     def __bool__(self) -> bool:

@@ -22,6 +22,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables
 from emulators.Device import Device
+from emulators.events.message_selectors import accept_former_labels
 from emulators.inspection.attributes import LABEL_BY_CLASS, Label
 from emulators.inspection.device_classes import find_algorithms
 from emulators.kernel.decisions import Seeded
@@ -68,8 +69,10 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
         remember_missing_module(error)
         raise execution_error(path, error) from None
 
-    if labels := current_course().get(config.lecture, Lecture()).picture.labels:
+    course = current_course()
+    if labels := course.get(config.lecture, Lecture()).picture.labels:
         _attach_labels(labels, loader.modules())
+    accept_former_labels(course.package_name(config.lecture))
     apply_settings(config.settings, loader.modules())
     if config.is_live:  # the user makes the requests, so switch off the automatic clients
         apply_known_settings(config.workload().constants, loader.modules())

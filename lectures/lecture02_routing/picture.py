@@ -54,12 +54,12 @@ def _label_table(message: Any) -> str:
     try:
         _next_hop, distance = message.table[0]
     except (LookupError, TypeError, ValueError):  # There is no such row, or it has another form.
-        return f"Rip ({routes})"
-    return f"Rip ({routes}, {_format_hops(distance)} to 0)"
+        return f"Table ({routes})"
+    return f"Table ({routes}, {_format_hops(distance)} to 0)"
 
 
 def _label_packet(packet: Any) -> str:
-    return f"Routable {packet.first_node} → {packet.last_node}"
+    return f"Packet {packet.first_node} → {packet.last_node}"
 
 
 PICTURE = Picture(

@@ -162,6 +162,8 @@ def _label_multicast(message: Any) -> str | None:
     field_names = list(message)
     if field_names != ["content"]:
         return None
+    if getattr(message.content, "class_name", "") == "Order":
+        return str(message.content)
     return f"Multicast {_format_content(message.content)}"
 
 

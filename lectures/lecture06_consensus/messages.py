@@ -74,4 +74,4 @@ class AcceptMessage(MessageStub):
     value: Any
 
     def __str__(self) -> str:
-        return f"Accept {self.source} -> {self.destination}: {self.value}, number {self.uid}"
+        return f"Accepted {self.source} -> {self.destination}: {self.value}, number {self.uid}"

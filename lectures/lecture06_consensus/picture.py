@@ -193,7 +193,7 @@ PICTURE = Picture(
         "PrepareMessage": "Prepare #{uid}",
         "PromiseMessage": _label_promise,
         "RequestAcceptMessage": "RequestAccept {value} (#{uid})",
-        "AcceptMessage": "Accept {value} (#{uid})",
+        "AcceptMessage": "Accepted {value} (#{uid})",
     },
     reasons={
         "*.uid > promised_id": _compare_with_promise,

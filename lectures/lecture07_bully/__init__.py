@@ -36,13 +36,13 @@ def _load_single_election() -> Workload:
 
 
 def _label_vote(vote: Any) -> str:
-    """Return the label of a `Vote`, with the textbook's name for that kind of message.
+    """Return the label of a `Vote`, which uses the textbook's name for that kind of message.
 
     An undecided vote is an election message if it goes to a larger device, and otherwise an answer.
     """
     if vote.decided:
-        return f"Vote (coordinator {vote.vote})"
-    return "Vote (election)" if vote.source < vote.destination else "Vote (answer)"
+        return f"Coordinator {vote.vote}"
+    return "Election" if vote.source < vote.destination else "Answer"
 
 
 def _annotate_device(device: object) -> dict[str, Any]:

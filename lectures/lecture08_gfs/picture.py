@@ -126,7 +126,7 @@ PICTURE = Picture(
     results={"records": "{devices} stored {count:record}"},
     key_moments=GfsMoments,
     labels={
-        "File2ChunkReqMessage": _create_label("File2ChunkReq {filename}, chunk {chunkindex}"),
+        "File2ChunkReqMessage": _create_label("File2ChunkReq chunk {chunkindex} of {filename}"),
         "File2ChunkRspMessage": _create_label("File2ChunkRsp {locations}"),
         "AllocateChunkReqMessage": _create_label("AllocateChunkReq on {chunkservers}"),
         "AllocateChunkRspMessage": _create_label("AllocateChunkRsp {result}"),
@@ -139,7 +139,7 @@ PICTURE = Picture(
         "CopyMessage": lambda copy: f"Copy up to #{copy.serial}",
         "MetadataMessage": lambda message: "Metadata",
         "ReadReqMessage": _create_label("ReadReq"),
-        "ReadRspMessage": lambda message: f"ReadRsp ({len(message.content)} bytes)",
+        "ReadRspMessage": lambda message: f"ReadRsp of {len(message.content)} bytes",
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",
     },

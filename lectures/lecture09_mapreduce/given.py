@@ -46,12 +46,12 @@ class BaseMapReduceWorker(Device):
         if self.role is Role.MAPPER:
             words = sum(len(counts) for counts in self.M_stored_results.values())
             print(
-                f"Mapper {self.index}: files: {self.M_number_files}, "
+                f"Worker {self.index} (mapper): files: {self.M_number_files}, "
                 f"distinct words: {words}, partitions: {len(self.M_stored_results)}"
             )
         elif self.role is Role.REDUCER:
             print(
-                f"Reducer {self.index}: partition {self.R_my_partition}, "
+                f"Worker {self.index} (reducer): partition {self.R_my_partition}, "
                 f"to be fetched from {self.R_number_mappers} mappers"
             )
         else:

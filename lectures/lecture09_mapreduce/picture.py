@@ -105,16 +105,17 @@ def _place_column(worker_count: int, x: float) -> list[tuple[float, float]]:
 
 def _label_visit(visit: Any) -> str:
     """Return the label of a `ReducerVisitMapperMessage`, whose fields the student chooses."""
-    if set(visit) != {"partition", "counts"}:
-        fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
-        return f"ReducerVisitMapper({fields})" if fields else "ReducerVisitMapper"
-    if visit.counts is None:
-        return f"ReducerVisitMapper (partition {visit.partition})"
-    return f"ReducerVisitMapper (counts of partition {visit.partition})"
+    has_usual_fields = set(visit) == {"partition", "counts"}
+    if has_usual_fields:
+        if visit.counts is None:
+            return f"Fetch partition {visit.partition}"
+        return f"Word counts (partition {visit.partition})"  # The counts are too long to show.
+    fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
+    return f"Visit({fields})" if fields else "Visit"
 
 
-def _label_task(task: Any) -> str:
-    return f"{task.short_name} ({words.plural(len(task.filenames), 'book')})"
+def _count_books(message: Any) -> str:
+    return words.plural(len(message.filenames), "book")
 
 
 PICTURE = Picture(
@@ -130,9 +131,9 @@ PICTURE = Picture(
     results={"result files": "{devices} got {count:result file}"},
     key_moments=MapReduceMoments,
     labels={
-        "ClientJobStartMessage": _label_task,
-        "MapTaskMessage+": _label_task,
-        "MappingDoneMessage+": lambda message: f"{message.short_name} (mapper {message.mapper})",
+        "ClientJobStartMessage": lambda job: f"ClientJobStart ({_count_books(job)})",
+        "MapTaskMessage+": lambda task: f"MapTask ({_count_books(task)})",
+        "MappingDoneMessage+": lambda message: f"MappingDone {message.mapper}",
         "ReduceTaskMessage": lambda task: f"ReduceTask (partition {task.my_partition})",
         "ReducerVisitMapperMessage": _label_visit,
         "ReducingDoneMessage": lambda message: "ReducingDone",

@@ -35,9 +35,9 @@ _MAX_SUBJECTS = 2
 
 
 def describe_repeated_reports(reports: list[Event]) -> str:
-    """Return a clause such as "reducer 4 reports twice", for several reports of one reducer."""
+    """Return a clause such as "device 4 reports twice", for several reports of one reducer."""
     how_often = "twice" if len(reports) == 2 else f"{len(reports)} times"
-    return f"reducer {reports[0].device} reports {how_often}"
+    return f"device {reports[0].device} reports {how_often}"
 
 
 class WordCounts(Property):

@@ -51,8 +51,8 @@ class ReduceRule(Property):
         for book, mappers in self.mappers_by_book.items():
             if mappers.isdisjoint(sources):
                 self.violated(
-                    f"reducer {reducer} reports its result, but has no answer from "
-                    f"mapper {min(mappers)}, which counts {book}",
+                    f"device {reducer} reports its result, but has no answer from "
+                    f"device {min(mappers)}, which counts {book}",
                     event,
                     hint="rule 5: a reducer reports only after all mappers have replied",
                     about=about.message(event),

@@ -64,16 +64,15 @@ def _annotate_client(client: object) -> dict[str, Any]:
 # -- labels
 
 
-def _label_chain(message: Any) -> str:
-    """Label a chain with its length and its last block, to tell it from other chains."""
-    name = message.short_name
+def _describe_chain(message: Any) -> str:
+    """Return the length of a chain and its last block, to tell it from other chains."""
     chain = message.chain
     if len(chain) == 1:
-        return f"{name} of 1 block"
+        return "1 block"
     try:
-        return f"{name} of {len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
+        return f"{len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
     except (AttributeError, LookupError, TypeError):  # The student's blocks have another form.
-        return f"{name} of {len(chain)} blocks"
+        return f"{len(chain)} blocks"
 
 
 def _name_block(block: Any, parent: Any) -> str:
@@ -107,11 +106,9 @@ def _compute_template_hash(block: Any) -> str:
 
 
 def _label_transaction(message: Any) -> str:
-    """Return a label such as "Transaction (payment 3)", even if the payment is signed."""
+    """Return a label such as "Payment 3", even if the payment is wrapped to add a signature."""
     payment = re.search(r"payment (\d+) of client", str(message.transaction))
-    if payment:
-        return f"Transaction (payment {payment[1]})"
-    return f"Transaction {message.transaction!r}"
+    return f"Payment {payment[1]}" if payment else f"Transaction {message.transaction!r}"
 
 
 PICTURE = Picture(
@@ -126,8 +123,8 @@ PICTURE = Picture(
     results={"chain": "{devices} ended with a chain of {count:block}"},
     key_moments=ForkMoments,
     labels={
-        "BlockchainMessage": _label_chain,
-        "ForkMessage": _label_chain,
+        "BlockchainMessage": lambda message: f"Blockchain of {_describe_chain(message)}",
+        "ForkMessage": lambda message: f"Fork of {_describe_chain(message)}",
         "BlockchainRequestMessage": "BlockchainRequest",
         "TransactionMessage": _label_transaction,
         "QuitMessage": "Quit",

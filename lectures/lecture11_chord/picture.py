@@ -91,8 +91,9 @@ def _format_field(name: str, value: Any) -> str:
 
 def _label_join_message(message: Any) -> str:
     """Label a message of the join protocol with all the fields that the student has given it."""
+    kind = str(message.class_name).removesuffix("Message")
     fields = ", ".join(_format_field(name, message[name]) for name in message)
-    return f"{message.short_name} ({fields})" if fields else str(message.short_name)
+    return f"{kind} ({fields})" if fields else kind
 
 
 def _create_key_moments() -> KeyMoments:

@@ -99,7 +99,7 @@ PICTURE = Picture(
         "AodvRrepMessage": lambda reply: _label_discovery(
             "RREP", reply, hidden_fields=["broadcast_id"]
         ),
-        "DataMessage+": lambda message: f"{message.short_name} for {message.last}",
+        "DataMessage+": lambda message: f"Data for {message.last}",
         "QuitMessage": "Quit",
     },
     reasons={

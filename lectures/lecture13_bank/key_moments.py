@@ -119,7 +119,7 @@ def _describe_cut(turn: Turn, snapshot: int, balance: int) -> Captions:
     """Yield the caption for the event in which a node records its `balance` for a snapshot."""
     markers = turn.received("SnapshotToken")
     has_marker = any(marker.envelope.field("snapshot") == snapshot for marker in markers)
-    cause = "receives its first token" if has_marker else f"starts snapshot {snapshot}"
+    cause = "receives its first marker" if has_marker else f"starts snapshot {snapshot}"
     for cut in turn.of_kind("cut"):
         if cut.subject == snapshot:
             yield cut, f"device {turn.actor} {cause} and records its balance, {balance}"
@@ -136,4 +136,4 @@ def _describe_money_in_transit(
         increase = new_record.in_transit.get(sender, 0) - old_record.in_transit.get(sender, 0)
         if isinstance(amount, int) and 0 < amount <= increase:
             action = f"device {turn.actor} records {amount} as in transit"
-            yield transfer, f"{action}: it came before device {sender}'s token"
+            yield transfer, f"{action}: it came before device {sender}'s marker"

@@ -114,8 +114,16 @@ _COMMAND_LABELS = {
     "Kill": "Kill",
 }
 """A format string for the arguments of each command."""
-_CONFIRMATIONS = ("Create", "Connect", "Receive", "Start", "Begin", "Go", "Done")
-"""The names of the replies whose values are not shown."""
+_CONFIRMATION_LABELS = {
+    "Create": "Created",
+    "Connect": "Connected",
+    "Receive": "Received",
+    "Start": "Started",
+    "Begin": "Begun",
+    "Go": "Going",
+    "Done": "Done",
+}
+"""The labels of the replies whose values are not shown."""
 
 
 def _annotate_message(message: object) -> dict[str, Any]:
@@ -124,38 +132,35 @@ def _annotate_message(message: object) -> dict[str, Any]:
 
 
 def _label_command(command: Any) -> str:
-    """Return the label of a `Command` message, such as "Command Begin (snapshot 1)"."""
-    return "Command " + _COMMAND_LABELS[command.name].format(*command.arguments)
+    """Return the label of a `Command` message, such as "Begin (snapshot 1)"."""
+    return _COMMAND_LABELS[command.name].format(*command.arguments)
 
 
 def _label_reply(reply: Any) -> str:
-    """Return the label of a `Reply` message, such as "Reply Send (700 left)"."""
-    title = f"Reply {reply.name}"
+    """Return the label of a `Reply` message, such as "Sent (700 left)"."""
     values = reply.values
-    if reply.name in _CONFIRMATIONS:
-        return title
+    if reply.name in _CONFIRMATION_LABELS:
+        return _CONFIRMATION_LABELS[reply.name]
     if reply.name == "Send":
         is_sent, balance = values
-        return f"{title} ({balance} left)" if is_sent else f"{title} (not sent, {balance} left)"
+        return f"Sent ({balance} left)" if is_sent else f"Not sent (only {balance} left)"
     # A node's record starts with the number of its snapshot. The observer sends a list per node.
     is_single_record = bool(values) and isinstance(values[0], int)
-    if is_single_record:
-        return f"{title} {_format_record(*values)}"
-    return f"{title} (records of all nodes)"
+    return _label_record(*values) if is_single_record else "Records of all nodes"
 
 
-def _format_record(
+def _label_record(
     snapshot: int, exists: bool, balance: Any, channels: Any, open_sources: Any
 ) -> str:
-    """Return a text such as "1 (917 + 53 in transit)" for a node's record.
+    """Return a label such as "Record 1 (917 + 53 in transit)" for a node's record.
 
     Each item of `channels` is a list that holds a source, followed by the amounts from it.
     """
     if not exists:
-        return f"{snapshot} (none)"
+        return f"No record of snapshot {snapshot}"
     in_transit = sum(sum(amounts) for _source, *amounts in channels)
-    note = ", unfinished" if open_sources else ""
-    return f"{snapshot} ({balance} + {in_transit} in transit{note})"
+    title = "Unfinished record" if open_sources else "Record"
+    return f"{title} {snapshot} ({balance} + {in_transit} in transit)"
 
 
 def _create_key_moments() -> KeyMoments:
@@ -177,7 +182,7 @@ PICTURE = Picture(
     },
     labels={
         "Transfer": "Transfer {amount}",
-        "SnapshotToken": "SnapshotToken {snapshot}",
+        "SnapshotToken": "Marker {snapshot}",
         "Command": _label_command,
         "Reply": _label_reply,
     },

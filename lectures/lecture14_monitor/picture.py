@@ -109,8 +109,8 @@ def _label_token(token: Any) -> str:
     if token.queue:
         details.append(format_queue(token.queue))
     if not details:
-        return "MonitorToken"
-    return f"MonitorToken ({'; '.join(details)})"
+        return "Token"
+    return f"Token ({'; '.join(details)})"
 
 
 def _format_state(state: bytes) -> str:
@@ -136,9 +136,9 @@ PICTURE = Picture(
     },
     key_moments=MonitorMoments,
     labels={
-        "MonitorRequest": "MonitorRequest #{number}",
+        "MonitorRequest": "Request #{number}",
         "MonitorToken": _label_token,
-        "MonitorFrame": lambda message: f"MonitorFrame of {len(message.frame)} bytes",
+        "MonitorFrame": lambda message: f"Frame of {len(message.frame)} bytes",
     },
     reasons={
         "token is None": "it has no token",

@@ -148,21 +148,32 @@ def _compute_shown_score(devices: Sequence[object]) -> ShownScore | None:
 
 
 def _label_message(message: Any) -> str:
-    """Return a label such as "StoreRequest 301, stamp (1, 4)" for a message between servers.
+    """Return a label such as "Store 301, stamp (1, 4)" for a message between servers.
 
     Iterating over `message` yields the names of its fields. The label omits `number` and `answers`,
     which only pair a request with its reply.
     """
+    class_name = str(message.class_name)
+    if class_name == "ServerMessage":  # The lecture's text uses it as an empty reply.
+        return "Reply"
     field_names = list(message)
-    title = str(message.class_name)
+    title = _shorten_class_name(class_name)
     if "value" in field_names:
         title += f" {message.value!r}"
+    if not title:
+        title = class_name
     details = [
         f"{name} {message[name]!r}"
         for name in field_names
         if name not in ("number", "answers", "value")
     ]
     return ", ".join([title, *details])
+
+
+def _shorten_class_name(name: str) -> str:
+    """Turn "ClientReadRequest" into "Read", and "ClientReadResponse" into "Read reply"."""
+    stem = name.removeprefix("Client").removesuffix("Message").removesuffix("Request")
+    return stem.replace("Response", " reply").strip()
 
 
 PICTURE = Picture(

@@ -53,28 +53,27 @@ def _label_vote(vote: Any) -> str:
 
 
 def _label_append_entries(message: Any) -> str:
-    """Return a label such as ``AppendEntries A B at 1, term 2``, or that of a heartbeat."""
+    """Return a label such as ``Append A B at 1, term 2``, or that of a heartbeat."""
     entries = message.entries
     if not entries:
-        return f"AppendEntries (heartbeat), term {message.term}"
+        return f"Heartbeat, term {message.term}"
     try:
         commands = [_format_command(entry) for entry in entries]
     except (AttributeError, LookupError):  # A copy of the message may leave entries out.
         commands = ["…"]
     if len(commands) > _MAX_LISTED_ENTRIES:
         commands = [commands[0], "…", commands[-1]]
-    first_index = message.prev_log_index + 1
-    return f"AppendEntries {' '.join(commands)} at {first_index}, term {message.term}"
+    return f"Append {' '.join(commands)} at {message.prev_log_index + 1}, term {message.term}"
 
 
 def _label_append_reply(reply: Any) -> str:
     if reply.success:
-        return f"AppendReply (ack up to {reply.match_index}), term {reply.term}"
-    return f"AppendReply (refusal), term {reply.term}"
+        return f"Ack up to {reply.match_index}, term {reply.term}"
+    return f"Refusal, term {reply.term}"
 
 
 def _label_install_snapshot(message: Any) -> str:
-    return f"InstallSnapshot up to {message.last_index}, term {message.term}"
+    return f"Snapshot up to {message.last_index}, term {message.term}"
 
 
 def _label_reply(reply: Any) -> str:

@@ -66,6 +66,6 @@ PICTURE = Picture(
     },
     labels={
         "Vote": lambda vote: "Vote Yes" if vote.yes else "Vote No",
-        "Decision": lambda decision: f"Decision {decision.outcome.capitalize()}",
+        "Decision": lambda decision: decision.outcome.capitalize(),
     },
 )

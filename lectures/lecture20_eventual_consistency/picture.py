@@ -69,7 +69,7 @@ def _label_state(message: Any) -> str:
         # likely just number the tags.
         fields = {name: value for name, value in fields.items() if value and type(value) is not int}
     if not fields:
-        return f"{message.class_name} (empty)"
+        return f"Empty {message.class_name.lower()}"
     contents = "; ".join(f"{name} {_format_field(value)}" for name, value in fields.items())
     return f"{message.class_name} ({contents})"
 

@@ -350,5 +350,5 @@ def test_the_messages_of_task_2_work_and_are_explained_without_unrelated_constan
     arguments += ["--algorithm", "ReplicationNetwork", "--seed", "1"]
     assert command_line.main([*arguments, "--check", "linearizable"]) == 1
     explanation = "".join(capsys.readouterr()).partition("Step by step")[2]
-    assert "sends ServerMessage to node" in explanation
+    assert "sends Reply to node" in explanation
     assert "ROUTING" not in explanation

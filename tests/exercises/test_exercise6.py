@@ -212,5 +212,5 @@ def test_messages_can_be_read(functions):
         "Promise 1 -> 0: number 5, accepted so far: nothing",
         "Promise 1 -> 0: number 5, accepted so far: 8 (number 2)",
         "RequestAccept 0 -> 1: 8, number 5",
-        "Accept 1 -> 0: 8, number 5",
+        "Accepted 1 -> 0: 8, number 5",
     ]

@@ -125,7 +125,7 @@ SNAPSHOT = ("request 0 transfer 100 1", "request 1 snapshot", 30)
 @pytest.mark.slow
 def test_a_snapshot_ends_with_its_total():
     moments = key_moments(BANK, *SNAPSHOT)
-    assert "Node 1 records 100 as in transit: it came before node 0's token" in moments
+    assert "Node 1 records 100 as in transit: it came before node 0's marker" in moments
     assert moments[-1] == "Snapshot 1: 2900 in nodes + 100 in transit = 3000, all the money"
 
 

@@ -22,7 +22,7 @@ def watch(lecture, algorithm, devices, steps):
 
 def test_a_routing_table_gives_its_distance_to_device_0():
     _, labels = watch(2, "RipCommunication", 4, 8)
-    assert {"Rip (2 routes)", "Rip (2 routes, 1 hop to 0)"} <= set(labels)
+    assert {"Table (2 routes)", "Table (2 routes, 1 hop to 0)"} <= set(labels)
 
 
 @pytest.mark.parametrize(
@@ -48,4 +48,4 @@ def test_a_chain_is_named_by_the_hash_of_its_last_block():
 
 def test_a_monitors_token_shows_the_state_that_it_carries():
     _, labels = watch(14, "MonitorDevice", 3, 12)
-    assert next(label for label in labels if "Token" in label).startswith("MonitorToken (state: 1")
+    assert next(label for label in labels if "Token" in label).startswith("Token (state: 1")

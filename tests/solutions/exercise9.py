@@ -106,7 +106,7 @@ class MapReduceWorker(template.MapReduceWorker):
     def print_result(self) -> None:
         if self.role is Role.REDUCER:
             print(
-                f"Reducer {self.index}: partition {self.R_my_partition}, "
+                f"Worker {self.index} (reducer): partition {self.R_my_partition}, "
                 f"distinct words: {len(self.R_result)}, total words: {self.R_result.total()}, "
                 f"fetched from {len(self.R_answers)} of {self.R_number_mappers} mappers"
             )

@@ -65,7 +65,7 @@ RUNS = {
     "09": PictureRun(
         SOLUTIONS,
         "MapReduceNetwork --type sync --devices 6 --seed 1 --set NUMBER_OF_BOOKS=2",
-        r"mapper .\) from . to [14]|partition 0|ReducingDone from 4|ClientJobCompleted",
+        "MappingDone . from . to [14]|partition 0|ReducingDone from 4|ClientJobCompleted",
     ),
     "10": PictureRun(
         SOLUTIONS, "BlockchainNetwork --type async --devices 6 --seed 32", "of [23] .* to [024]"
@@ -81,7 +81,7 @@ RUNS = {
     "13": PictureRun(
         SOLUTIONS,
         "Bank --type async --devices 5 --seed 1 --set TRANSFERS=2 --set SNAPSHOTS=1",
-        "r 53|SnapshotToken",
+        "r 53|Marker",
     ),
     "14": PictureRun(SOLUTIONS, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1"),
     "15": PictureRun(
@@ -94,7 +94,7 @@ RUNS = {
     "18": PictureRun(
         SOLUTIONS,
         "Replication --type async --devices 4 --seed 3 --set COMMANDS=1 --max-time 1.15",
-        r"Vote|Submit|AppendEntries \w|up to 1",
+        "Vote|Submit|Append|up to 1",
     ),
     "19": PictureRun(SOLUTIONS, "TwoPhaseCommit --type async --devices 4 --seed 1"),
     "20": PictureRun(SOLUTIONS, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "."),

@@ -19,7 +19,6 @@ HAS_LEFTOVERS = any(os.path.exists(f"{_PACKAGE}/{name}") for name in FILES_OF_EA
 """Whether this release was unpacked over an earlier one, so that a file may be a former module."""
 
 _successors: dict[str, list[str]] = {}
-_labels: dict[str, list[str]] = {}
 _renamed: dict[str, dict[str, dict[str, str]]] = {}
 
 
@@ -46,11 +45,9 @@ def read_renamed_members() -> dict[str, dict[str, str]]:
     return _read_renamed("members.txt")
 
 
-def read_former_labels() -> dict[str, list[str]]:
-    """Return, for the former first word of a label, the words that have taken its place."""
-    if not _labels:
-        _labels.update({word: words.split(", ") for word, words in _read_rows("labels.txt")})
-    return _labels
+def read_renamed_labels() -> dict[str, dict[str, str]]:
+    """Return, for each lecture's package, its former labels by the first word of today's."""
+    return _read_renamed("labels.txt")
 
 
 def _read_renamed(table: str) -> dict[str, dict[str, str]]:

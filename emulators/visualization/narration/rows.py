@@ -31,7 +31,6 @@ from emulators.events.event_text import (
     shorten,
     subject_text,
 )
-from emulators.events.message_names import short_name
 from emulators.events.message_texts import MessageTexts
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
 from emulators.events.wording import WORDINGS, sentence_template
@@ -229,7 +228,8 @@ class EventRowBuilder:
             return f"<{class_name}: {error}>", ()
         if not any(character.isalpha() for character in text):
             # "sends 0 to device 1" would not say what is sent.
-            text = f"{short_name(class_name)} {text}"
+            short_name = class_name.removesuffix("Message") or class_name
+            text = f"{short_name} {text}"
         return text, annotations
 
     def _record_blocks(self, envelope: RawEnvelope) -> None:

@@ -168,8 +168,8 @@ def test_invalid_labels_are_refused(labels):
 def test_lectures_label_classes_of_the_same_name_each_in_their_own_way():
     _, bully, _ = load(RunConfig(7, "Bully"))
     _, ring, _ = load(RunConfig(4, "TokenRing"))
-    assert format_value(bully.Vote(2, 0, 2, True)) == "Vote (coordinator 2)"
-    assert format_value(ring.Vote(2, 0, 2, True)) == "Vote (leader 2)"
+    assert format_value(bully.Vote(2, 0, 2, True)) == "Coordinator 2"
+    assert format_value(ring.Vote(2, 0, 2, True)) == "Leader 2"
 
 
 def test_the_record_of_a_bank_node_can_be_read_aloud(monkeypatch):
@@ -177,4 +177,4 @@ def test_the_record_of_a_bank_node_can_be_read_aloud(monkeypatch):
 
     monkeypatch.setitem(LABEL_BY_CLASS, Reply, current_course().get(13).picture.labels["Reply"])
     reply = Reply(0, 3, "Record", [1, True, 900, [[1, 53], [2]], []], [])
-    assert format_value(reply) == "Reply Record 1 (900 + 53 in transit)"
+    assert format_value(reply) == "Record 1 (900 + 53 in transit)"

@@ -225,7 +225,7 @@ CIRCLE -> HOLDS
 Maekawa --check fairness,mutual_exclusion,deadlock --devices 2 --entries 1 -> VIOLATED
     devices 0 and 1 wait for each other$
 ChangRoberts --check 'device[1].leader == device[2].leader' -> VIOLATED
-    device 2 sends Vote \(leader 2\) to device 0\nIn every state: .*\ndevice 1 has leader None;
+    device 2 sends Leader 2 to device 0\nIn every state: .*\ndevice 1 has leader None;
 ChangRoberts --check 'all(d.leader == 2 or not d.leader for d in devices)' -> HOLDS
 ChangRoberts --check 'device[1].leader == device[2].leader' --strategy random -> VIOLATED
 HASTY --check 'device[0].value != 5' -> HOLDS

@@ -78,7 +78,7 @@ def test_an_ok_that_goes_to_a_replica_is_named(tmp_path):
 def test_a_reducer_that_reports_in_every_round_is_told_so(tmp_path, case_name):
     edit = ("self.R_finished = True", "self.R_result.clear()")
     verdict = grade_edited_solution(tmp_path, 9, case_name, edit, evidence=False)
-    assert re.match(r"reducer \d+ reports (twice|\d+ times)", verdict.happened)
+    assert re.match(r"device \d+ reports (twice|\d+ times)", verdict.happened)
 
 
 FORWARDING_MASTER = """\

@@ -8,7 +8,6 @@ import pytest
 from emulators.base.usage_error import UsageError
 from emulators.cli.stepping.step_commands import execute_line
 from emulators.cli.stepping.step_navigation import TerminalStepper
-from emulators.events.message_selectors import normalize_label
 from emulators.events.value_text import format_message
 from emulators.MessageStub import MessageStub
 from emulators.runs.run import RunConfig, in_steps, open_recording
@@ -72,10 +71,10 @@ def test_a_menu_prints_what_can_be_typed():
         (CHORD, "lose 8", "lose 8"),
         (CHORD, "hold Put from client 0 to 8", "hold PutMessage from 0 to 2"),
         (CHORD, "request client 0 Look up key 8", "request 0 get 8"),
-        (PAXOS, "lose RequestAccept to 2", "lose RequestAcceptMessage to 2"),
+        (PAXOS, "lose Accept to 2", "lose RequestAcceptMessage to 2"),
         (PAXOS, "lose AcceptMessage", "lose AcceptMessage"),
-        (PAXOS, "only 1 accept", "only 1 AcceptMessage"),
-        (PAXOS, "why not 1 RequestAccept", "why not 1 RequestAcceptMessage"),
+        (PAXOS, "only 1 accepted", "only 1 AcceptMessage"),
+        (PAXOS, "why not 1 Accept", "why not 1 RequestAcceptMessage"),
     ],
 )
 def test_only_the_names_in_a_command_are_translated(typed, run, line, translation):
@@ -89,21 +88,19 @@ def test_a_script_names_a_device_by_its_index(typed):
 
 def test_a_rule_for_one_of_the_labels_of_a_class_is_replayed(typed, tmp_path):
     path = tmp_path / "run.jsonl"
-    typed(BULLY, "lose Vote answer to 0", "request 0 Start an election", "goto 30", f"save {path}")
+    typed(BULLY, "lose Answer to 0", "request 0 Start an election", "goto 30", f"save {path}")
     _, stepper = open_recording(path, SOLUTIONS)
     with closing(stepper):
-        lost = {format_message(loss.envelope) for loss in stepper.trace.of("lose")}
-        assert lost == {"Vote (answer)"}
+        assert {format_message(loss.envelope) for loss in stepper.trace.of("lose")} == {"Answer"}
 
 
 @pytest.mark.sampled(every=2)
-@pytest.mark.parametrize("word", ["Vote (election)", "Vote answer", "vote answer"])
+@pytest.mark.parametrize("word", ["Election", "Answer", "answer", "Coordinator 3"])
 def test_until_finds_a_label_before_and_after_it_is_first_drawn(typed, word):
     terminal = typed(BULLY, "request 0 elect")
     for _ in range(2):
         execute_line(terminal, f"until {word}")
-        label = format_message(terminal.stepper.last.envelope)
-        assert normalize_label(label) == normalize_label(word)
+        assert format_message(terminal.stepper.last.envelope) == word.capitalize()
 
 
 @pytest.mark.slow
@@ -122,7 +119,7 @@ def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
     ("run", "lines", "answer"),
     [
         (PAXOS, ["lose Accept to 2"], "Done: lose every Accept to device 2"),
-        (PAXOS, ["hold Accept", "undo"], "Undone: hold every Accept."),
+        (PAXOS, ["hold Accepted", "undo"], "Undone: hold every Accepted."),
         (PAXOS, ["only Accept"], "Only Accept messages"),
         (CHORD, ["isolate 8", "undo"], "Undone: isolate node 8."),
         (CHORD, ["cut 0 8", "undo"], "Undone: link between client 0 and node 8."),
@@ -143,8 +140,8 @@ def test_a_slip_is_not_taken_for_a_label(typed, line):
 
 
 def test_a_label_is_found_through_the_event_too(typed):
-    terminal = typed(BULLY, "request 0 elect", "", "until event.message.type == 'Vote'")
-    assert format_message(terminal.stepper.last.envelope) == "Vote (election)"
+    terminal = typed(BULLY, "request 0 elect", "", "until event.message.type == 'Election'")
+    assert format_message(terminal.stepper.last.envelope) == "Election"
 
 
 def test_ctrl_c_stops_a_search_and_leaves_the_run_where_it_was(typed, monkeypatch):

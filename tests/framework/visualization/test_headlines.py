@@ -92,7 +92,7 @@ def test_an_outcome_is_told_with_the_message_that_has_led_to_it():
 def test_a_device_that_is_shown_with_the_token_is_not_said_to_lack_it():
     config = RunConfig(4, "SuzukiKasami", "sync", 4, 1, SOLUTIONS)
     steps = live_steps(config, "request 1 enter", "request 2 enter", 12)
-    (step,) = (step for step in steps if "is about to send SKToken" in to_plain_text(step.above))
+    (step,) = (step for step in steps if "is about to send Token" in to_plain_text(step.above))
     assert any(mark.kind == "holds" for mark in step.devices[0].marks)
     assert to_plain_text(step.sentence).startswith("Device 0 receives REQUEST")
 

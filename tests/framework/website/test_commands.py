@@ -186,5 +186,5 @@ def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_
     told = data_of(do(f"--exercises '{tmp_path}' {options} --check validity"))["story"]
     headed = unpack_description(told, [Story, Step, Part]).headed
     assert "commits, but" in to_plain_text(headed.sentence)
-    assert "receives Decision Commit" in to_plain_text(headed.above)
+    assert "receives Commit" in to_plain_text(headed.above)
     assert "committed" not in to_plain_text(headed.above)
