@@ -296,8 +296,8 @@ class Picture(NamedTuple):
     A label is a template over the fields, or a function such as
     `lambda vote: "Yes" if vote.granted else "No"`. Fields that a template does not name are
     appended to it, so that those which a student adds are seen. A label applies wherever an
-    instance is shown, except in the `Send` and `Receive` lines of a plain run. A key such as
-    `"Vote+"` also covers the subclasses.
+    instance is shown, except in the `Send` and `Receive` lines of a plain run. A `Send` line adds
+    the label's first word if it lacks that. A key such as `"Vote+"` also covers the subclasses.
 
     A label sees fields, with or without their leading underscores, but no methods or properties. It
     also sees `class_name`, and a message's `source` and `destination`. It can index, measure and

@@ -124,4 +124,4 @@ class TimeClient(Device):
 
     def print_result(self) -> None:
         """Print the most recent correction."""
-        print(f"Device {self.index}: corrects its clock by {self.correction:+.3f} s")
+        print(f"Client {self.index}: corrects its clock by {self.correction:+.3f} s")

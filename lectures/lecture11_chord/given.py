@@ -209,4 +209,4 @@ class BaseChordClient(Device):
     def print_result(self) -> None:
         """Print the outcome of each step."""
         outcomes = [f"sent {len(self.stored)}", *self.results]
-        print(f"Client: {', '.join(outcomes)}")
+        print(f"Client {self.index}: {', '.join(outcomes)}")

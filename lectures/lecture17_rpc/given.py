@@ -188,7 +188,8 @@ class StoreServer(Service):
     def print_result(self) -> None:
         """Print the store."""
         contents = ", ".join(f"{key} = {value!r}" for key, value in self.store.items())
-        print(f"Server {self.index}: {contents}")
+        kind = "Replica" if hasattr(self, "view") else "Server"
+        print(f"{kind} {self.index}: {contents}")
 
 
 def execution(operation: Operation, result: object) -> str:

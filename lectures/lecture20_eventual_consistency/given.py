@@ -366,6 +366,10 @@ class StorageNode(Watched):
 
     lingers = 11
 
+    def print_result(self) -> None:
+        """Print the values."""
+        print(f"Node {self.index} shows {snapshot(self.value())}")
+
 
 class Shopper(Device):
     """The base class for clients. Each client reads and then writes the cart a few times."""

@@ -90,7 +90,7 @@ def test_every_row_of_a_renamed_member_leads_to_something():
     assert_unchanged(names)
 
 
-@pytest.mark.parametrize("table", ["modules.txt", "names.txt", "members.txt"])
+@pytest.mark.parametrize("table", ["modules.txt", "names.txt", "members.txt", "labels.txt"])
 def test_no_name_has_two_rows(table):
     lines = (ROOT / "emulators/base/former_names" / table).read_text("utf-8").splitlines()
     former_names = [line.partition(" -> ")[0] for line in lines]

@@ -5,10 +5,10 @@ import re
 import pytest
 
 from emulators.base.device_names import device_name
-from emulators.events.message_names import short_name
 from emulators.events.message_selectors import selects_message
 from emulators.events.text_output import ConsolePrinter
 from emulators.events.value_text import format_message
+from emulators.runs.program import load
 from emulators.runs.run import EXERCISES, RunConfig, prepared
 from tests.exercise_runs import SOLUTIONS
 
@@ -44,15 +44,15 @@ RUNS = [
     (20, "SharedSet", 2),
     (20, "Dynamo", 7),
 ]
+RUNS_WITH_ROLES = [
+    (3, "Cristian", 3),
+    (8, "GfsNetwork", 7),
+    pytest.param(9, "MapReduceNetwork", 6, marks=pytest.mark.slow),
+    (11, "ChordNetwork", 5),
+    (17, "PrimaryBackup", 6),
+    (20, "Dynamo", 7),
+]
 PROVIDED = {"PingPong", "ChangRoberts", "ReliableIPMulticast"}
-NAMED_BY_TEMPLATE = {
-    "PingMessage",
-    "MutexMessage",
-    "StampedMessage",
-    "AodvRreqMessage",
-    "AodvRrepMessage",
-}
-"""The `__str__` in the student's own file has a word for these, such as "pong" or "REQUEST"."""
 
 
 def run_and_log(capsys, lecture, algorithm, devices):
@@ -70,10 +70,8 @@ def run_and_log(capsys, lecture, algorithm, devices):
 def test_log_and_steps_use_the_same_names(capsys, lecture, algorithm, devices):
     sends, names = run_and_log(capsys, lecture, algorithm, devices)
     for send, line in sends:
-        class_name = send.envelope.cls.__name__
         name = re.match(r"\w+", format_message(send.envelope))[0]
-        assert name.lower() in line.lower()
-        assert short_name(name) == short_name(class_name) or class_name in NAMED_BY_TEMPLATE
+        assert name.removesuffix("Message").lower() in line.lower()
 
     last_send, last_line = sends[-1]  # A device's name can change during a run.
     for device in (last_send.device, last_send.envelope.destination):
@@ -81,12 +79,45 @@ def test_log_and_steps_use_the_same_names(capsys, lecture, algorithm, devices):
         assert name.endswith(f" {device}") or name in last_line
 
 
-def test_log_adds_the_class_to_a_text_that_does_not_name_it(capsys):
-    sends, _ = run_and_log(capsys, 18, "Election", 3)
-    pattern = r"Heartbeat \d -> \d: term \d \(AppendEntries\)"
-    assert any(re.fullmatch(pattern, line) for _, line in sends)
+def test_log_adds_the_word_of_a_label(capsys):
+    sends, _ = run_and_log(capsys, 13, "Bank", 5)
+    assert "SnapshotToken 0 -> 1: snapshot 1 (Marker)" in [line for _, line in sends]
 
 
-def test_rule_with_a_former_label_still_matches():
-    assert selects_message('"Heartbeat"', "AppendEntries", "AppendEntries (heartbeat), term 1")
-    assert not selects_message('"Heartbeat"', "AppendEntries", "AppendEntries A at 1, term 1")
+@pytest.mark.parametrize(("lecture", "algorithm"), [(0, "PingPong"), (16, "Sanders")])
+def test_log_adds_nothing_if_a_text_has_the_word_or_there_is_no_label(capsys, lecture, algorithm):
+    sends, _ = run_and_log(capsys, lecture, algorithm, 4)
+    assert all(line == str(send.message) for send, line in sends)
+
+
+@pytest.mark.parametrize(("lecture", "algorithm", "devices"), RUNS_WITH_ROLES)
+def test_results_begin_with_the_names_of_devices(capsys, lecture, algorithm, devices):
+    config = RunConfig(lecture, algorithm, "sync", devices, 1, SOLUTIONS)
+    with prepared(config, quiet=True) as run:
+        result = run.go()
+        capsys.readouterr()
+        for device in run.emulator.devices:
+            device.print_result()
+            text = capsys.readouterr().out.lower()
+            assert not text or text.startswith(device_name(device.index, result.device_names))
+
+
+@pytest.mark.parametrize(
+    ("selector", "label", "is_selected"),
+    [
+        ('"Append ok"', "RecordAppendRsp ok", True),
+        ('"Append ok"', "RecordAppendReq 5.1", False),
+        ('"Append"', "Stored 5.1 ok", True),
+        ('"Append"', "Stored(data=5)", False),  # a student's own class, which has no label
+        ('"Read"', "ReadRsp of 9 bytes", False),
+    ],
+)
+def test_former_label_selects_what_it_did(selector, label, is_selected):
+    load(RunConfig(8, "GfsNetwork", devices=7))
+    assert selects_message(selector, "", label) == is_selected
+
+
+def test_former_label_means_nothing_in_another_lecture():
+    load(RunConfig(8, "GfsNetwork", devices=7))
+    load(RunConfig(1, "Gossip"))
+    assert not selects_message('"Append"', "StoredMessage", "Stored 5.1 ok")

@@ -72,6 +72,7 @@ def test_a_menu_prints_what_can_be_typed():
         (CHORD, "hold Put from client 0 to 8", "hold PutMessage from 0 to 2"),
         (CHORD, "request client 0 Look up key 8", "request 0 get 8"),
         (PAXOS, "lose Accept to 2", "lose RequestAcceptMessage to 2"),
+        (PAXOS, "lose RequestAccept to 2", "lose RequestAcceptMessage to 2"),
         (PAXOS, "lose AcceptMessage", "lose AcceptMessage"),
         (PAXOS, "only 1 accepted", "only 1 AcceptMessage"),
         (PAXOS, "why not 1 Accept", "why not 1 RequestAcceptMessage"),
@@ -118,9 +119,9 @@ def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
 @pytest.mark.parametrize(
     ("run", "lines", "answer"),
     [
-        (PAXOS, ["lose Accept to 2"], "Done: lose every Accept to device 2"),
+        (PAXOS, ["lose Accept to 2"], "Done: lose every RequestAccept to device 2"),
         (PAXOS, ["hold Accepted", "undo"], "Undone: hold every Accepted."),
-        (PAXOS, ["only Accept"], "Only Accept messages"),
+        (PAXOS, ["only Accept"], "Only RequestAccept messages"),
         (CHORD, ["isolate 8", "undo"], "Undone: isolate node 8."),
         (CHORD, ["cut 0 8", "undo"], "Undone: link between client 0 and node 8."),
         (CHORD, ["request 0 get 8", "undo"], "Undone: ask client 0: look up key 8."),
