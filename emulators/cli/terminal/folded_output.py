@@ -10,8 +10,10 @@ from functools import partial
 from itertools import chain
 from typing import Any, TextIO
 
+from emulators.base.errors import safe_str
 from emulators.base.phrases import plural
 from emulators.events.copies import all_immutable
+from emulators.events.envelopes import open_envelope
 from emulators.events.model import RawEvent
 from emulators.events.text_output import ConsolePrinter, add_device_color, supports_color
 from emulators.inspection.attributes import IMMUTABLE_TYPES
@@ -192,7 +194,10 @@ class FoldingConsole(ConsolePrinter):
         if message_class not in self._is_deferrable:
             self._is_deferrable[message_class] = _can_format_later(message_class)
         if not self._is_deferrable[message_class]:
-            output.write_line(self._format_line(event, output))
+            # The program's own text cannot wait, but the notes on its label and its route can.
+            text = safe_str(open_envelope(envelope))
+            line = partial(self._format_line, event, output, text)
+            output.write_line(line if type(envelope) is tuple else line(), (kind, text))
             return
 
         topic = (kind, fields.get("_source"), destination)  # The default text begins with these.
@@ -204,9 +209,11 @@ class FoldingConsole(ConsolePrinter):
         else:
             output.write_line(self._format_line(event, output), topic)
 
-    def _format_line(self, event: RawEvent, output: FoldedOutput) -> str:
+    def _format_line(
+        self, event: RawEvent, output: FoldedOutput, message: str | None = None
+    ) -> str:
         _, _, device, _ = event
-        text = self._describe_message(event)
+        text = self._describe_message(event, message)
         if output.has_colors:
             text = add_device_color(text, device)
         return f"\t{text}"
