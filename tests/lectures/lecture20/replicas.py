@@ -45,7 +45,7 @@ def expect_value_everywhere(story, value, within, hint=""):
 
 def describe_values(replicas):
     """Return what each replica shows, for the report of a failure."""
-    return ", ".join(f"device {replica.index} shows {read_value(replica)}" for replica in replicas)
+    return ", ".join(f"replica {replica.index} shows {read_value(replica)}" for replica in replicas)
 
 
 def locate_wrong_value(story, device):

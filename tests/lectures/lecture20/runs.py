@@ -9,7 +9,7 @@ from functools import partial
 from emulators.api.lectures import Limits, about
 from lectures.lecture20_eventual_consistency.given import BUSY_FOR, HOME, STAND_INS
 from tests.lectures.lecture20.data_type_stories import the_replicas_follow_a_script
-from tests.lectures.lecture20.replicas import describe_values, read_value
+from tests.lectures.lecture20.replicas import read_value
 
 ASYNC = ("async",)
 WHILE_BUSY = Limits(time=BUSY_FOR + 1)
@@ -123,7 +123,8 @@ def the_replicas_end_up_equal(run):
     for other in others:
         if read_value(other) != read_value(first):
             return run.wrong(
-                f"in the end, {describe_values([first, other])}",
+                f"in the end, device {first.index} shows {read_value(first)}, "
+                f"and device {other.index} shows {read_value(other)}",
                 hint="rule 5: once a partition has healed, every update must reach every replica",
                 about=about.missing(None, "State"),
             )
