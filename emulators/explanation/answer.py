@@ -17,10 +17,7 @@ import msgspec
 _MAX_WIDTH = 98
 _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
-_CODE_REFERENCE = re.compile(
-    r" in line \d+| in given code|, and line \d+ ignored it| Changed meanwhile: .*"
-    r"| \(line \d+\)| there(?= too\.)"
-)
+_CODE_REFERENCE = re.compile(r" in line \d+| in given code| \(line \d+\)| there(?= too\.)")
 """The phrases with which the text of a step points to the code."""
 
 

@@ -12,8 +12,8 @@ from emulators.explanation.line_text import describe_execution
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.status_text import (
     describe_activity,
-    describe_last_message,
     describe_message_fate,
+    describe_missing_mail,
 )
 from emulators.explanation.step_text import format_actor, prepare_describer
 from emulators.explanation.tracing.executions import Execution
@@ -32,8 +32,9 @@ def compose_answer_sentence(graph: DependenceGraph, criterion: SlicingCriterion)
     if subject.kind == subjects.DEVICE:
         assert subject.device is not None
         name = capitalize_first(format_actor(subject.device, history.names))
-        activity = describe_activity(history, subject.device)
-        return f"{name} {activity}. {describe_last_message(graph, criterion)}"
+        sentence = f"{name} {describe_activity(history, subject.device)}."
+        missing_mail = describe_missing_mail(history, subject.device)
+        return f"{sentence} {missing_mail}" if missing_mail else sentence
     if subject.kind == subjects.IGNORED and event is not None:
         return _describe_handling(graph, criterion, event.envelope)
     if event is not None:
@@ -42,7 +43,7 @@ def compose_answer_sentence(graph: DependenceGraph, criterion: SlicingCriterion)
         return f"In {location}, {clause}."
 
     if execution is None:
-        return "No line of the program caused this."
+        return "No line of the program could be found for this."
     line = _format_location(execution).capitalize()
     if execution is criterion.blocking_condition:
         return f"{line} skipped the code for {subject.path[0]}."

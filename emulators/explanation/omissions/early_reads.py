@@ -106,7 +106,7 @@ def _draft_read_step(
     if is_in_rounds and envelope[SENT] <= read.cause.time:
         reason = "can be read only in the next round"
     else:
-        reason = "cannot have arrived yet"
+        reason = "has not arrived yet" if len(missed_sends) == 1 else "have not arrived yet"
     again = " again" if read.cause.batch or read.cause.event else ""
     return draft_action_step(
         history, read, f"reads its mail{again}, and finds none", f"{mail} {reason}."

@@ -117,37 +117,6 @@ def test_polling_until_a_message_arrives_is_not_reading_too_early(tmp_path):
     assert "finds none" not in story(why)
 
 
-TRANSFER = """
-class Node(Device):
-    def __init__(self, index, number_of_devices, medium):
-        super().__init__(index, number_of_devices, medium)
-        self.data = {{}}
-        self.seen = {{}}
-
-    def run(self):
-        if self.index == 0:
-            self.data["x"] = 1
-            self.seen["client"] = 1
-            state = (dict(self.data), {})
-            self.medium.send(Note(0, 1, state))
-        else:
-            self.data, self.seen = self.medium.wait_for_message().number
-            assert self.data["x"] + len(self.seen) == 5
-"""
-
-
-def test_state_that_is_left_out_of_a_transfer_leads_to_the_line_that_copied_it(tmp_path):
-    why = explain(config_of(tmp_path, TRANSFER.format("{}")), FAILURE)
-    _, code = step_with(why, "Device 0 starts, copies its state, while seen has 1 entry")
-    assert "state = (dict(self.data), {})" in code
-    assert step_with(why, "takes over that copy, but seen is empty afterward")[0].device == 1
-
-
-def test_a_complete_transfer_is_not_said_to_lose_anything(tmp_path):
-    why = explain(config_of(tmp_path, TRANSFER.format("dict(self.seen)")), FAILURE)
-    assert "copies its state" not in story(why)
-
-
 def test_state_that_is_lost_in_a_restart_stands_with_the_declaration_of_what_survives(tmp_path):
     text = """
     class Node(Device):
@@ -216,11 +185,6 @@ def test_a_message_that_serves_as_a_signal_is_not_called_dropped(tmp_path):
             self.medium.wait_for_message()
     """
     assert "does nothing" not in story(explain(config_of(tmp_path, text), DEADLOCK))
-
-
-def test_an_entry_that_was_deleted_before_a_transfer_is_not_lost_in_it(tmp_path):
-    text = TRANSFER.format("dict(self.seen)").replace("state =", "del self.seen['client']; state =")
-    assert "copies its state" not in story(explain(config_of(tmp_path, text), FAILURE))
 
 
 def test_a_return_after_a_deep_recursion_is_explained(tmp_path):

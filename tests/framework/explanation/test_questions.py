@@ -154,19 +154,19 @@ class Node(Device):
 DEADLOCK = Violation("deadlock", "", "", at_end=True)
 
 
-def test_a_hang_says_where_each_device_waits_and_what_turned_its_last_message_away(tmp_path):
+def test_a_hang_says_where_each_device_waits(tmp_path):
     why = explain(config_of(tmp_path, WAITING), DEADLOCK)
     line = line_with(why, "wait_for_message").line
     assert why.steps[-1].text == (
-        f"At the end, device 0 waits in line {line}. The last message sent to it, Note from "
-        f"device 1, was received, and line {line} ignored it. Device 1 waits there too."
+        f"At the end, device 0 waits in line {line}. Device 1 waits there too."
     )
-    assert why.without_code().steps[-1].text.endswith("was received. Device 1 waits too.")
+    assert why.without_code().steps[-1].text == "At the end, device 0 waits. Device 1 waits too."
 
 
-def test_a_hang_says_that_the_last_message_was_lost(tmp_path):
+def test_a_hang_says_that_a_device_has_received_nothing(tmp_path):
     why = explain(config_of(tmp_path, WAITING, network=Network(loss=1.0)), DEADLOCK)
-    assert "Note from device 1, was lost" in why.steps[-1].text
+    assert "It has received none of the messages sent to it." in why.steps[-1].text
+    assert any("from device 1 to device 0 is lost" in step.text for step in why.steps)
 
 
 def test_an_exception_leads_to_the_line_that_made_its_value(tmp_path):

@@ -235,12 +235,6 @@ def test_sends_that_a_headline_does_not_name_are_counted(tmp_path):
     assert "sends 27 other messages" in why.steps[-1].text
 
 
-def test_a_change_that_no_line_shows_is_announced(tmp_path):
-    loop = ("for _ in range(3):", "    self.medium.wait_for_next_round()", "    self.x += 5")
-    why = explain_receiver(tmp_path, "self.x = 0", *loop, "assert not self.x")
-    assert why.steps[-1].text.endswith(f"Changed meanwhile: x (line {line_with(why, '+=').line}).")
-
-
 def test_a_literal_from_an_earlier_step_is_shown_if_it_is_used(tmp_path):
     why = explain_receiver(
         tmp_path, "quorum = 0", "self.medium.wait_for_next_round()", "4 / quorum"

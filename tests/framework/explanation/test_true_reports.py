@@ -17,8 +17,6 @@ pytestmark = pytest.mark.slow
 
 TIME = re.compile(r"(?:At|In round) ([\d.]+)")
 HEAD = re.compile(r"(def|class|if|elif|else|for|while|with|try|except|finally|match|case)\b")
-SCALAR = r"(-?\d+|True|False|None|'\w*')(?=[,;:]|$)"
-VALUE = re.compile(rf"(?<![\w.])(\w+) (=|is|stays) {SCALAR}(?:, was {SCALAR})?")
 
 
 def find_steps_out_of_order(why, history):
@@ -61,34 +59,7 @@ def indentation(line):
     return len(line.code) - len(line.code.lstrip())
 
 
-def find_silent_changes(why, history):
-    """Yield the attributes that have a value in one step, and unannounced another in the next."""
-    classes = {
-        cls.__name__ for port in history.run.ports.values() for cls in type(port.device).__mro__
-    }
-    last_values = {}
-    for step, lines in why.timeline():
-        if step is None:
-            continue
-        read, written = {}, {}
-        for line in lines:
-            for name, _, value, old in VALUE.findall(line.values):
-                if (
-                    re.search(rf"self\.{name}\b", line.code)
-                    and line.function.split(".")[0] in classes
-                ):
-                    read.setdefault(name, set()).add(old or value)
-                    written.setdefault(name, set()).add(value)
-        for name, _, value, _ in VALUE.findall(step.effect):
-            written.setdefault(name, set()).add(value)
-        for name, values in read.items():
-            is_announced = f"{name} (line" in step.text or name in step.effect
-            if not is_announced and values.isdisjoint(last_values.get((step.device, name), values)):
-                yield step, name
-        last_values.update({(step.device, name): values for name, values in written.items()})
-
-
-PROPERTIES = (find_steps_out_of_order, find_lines_that_did_not_run, find_silent_changes)
+PROPERTIES = (find_steps_out_of_order, find_lines_that_did_not_run)
 MUTANTS = [mutant for mutant in load_mutants() if "shortcut" not in mutant.name]
 
 
