@@ -54,12 +54,13 @@ def message(sent: Any, field: str = "") -> Subject:
     return Subject(MESSAGE, device=None, path=(serial, field) if field else (serial,))
 
 
-def ignored(sent: Any) -> Subject:
+def ignored(sent: Any, *keys: Hashable) -> Subject:
     """Name a message that should have had an effect on its receiver, or a different effect.
 
-    The report shows what the receiver did with it.
+    The report shows what the receiver did with it. If the message has many items, a key such as a
+    word says which of them matters, and a loop over them is then shown in that turn.
     """
-    return Subject(IGNORED, device=None, path=(_serial_of(sent),))
+    return Subject(IGNORED, device=None, path=(_serial_of(sent), *map(_to_hashable, keys)))
 
 
 def event(happened: RawEvent) -> Subject:

@@ -295,7 +295,7 @@ class WordCounts(Property):
             reducers = self.finished_reducers
         reports = [report for report in self._reports if report.device in reducers]
         subjects = [about.message(report) for report in reports[:_MAX_SUBJECTS]]
-        subjects += [about.ignored(answer) for answer in answers[-_MAX_SUBJECTS:]]
+        subjects += [about.ignored(answer, word) for answer in answers[-_MAX_SUBJECTS:]]
         return subjects
 
 

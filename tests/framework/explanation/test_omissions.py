@@ -276,3 +276,27 @@ def test_the_own_copy_of_a_broadcast_is_not_a_wrong_address(tmp_path):
     """
     why = explain(config_of(tmp_path, text), DEADLOCK)
     assert step_with(why, "returns from run()")[1][-1] == "return"
+
+
+def test_the_condition_that_blocked_a_missing_message_is_shown_for_a_later_subject(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.has_answered = True
+            self.medium.wait_for_next_round()
+            self.answer()
+            for self.step in range(3):
+                self.medium.wait_for_next_round()
+                self.a = self.step
+                self.medium.wait_for_next_round()
+                self.b = self.a
+                self.medium.wait_for_next_round()
+                self.result = self.b
+
+        def answer(self):
+            if not self.has_answered:
+                self.medium.send(Note(self.index, 1 - self.index))
+    """
+    violation = wrong(about.value(0, "result"), about.missing(1, "Note"))
+    why = explain(config_of(tmp_path, text), violation)
+    assert line_with(why, "if not self.has_answered").device == 1

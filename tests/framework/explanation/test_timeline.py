@@ -6,7 +6,7 @@ from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.explanation.queries import explain
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
-from tests.framework.explanation.programs import config_of, line_with
+from tests.framework.explanation.programs import config_of, line_with, values_of
 
 FAILURE = Violation("no_failure", "", "")
 WRONG_LITERAL = """
@@ -246,3 +246,19 @@ def test_messages_that_are_used_in_another_order_share_a_step(tmp_path):
     reads = [f"{name} = self.medium.receive()" for name in "ab"]
     why = explain_receiver(tmp_path, *reads, "x = b.number", "x += a.number", "assert not x")
     assert len(why.steps[-1].lines) == 6
+
+
+@pytest.mark.parametrize("word", ["red", "green", "blue"])
+def test_a_loop_shows_the_turn_for_the_key_of_an_ignored_message(tmp_path, word):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.counts = {}
+            self.medium.send(Note(self.index, 1 - self.index, {"red": 1, "green": 2, "blue": 3}))
+            note = self.medium.wait_for_message()
+            for word in note.number:
+                self.counts[word] = note.number[word]
+    """
+    violation = Violation("p", "", "", at_end=True, about=(about.ignored(1, word),))
+    why = explain(config_of(tmp_path, text, devices=2), violation)
+    assert values_of(why, "for word in")[-1] == f"ran 3 times, here word = '{word}'"
