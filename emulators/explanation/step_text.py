@@ -43,11 +43,35 @@ def describe_sends(history: TraceHistory, sends: Sequence[TracedEvent]) -> str:
     receivers = sorted({int(send.envelope[DESTINATION]) for send in sends})
     target = "itself" if receivers == [sends[0].device] else list_devices(receivers, history.names)
     phrase = f"sends {message} to {target}"
+    crashed_receivers = sorted(_find_crashed_devices(history, sends[0]).intersection(receivers))
+    if crashed_receivers:
+        subject = (
+            "which"
+            if crashed_receivers == receivers
+            else f"of which {list_devices(crashed_receivers, history.names)}"
+        )
+        verb = "has" if len(crashed_receivers) == 1 else "have"
+        phrase += f", {subject} {verb} crashed"
     if len(sends) == len(receivers):
         return phrase
     may_go_on = history.is_cut and sends[-1].cause is history.executions[-1].cause
     bound = "at least " if may_go_on else ""
     return f"{phrase} ({bound}{len(sends):,} messages)"
+
+
+def _find_crashed_devices(history: TraceHistory, event: TracedEvent) -> set[int]:
+    """Return the devices that are known to be down at the time of an event."""
+    devices = set()
+    for other in history.traced_events:
+        if other.device is None:
+            continue
+        is_earlier = other.number < event.number
+        if other.kind == "crash" and is_earlier:
+            devices.add(other.device)
+        # Of the restarts in a gap, only the last is known. It may stand for an earlier one.
+        if other.kind == "restart" and (is_earlier or history.gaps):
+            devices.discard(other.device)
+    return devices
 
 
 def draft_action_step(

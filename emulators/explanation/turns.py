@@ -2,7 +2,7 @@
 
 A *turn* is one iteration of a loop, or one call of a function. All lines of a loop or a function
 are shown in the same turn, so that a false condition never stands above a body that ran. A line
-that did not run in that turn says so.
+that did not run in that turn says so, and so does a ``while`` loop that is not in its first turn.
 """
 
 from __future__ import annotations
@@ -48,7 +48,23 @@ def choose_turns(
     chosen: dict[Statement, Execution] = {}
     for execution in sorted(labels, key=lambda other: (other not in focus, bool(labels[other]))):
         chosen.setdefault(execution.statement, execution)
-    return {execution: labels[execution] for execution in chosen.values()}
+    return {
+        execution: labels[execution] or _describe_repeated_test(execution, executions)
+        for execution in chosen.values()
+    }
+
+
+def _describe_repeated_test(shown: Execution, executions: Sequence[Execution]) -> str:
+    """Say which test of a ``while`` loop is shown, if it is not the first in its step."""
+    if not shown.statement.is_while:
+        return ""
+    tests = [
+        other
+        for other in executions
+        if other.statement is shown.statement and other.call is shown.call
+    ]
+    number = tests.index(shown) + 1
+    return f"in test {number} of {len(tests)}" if number > 1 else ""
 
 
 def _find_turns(executions: Sequence[Execution]) -> dict[Execution, _Turns]:

@@ -6,6 +6,8 @@ from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.explanation.queries import explain
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
+from emulators.scenarios.faults import Crash
+from emulators.scenarios.network import Network
 from tests.framework.explanation.programs import config_of, line_with, values_of
 
 FAILURE = Violation("no_failure", "", "")
@@ -262,3 +264,32 @@ def test_a_loop_shows_the_turn_for_the_key_of_an_ignored_message(tmp_path, word)
     violation = Violation("p", "", "", at_end=True, about=(about.ignored(1, word),))
     why = explain(config_of(tmp_path, text, devices=2), violation)
     assert values_of(why, "for word in")[-1] == f"ran 3 times, here word = '{word}'"
+
+
+def test_a_while_loop_says_that_it_is_not_in_its_first_turn(tmp_path):
+    lines = ("queue = [0, 1, 2]", "while len(queue) > 0:", "    6 / queue.pop()")
+    why = explain_receiver(tmp_path, *lines)
+    assert line_with(why, "while").values.startswith("in test 3 of 3: ")
+
+
+@pytest.mark.parametrize(
+    ("crash", "receivers", "ending"),
+    [
+        (Crash(1, "1r"), [1], "to device 1, which has crashed"),
+        (Crash(1, "1r"), [1, 2], "to devices 1 and 2, of which device 1 has crashed"),
+        (Crash(1, "1r", "1r"), [1], "to device 1"),
+        (Crash(2, "1r"), [1], "to device 1"),
+    ],
+)
+def test_a_send_says_that_its_receiver_is_down(tmp_path, crash, receivers, ending):
+    text = f"""
+    class Node(Device):
+        def run(self):
+            self.medium.wait_for_message(5)
+            if self.index == 0:
+                for receiver in {receivers}:
+                    self.medium.send(Note(0, receiver))
+                assert False
+    """
+    config = config_of(tmp_path, text, devices=3, network=Network(crashes=(crash,)))
+    assert f"{ending}, and fails" in explain(config, FAILURE).steps[-1].text
