@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from emulators.explanation.execution_traits import is_in_constructor
+from emulators.explanation.execution_traits import begins_iteration, is_in_constructor
 from emulators.explanation.history_search import (
     BEFORE_RUN,
     MAX_LOOK_BACK,
@@ -17,8 +17,8 @@ from emulators.explanation.history_search import (
     drop_repeated_statements,
     list_preceding,
 )
-from emulators.explanation.tracing.executions import Execution, Write
-from emulators.explanation.tracing.statements import Statement
+from emulators.explanation.tracing.executions import CallRecord, Execution, Write
+from emulators.explanation.tracing.statements import Statement, StatementKind
 
 _FRAMEWORK_ATTRIBUTES = frozenset(
     {"medium", "index", "number_of_devices", "id", "source", "destination"}
@@ -49,6 +49,31 @@ class DependenceGraph(HistorySearch):
         controls = _find_controls(execution, preceding)
         yield from controls
         yield from self._find_triggers(execution, is_nested=bool(controls))
+
+    def find_operands(self, execution: Execution) -> Iterator[Execution]:
+        """Yield the executions that supplied the variables and the results of calls that one uses.
+
+        These are data dependences only. Those on attributes, items and messages are left out.
+        """
+        call = execution.call
+        preceding = list_preceding(call.executions, execution.number)
+        preceding = self.history.gaps.drop_superseded(preceding, execution)
+        for child in (execution.children or [])[-MAX_LOOK_BACK:]:
+            if isinstance(child, CallRecord) and child.executions:
+                last_execution = child.executions[-1]
+                if last_execution.statement.kind is StatementKind.RETURN:
+                    yield last_execution
+        if begins_iteration(execution.statement):  # its item comes from the head of the loop
+            yield from _find_controls(execution, preceding)
+        for name in execution.statement.read_names:
+            if name not in call.function.variables:
+                source = self._find_enclosing_assignment(execution, name)
+            else:
+                source = _find_latest_assignment(name, preceding)
+            if source is None and name in call.function.parameters and name != "self":
+                source = call.caller
+            if source is not None:
+                yield source
 
     def _find_variable_sources(
         self, reader: Execution, name: str, preceding: list[Execution]

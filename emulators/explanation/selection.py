@@ -70,22 +70,37 @@ class Selection:
         for execution in self._focus:
             self._expand(execution, is_required=True)
 
-    def expand_causes(self) -> None:
-        """Expand further steps, until there are two, or three if they fit."""
+    def expand_causes(self, writer: Execution | None) -> None:
+        """Expand further steps, until there are two, or three if they fit.
+
+        `writer` has stored the state behind a wrong answer. It gets the third place in any case.
+        """
         # What has led to the focus comes before the other subjects.
         candidates = list_near_executions(self._focus_slice)
         candidates += list_near_executions(self._distances, limit=1)
-        for execution in self._iter_unshown(self._drop_constructions(candidates)):
-            is_required = len(self.excerpts) < _MIN_EXPANDED_STEPS
-            if is_required or execution in self._relevant or _has_acted(execution):
-                self._expand(execution, is_required)
+        unshown = self._iter_unshown(self._drop_constructions(candidates))
+        while len(self.excerpts) < _MIN_EXPANDED_STEPS and (execution := next(unshown, None)):
+            self._expand(execution, is_required=True)
+        if writer is not None:
+            self._expand_with_callers(writer)
+        for execution in unshown:
+            if execution in self._relevant or _has_acted(execution):
+                self._expand(execution, is_required=False)
 
         for execution in self._iter_unshown(self._list_remote_candidates()):
             if len(self.excerpts) < _MIN_EXPANDED_STEPS:
                 self._expand(execution, is_required=not self.excerpts)
         if not self.excerpts and self._hides_provided_code:  # That is then the best there is.
             self._hides_provided_code = False
-            self.expand_causes()
+            self.expand_causes(writer=None)
+
+    def _expand_with_callers(self, execution: Execution) -> None:
+        """Expand the step of an execution, with the calls in that step which have led to it."""
+        self._focus[execution] = None
+        for caller in execution.iter_call_stack():
+            if caller.call.executions[0].cause is execution.cause and self.is_worth_a_line(caller):
+                self._focus[caller] = None
+        self._expand(execution, is_required=True)
 
     def _list_remote_candidates(self) -> list[Execution]:
         """Return the executions to try if the near steps say little.

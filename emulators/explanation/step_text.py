@@ -43,15 +43,12 @@ def describe_sends(history: TraceHistory, sends: Sequence[TracedEvent]) -> str:
     receivers = sorted({int(send.envelope[DESTINATION]) for send in sends})
     target = "itself" if receivers == [sends[0].device] else list_devices(receivers, history.names)
     phrase = f"sends {message} to {target}"
-    crashed_receivers = sorted(_find_crashed_devices(history, sends[0]).intersection(receivers))
-    if crashed_receivers:
-        subject = (
-            "which"
-            if crashed_receivers == receivers
-            else f"of which {list_devices(crashed_receivers, history.names)}"
-        )
-        verb = "has" if len(crashed_receivers) == 1 else "have"
-        phrase += f", {subject} {verb} crashed"
+    if crashed := sorted(_find_crashed_devices(history, sends[0]).intersection(receivers)):
+        verb = "has" if len(crashed) == 1 else "have"
+        if crashed == receivers:
+            phrase += f", which {verb} crashed"
+        else:
+            phrase += f", of which {list_devices(crashed, history.names)} {verb} crashed"
     if len(sends) == len(receivers):
         return phrase
     may_go_on = history.is_cut and sends[-1].cause is history.executions[-1].cause

@@ -300,3 +300,22 @@ def test_the_condition_that_blocked_a_missing_message_is_shown_for_a_later_subje
     violation = wrong(about.value(0, "result"), about.missing(1, "Note"))
     why = explain(config_of(tmp_path, text), violation)
     assert line_with(why, "if not self.has_answered").device == 1
+
+
+def test_a_restart_names_the_attributes_that_it_has_erased(tmp_path):
+    text = """
+    class Node(Device):
+        stable = ("term",)
+
+        def __init__(self, index, number_of_devices, medium):
+            super().__init__(index, number_of_devices, medium)
+            self.term = self.vote = self.unchanged = 0
+
+        def run(self):
+            self.term += 1
+            self.vote = 5
+            self.medium.wait_for_message()
+    """
+    config = config_of(tmp_path, text, network=Network(crashes=(Crash(1, "2r", "1r"),)))
+    step, _ = step_with(explain(config, wrong(about.device(0))), "restarts")
+    assert step.effect == "lost in the restart: vote"

@@ -292,4 +292,4 @@ def test_a_send_says_that_its_receiver_is_down(tmp_path, crash, receivers, endin
                 assert False
     """
     config = config_of(tmp_path, text, devices=3, network=Network(crashes=(crash,)))
-    assert f"{ending}, and fails" in explain(config, FAILURE).steps[-1].text
+    assert any(f"{ending}, and fails" in step.text for step in explain(config, FAILURE).steps)
