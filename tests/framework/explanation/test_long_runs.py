@@ -166,7 +166,7 @@ def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypat
     monkeypatch.setattr(planning, "_OPTIONAL_TICKS_BUDGET", 0)
     stuck = replace(DEADLOCK, about=(about.device(2),))
     why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), stuck)
-    assert why.steps[-1].text.startswith("At the end, device 2 waits")
+    assert why.steps[-1].text.startswith("At the end, device 2 is waiting.")
     assert "message" not in why.steps[-1].text
 
 
