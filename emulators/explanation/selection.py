@@ -73,7 +73,7 @@ class Selection:
     def expand_causes(self, writer: Execution | None) -> None:
         """Expand further steps, until there are two, or three if they fit.
 
-        `writer` has stored the state behind a wrong answer. It gets the third place in any case.
+        `writer` has stored the state behind a wrong answer. Its step is next, whatever its size.
         """
         # What has led to the focus comes before the other subjects.
         candidates = list_near_executions(self._focus_slice)
