@@ -77,6 +77,10 @@ def run_plainly(folder, **options):
         ("mail = self.medium().receive_all; repr(mail)", "write self.medium().receive_all()"),
         ("def get(): return self.is_ready\n        assert get()", "write self.is_ready()"),
         ("self.rest", "write self.rest()"),
+        ("self.best = 5", "best is assigned but never read: did you mean _best?"),
+        ("self._bets = 5", "did you mean _best?"),
+        ("offer.prices = 5", "did you mean price?"),
+        ("offer.cost = 5", "Offer has no such field"),
     ],
 )
 def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
@@ -100,7 +104,11 @@ def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
         "prices = {1: 2}; max(prices, key=prices.get)",
         "receive = self.medium.receive; receive()",
         "self.ready = self.is_ready; ready = 1; assert ready",
-        "self.best = 5",
+        "self.offers_seen = 1",
+        "self.round = 1",
+        "self._best = 5; self.best = 5",
+        "self.best = 5; getattr(self, 'best')",
+        "offer.cost = 5; print(offer.cost)",
         "if self.index < 0: self.best = offer.amount",
     ],
 )
