@@ -8,12 +8,13 @@ Most of them expose a shortcut that would satisfy the textbook's properties. Tho
 from collections import defaultdict
 from itertools import combinations
 
-from emulators.api.lectures import ROUND, Property, about, frozen, multicast, words
+from emulators.api.lectures import ROUND, Property, about, attribute, frozen, multicast, words
 from lectures.lecture05_multicast.groups import (
     AgreementInGroups,
     GroupProperty,
     list_provided_groups,
 )
+from lectures.lecture05_multicast.messages import Order
 
 # -- all tasks: payloads are delivered
 
@@ -117,6 +118,26 @@ class MostIsDelivered(multicast.Multicast):
 
 
 # -- task 3: a total order that is FIFO too
+
+
+def one_number_per_message(run):
+    """The sequencer assigns one number to each message."""
+    first_numbers = {}  # by the device that sends the Order, and the message ID
+    for event, message in run.messages(of="MulticastMessage"):
+        order = attribute(message, "content")
+        if not isinstance(order, Order):
+            continue
+        message_id = order.message_id()
+        first_number = first_numbers.setdefault((event.device, frozen(message_id)), order.order())
+        if order.order() != first_number:
+            return run.wrong(
+                f"device {event.device} sends two Orders for the ID {message_id}, with the numbers "
+                f"{first_number} and {order.order()}",
+                event,
+                hint="rules 1 and 2: each message has an ID of its own, and gets one number",
+                about=about.message(event),
+            )
+    return None
 
 
 class OrderOfArrival(Property):
