@@ -184,7 +184,9 @@ class Selection:
         while len(executions) > 1 and is_idle(executions[-1]) and executions[-1] not in self._focus:
             executions.pop()
         executions.sort(key=self._order_by_relevance)
-        turns = choose_turns(step.executions, executions, set(filter(self._is_pinned, self._focus)))
+        pinned = set(filter(self._is_pinned, self._focus))
+        is_whole_trace = not (self.graph.history.gaps or self.graph.history.is_cut)
+        turns = choose_turns(step.executions, executions, pinned, is_whole_trace)
 
         by_function: dict[SourceFunction, Excerpt] = {}
         for execution, turn in turns.items():

@@ -20,12 +20,16 @@ _BEFORE_STEP = -1
 
 
 def choose_turns(
-    executions: Sequence[Execution], preferred: Iterable[Execution], focus: Collection[Execution]
+    executions: Sequence[Execution],
+    preferred: Iterable[Execution],
+    focus: Collection[Execution],
+    is_whole_trace: bool,
 ) -> dict[Execution, str]:
     """Return one execution for each statement, with words such as "in a later turn" if needed.
 
     `executions` are those of a step in order of time, and `preferred` has those that may be shown,
     the most relevant first. The executions in `focus` are shown even if their turn is not.
+    The tests of a ``while`` loop are counted only in a whole trace, which has no gap and no cut.
     """
     turns = _find_turns(executions)
     # A step often ends one turn of a loop, and runs the next one up to its wait.
@@ -48,20 +52,21 @@ def choose_turns(
     chosen: dict[Statement, Execution] = {}
     for execution in sorted(labels, key=lambda other: (other not in focus, bool(labels[other]))):
         chosen.setdefault(execution.statement, execution)
-    return {
-        execution: labels[execution] or _describe_repeated_test(execution, executions)
-        for execution in chosen.values()
-    }
+    for execution in chosen.values():
+        if execution.statement.is_while and is_whole_trace and not labels[execution]:
+            labels[execution] = _describe_repeated_test(execution, turns)
+    return {execution: labels[execution] for execution in chosen.values()}
 
 
-def _describe_repeated_test(shown: Execution, executions: Sequence[Execution]) -> str:
+def _describe_repeated_test(shown: Execution, turns: dict[Execution, _Turns]) -> str:
     """Say which test of a ``while`` loop is shown, if it is not the first in its step."""
-    if not shown.statement.is_while:
-        return ""
+    head = shown.statement
+    # The loop begins anew in each turn of the loops and functions around it.
+    outer_turns = {owner: start for owner, start in turns[shown].items() if owner is not head}
     tests = [
         other
-        for other in executions
-        if other.statement is shown.statement and other.call is shown.call
+        for other in turns
+        if other.statement is head and outer_turns.items() <= turns[other].items()
     ]
     number = tests.index(shown) + 1
     return f"in test {number} of {len(tests)}" if number > 1 else ""

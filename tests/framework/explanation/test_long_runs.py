@@ -115,6 +115,16 @@ def test_the_turns_of_a_loop_are_not_counted_across_a_gap(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("failure_kind", [None, "endless_loop"])
+def test_the_tests_of_a_while_loop_are_not_counted_in_a_part_of_it(tmp_path, failure_kind):
+    body = "local += 1" if failure_kind else "local += 1; assert local < 5000"
+    config = ping_pong(tmp_path, end=f"while local >= 0:\n    {body}")
+    why = explain(config, replace(FAILURE, failure_kind=failure_kind))
+    assert values_of(why, "while local")
+    assert not [line for line in why.lines if "in test" in line.values]
+
+
+@pytest.mark.slow
 def test_a_long_computation_is_followed_to_its_end(tmp_path):
     end = "for number in range(5000):\n    self.x += 1\nassert self.x < 0"
     why = explain(ping_pong(tmp_path, end=end), FAILURE)

@@ -272,6 +272,12 @@ def test_a_while_loop_says_that_it_is_not_in_its_first_turn(tmp_path):
     assert line_with(why, "while").values.startswith("in test 3 of 3: ")
 
 
+def test_an_inner_while_loop_counts_its_tests_anew(tmp_path):
+    inner_loop = ("    while len(queue) > 0:", "        6 / queue.pop()")
+    why = explain_receiver(tmp_path, "for queue in ([1, 2, 3], [0, 1]):", *inner_loop)
+    assert line_with(why, "while").values.startswith("in test 2 of 2: ")
+
+
 @pytest.mark.parametrize(
     ("crash", "receivers", "ending"),
     [
