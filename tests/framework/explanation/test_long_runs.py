@@ -181,6 +181,15 @@ def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypat
 
 
 @pytest.mark.slow
+def test_a_message_after_the_cut_of_a_flood_is_not_called_unsent(tmp_path, monkeypatch):
+    monkeypatch.setattr(queries, "_MAX_FLOOD_TICKS", 500)
+    stuck = Violation("termination", "", "", at_end=True, about=(about.device(2),))
+    why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), stuck, has_flooded=True)
+    assert "device 2 waits" in why.steps[-1].text
+    assert "message" not in why.steps[-1].text
+
+
+@pytest.mark.slow
 def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
     turn = "if turn == 300:\n    self.x = 1"
     config = ping_pong(tmp_path, turn, "while self.x:\n    local += 1")
