@@ -18,7 +18,6 @@ from emulators.events.envelopes import (
     RawEnvelope,
 )
 from emulators.events.text_output import format_fault_reason
-from emulators.explanation.history_search import list_preceding
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import shorten_message
@@ -247,15 +246,9 @@ def draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
     if fault.kind == "switch" and fault.execution is not None:
         text += f" (line {fault.execution.statement.lines[0]})"
     draft = StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
-    if fault.kind == "restart" and (names := _list_erased_attributes(history, fault)):
+    if names := history.erased_attributes.get(fault.number):
         draft.effect = f"lost in the restart: {', '.join(names)}"
     return draft
-
-
-def _list_erased_attributes(history: TraceHistory, restart: TracedEvent) -> list[str]:
-    executions = reversed(list_preceding(history.executions, restart.clock))
-    writes = [write for execution in executions for write in execution.writes]
-    return [write.key for write in writes if write.restart == restart.number]
 
 
 def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> StepDraft:

@@ -99,6 +99,8 @@ class TraceHistory:
         """The last write to each attribute, by the `id` of its object and its name."""
         self.collections: dict[int, Write] = {}
         """The last write to each collection, by its `id`."""
+        self.erased_attributes: dict[int, list[str]] = {}
+        """The attributes whose values a restart has lost, by the number of its event."""
         self.method_values: dict[tuple[Statement, int], Any] = {}
         """The bound methods that were read but not called, by statement and key in its `parts`."""
         self._pinned_objects: list[object] = []  # kept alive, so that their `id` is not reused
@@ -245,26 +247,33 @@ class TraceHistory:
     def _link_writes_across_restart(self, old_device: Any, new_device: Any, restart: int) -> None:
         """Connect the attributes of a restarted device to their writes before the crash.
 
-        A stable attribute keeps its last write. If any other attribute has lost its value, the
+        A stable attribute keeps its last write. If an attribute has lost its value, the
         constructor's write is marked with `restart`, the number of the restart event.
         """
         stable_names = getattr(type(new_device), "stable", ())
         if not isinstance(stable_names, (list, tuple)):
             stable_names = ()
 
-        for name, value in variables_of(new_device).items():
-            old_value = part_of(old_device, name)
+        erased_names = self.erased_attributes[restart] = []
+        for name, old_value in variables_of(old_device).items():
+            value = part_of(new_device, name)
             old_write = self.attributes.get((id(old_device), name))
             new_write = self.attributes.get((id(new_device), name))
-            if old_write is not None and name in stable_names:
+            is_lost = snapshot(old_value) != snapshot(value)
+            if is_lost and name in stable_names:  # only if the crash has destroyed the storage too
+                is_lost = new_write is not None and new_write.new == snapshot(value)
+
+            if is_lost and (old_write or new_write):
+                erased_names.append(name)
+            if is_lost and new_write is not None:
+                new_write.previous = old_write
+                new_write.old = snapshot(old_value)
+                new_write.restart = restart
+            elif old_write is not None and name in stable_names:
                 self.attributes[id(new_device), name] = old_write
                 if id(old_value) in self.collections:
                     self.collections[id(value)] = self.collections[id(old_value)]
                     self._pinned_objects.append(value)
-            elif new_write is not None and snapshot(old_value) != snapshot(value):
-                new_write.previous = old_write
-                new_write.old = snapshot(old_value)
-                new_write.restart = restart
 
     # -- freeing memory
 

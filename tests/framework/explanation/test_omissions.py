@@ -302,7 +302,10 @@ def test_the_condition_that_blocked_a_missing_message_is_shown_for_a_later_subje
     assert line_with(why, "if not self.has_answered").device == 1
 
 
-def test_a_restart_names_the_attributes_that_it_has_erased(tmp_path):
+@pytest.mark.parametrize(
+    ("storage", "names"), [("stable", "vote, leader"), ("none", "term, vote, leader")]
+)
+def test_a_restart_names_the_attributes_that_it_has_erased(tmp_path, storage, names):
     text = """
     class Node(Device):
         stable = ("term",)
@@ -310,12 +313,17 @@ def test_a_restart_names_the_attributes_that_it_has_erased(tmp_path):
         def __init__(self, index, number_of_devices, medium):
             super().__init__(index, number_of_devices, medium)
             self.term = self.vote = self.unchanged = 0
+            self.table = {}
+            for key in range(500):
+                self.table[key] = 0
 
         def run(self):
             self.term += 1
             self.vote = 5
+            self.leader = 1
             self.medium.wait_for_message()
     """
-    config = config_of(tmp_path, text, network=Network(crashes=(Crash(1, "2r", "1r"),)))
-    step, _ = step_with(explain(config, wrong(about.device(0))), "restarts")
-    assert step.effect == "lost in the restart: vote"
+    network = Network(crashes=(Crash(1, "2r", "1r", storage=storage),))
+    why = explain(config_of(tmp_path, text, network=network), wrong(about.device(0)))
+    step, _ = step_with(why, "restarts")
+    assert step.effect == f"lost in the restart: {names}"
