@@ -10,8 +10,7 @@ from benchmarks.support.changed_lines import extract_code_lines
 
 _CODE_ROW = re.compile(r" +(?P<marker>> +)?(?:\S+\.py:)?(?P<number>\d+)  +(?P<code>\S.*)")
 """A row such as ``  >   42  self.count += 1``. The number may follow the name of a file."""
-_FAILURE_SECTION = re.compile(r"^FAILED .*\n(?:(?: .*)?\n)*", re.MULTILINE)
-"""The heading of a failed case, and the indented or blank rows below it."""
+_FAILURE_HEADING = re.compile(r"^FAILED ", re.MULTILINE)
 _COMPARED_CHARACTERS = 30
 """A report may shorten a long line, so only its beginning is compared with the file."""
 
@@ -30,7 +29,7 @@ class ReportScore(NamedTuple):
     shows_fault: bool
     shows_fault_or_neighbor: bool
     code_lines: int
-    """The number of lines of code in the explanation of the first failure."""
+    """The number of lines of code in the explanation of the failure to work on first."""
     rows: int
     """The number of rows in the whole output."""
     marks_other_line: bool
@@ -54,16 +53,26 @@ def score_report(report: str, source: str, faulty_lines: Collection[int]) -> Rep
     rows_from_source = [row for row in rows if _shows_code(row, source_lines.get(row.number, ""))]
     faulty_rows = [row for row in rows_from_source if row.number in faulty_lines]
     nearby_lines = _add_neighbors(faulty_lines, source_lines.keys())
-
-    first_failure = _FAILURE_SECTION.search(report)
-    first_failure_rows = parse_code_rows(first_failure[0]) if first_failure else []
     return ReportScore(
         shows_fault=bool(faulty_rows),
         shows_fault_or_neighbor=any(row.number in nearby_lines for row in rows_from_source),
-        code_lines=len(first_failure_rows),
+        code_lines=len(parse_code_rows(_find_main_explanation(report))),
         rows=len(report.splitlines()),
         marks_other_line=any(row.is_marked and row not in faulty_rows for row in rows),
     )
+
+
+def _find_main_explanation(report: str) -> str:
+    """Return the part of a report that has the steps of the failure to work on first.
+
+    That failure comes last, and its run stands above its heading. In earlier releases it comes
+    first, and its run stands below, so that no run precedes the first heading.
+    """
+    parts = _FAILURE_HEADING.split(report)
+    if len(parts) == 1:
+        return ""
+    begins_with_run = "\n  in: " in parts[0] or parse_code_rows(parts[0])
+    return parts[-2] if begins_with_run else parts[1]
 
 
 def _shows_code(row: CodeRow, source_line: str) -> bool:

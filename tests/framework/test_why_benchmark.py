@@ -39,7 +39,7 @@ def test_a_report_should_show_a_changed_line_or_the_code_beside_a_dropped_one(ol
     assert find_changed_lines(SOURCE, SOURCE.replace(old, new)) == lines
 
 
-OUTPUT = """\
+OLD_OUTPUT = """\
   failed                0/2  It works.
 
 FAILED 0/2  It works.
@@ -54,22 +54,43 @@ FAILED 0/1  It ends.
        9  return a
        8  in_another_file()
 """
+OUTPUT = """\
+Grading lecture 1
+
+       9  return a
+FAILED 0/1  It ends.
+
+  1. Device 0 starts.
+       3  if a:  # True
+  >    4      b = 1
+              # b = 1
+
+  in:       Gossip, sync, 3 devices
+
+FAILED 0/2  It works.
+"""
 
 
+@pytest.mark.parametrize("output", [OLD_OUTPUT, OUTPUT], ids=["steps below", "steps above"])
 @pytest.mark.parametrize(
     ("faulty", "is_shown", "is_near", "marks_other_line"),
     [(4, True, True, False), (9, True, True, True), (7, False, True, True), (8, False, True, True)],
 )
 def test_an_output_is_scored_by_its_lines_of_the_students_file(
-    faulty, is_shown, is_near, marks_other_line
+    output, faulty, is_shown, is_near, marks_other_line
 ):
-    assert score_report(OUTPUT, SOURCE, [faulty]) == ReportScore(
+    assert score_report(output, SOURCE, [faulty]) == ReportScore(
         shows_fault=is_shown,
         shows_fault_or_neighbor=is_near,
         code_lines=2,
         rows=13,
         marks_other_line=marks_other_line,
     )
+
+
+def test_the_last_failure_counts_even_if_an_earlier_one_has_no_steps():
+    without_steps = "\n  in:       Gossip\n\nFAILED 0/1  It starts.\n"
+    assert score_report(without_steps + OUTPUT, SOURCE, [4]).code_lines == 2
 
 
 def test_a_line_that_is_two_lines_of_code_away_is_no_neighbor():
