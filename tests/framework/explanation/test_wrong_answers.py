@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.explanation import timeline
+from emulators.explanation import chain, slicing, timeline
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
 from emulators.scenarios.faults import Crash
@@ -79,3 +79,55 @@ def test_a_wrong_answer_shows_the_restart_that_erased_its_state(tmp_path):
     why = explained(config_of(tmp_path, STORE, network=network), wrong_response)
     [effect] = [step.effect for step in why.steps if "restarts" in step.text]
     assert effect == "table = {}, was {'x': 2, 'y': 3}: lost in the restart"
+
+
+STEPS = """
+class Node(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.initial = 7
+
+    def run(self):
+        if self.index == 1:
+            return
+        self.old = 1
+        self.same = 3
+        self.medium.wait_for_next_round()
+        self.items = [self.old + 1]
+        self.medium.wait_for_next_round()
+        self.same = 3
+        self.medium.wait_for_next_round()
+        {}
+
+    def answer(self, value):
+        self.medium.send(Note(0, 1, value))
+"""
+
+
+@pytest.mark.parametrize(
+    ("code", "attribute"),
+    [
+        ("self.answer(self.old)", "old"),
+        ("self.answer([self.old, self.items])", "items"),
+        ("self.answer(self.old + self.same)", "old"),
+        ("self.answer(self.initial)", None),
+        ("self.copy = self.old; self.answer(self.copy)", "old"),
+        ("for item in self.items: self.answer(item)", "items"),
+        ("if self.items: self.answer(self.old)", "old"),
+        ("self.answer([item + 1 for item in self.items])", "items"),
+        ("self.answer((lambda: self.items)())", "items"),
+    ],
+)
+def test_the_last_write_is_the_latest_change_that_flows_into_the_answer(
+    tmp_path, monkeypatch, code, attribute
+):
+    attributes = []
+
+    def find_last_write(graph, answer):
+        write = slicing.find_last_write(graph, answer)
+        attributes.append(write and write.key)
+        return write
+
+    monkeypatch.setattr(chain, "find_last_write", find_last_write)
+    explained(config_of(tmp_path, STEPS.format(code)), wrong_field)
+    assert attributes == [attribute]
