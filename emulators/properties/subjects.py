@@ -49,7 +49,8 @@ def message(sent: Any, field: str = "") -> Subject:
     """Name a message that should not have been sent, or not with that value in `field`.
 
     Pass the message as an event, an envelope or a serial number. The report shows why it was sent.
-    With a `field`, it also shows the step that last wrote the state from which it was computed.
+    If this is the first subject and has a `field`, the report also looks for the step that last
+    wrote any state from which the message was computed.
     """
     serial = _serial_of(sent)
     return Subject(MESSAGE, device=None, path=(serial, field) if field else (serial,))
