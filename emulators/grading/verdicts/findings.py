@@ -116,7 +116,7 @@ class Findings:
             return [textwrap.wrap(self.no_result_text, width)]
         paragraphs = []
         for located_line in self.located:
-            paragraph = [located_line.sentence, located_line.listing]
+            paragraph = [*textwrap.wrap(located_line.sentence, width), located_line.listing]
             if located_line.unimplemented_note:
                 paragraph.append(located_line.unimplemented_note)
             paragraphs.append(paragraph)

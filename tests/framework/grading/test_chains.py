@@ -76,6 +76,22 @@ def test_the_last_ten_rows_have_the_rule_the_headline_the_hint_and_the_points():
     assert rows[-1].startswith("0 of 10 points")
 
 
+def test_a_long_table_stands_below_a_copy_of_its_headline():
+    verdict = replace(failed(FIRST, 5), happened="the logs differ\nlog 0\nlog 1\nlog 2")
+    assert "  the logs differ\n    log 0\n    log 1\n    log 2\n\nFAILED" in ending(verdict)
+
+
+def test_a_short_continuation_of_the_headline_stays_in_the_verdict():
+    text = ending(replace(failed(FIRST, 5), happened="it votes twice\nrule 2: vote once"))
+    assert f"{FIRST.sentence}\n  it votes twice\n    rule 2: vote once\n" in text
+    assert text.count("it votes twice") == 1
+
+
+def test_notes_stand_between_the_steps_and_the_last_verdict():
+    text = ending(replace(failed(FIRST, 5), notes=("line 3 has no effect",)))
+    assert text.index("Step by step") < text.index("Note: line 3") < text.index("FAILED")
+
+
 def test_a_verdict_is_wrapped_to_80_columns():
     words = "word " * 30
     verdict = Verdict(replace(FIRST, sentence=words), Outcome.FAILED, words, hint=words)
