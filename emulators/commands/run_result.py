@@ -51,6 +51,9 @@ class RunResult(CommandResult):
     def __init__(self, run: Result, verdict: RunVerdict | None = None, is_replay: bool = False):
         self.run = run
         self._is_replay = is_replay
+        # By the time that a script prints the result, another course may be the current one.
+        lecture = run.config.lecture
+        self._has_suite = lecture != NO_LECTURE and current_course().suite_path(lecture).is_file()
         self._printed_lines = list(capture_results(run.emulator))
         if verdict is None:
             verdict = verdict_of(run)
@@ -83,12 +86,10 @@ class RunResult(CommandResult):
     @property
     def verdict_line(self) -> str:
         """The summary, and for a graded exercise that has passed, that one run proves little."""
-        lecture = self.run.config.lecture
-        if not self.passed or lecture == NO_LECTURE:
-            return self.summary
-        if not current_course().suite_path(lecture).is_file():
-            return self.summary
-        return f"{self.summary} This was one run; `grade` tries many."
+        if self.passed and self._has_suite:
+            # Only the suite knows whether this algorithm is a task, and it is slow to load.
+            return f"{self.summary} This was one run; `grade` tries many per task."
+        return self.summary
 
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]

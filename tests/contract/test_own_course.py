@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.api import scripts
 from emulators.course.catalog import using_course
 from emulators.grading.cases.suites import load_cases
 from tests.framework.command_line import ROOT, command, process, refusal, words_of
@@ -134,6 +135,11 @@ def test_its_solution_keeps_its_promises(network):
     done = in_course(*LARGEST, *SOLVED, "--type", network, "--check", "all")
     assert done.status == 0
     assert done.out.splitlines()[-1].startswith("Finished: all 3 properties hold.")
+
+
+def test_a_script_mentions_grade_after_it_has_left_the_course():
+    result = scripts.run("Largest", lecture=42, course=COURSE, exercises=SOLVED[1])
+    assert "This was one run" in str(result)
 
 
 @pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])

@@ -14,7 +14,7 @@ from tests.framework.export.window_and_page_texts import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
-ONE_RUN = "This was one run; `grade` tries many."
+ONE_RUN = "This was one run; `grade` tries many per task."
 
 
 @pytest.fixture
