@@ -144,6 +144,7 @@ LECTURE = Lecture(
         "write",
         "last",
     ),
+    gave_up="has_given_up",
     picture=PICTURE,
     workload=_load_workload,
     network=_load_level_network,

@@ -189,6 +189,7 @@ class Client(Server):
         self.answered = 0
         # A description of the latest operation. It ends with "…" while a response is pending.
         self.last = "nothing yet"
+        self._has_timed_out = False
 
     def work(self) -> None:
         """Perform all operations and then quit."""
@@ -206,6 +207,7 @@ class Client(Server):
         invoke(self, "read")
         response = self.send_message(GATEWAY, ClientReadRequest(), CLIENT_TIMEOUT).wait()
         if response is None:
+            self._has_timed_out = True
             self.last = "read: no answer"
         else:
             respond(self, response.value)
@@ -220,11 +222,16 @@ class Client(Server):
         invoke(self, "write", value)
         response = self.send_message(GATEWAY, ClientWriteRequest(value), CLIENT_TIMEOUT).wait()
         if response is None:
+            self._has_timed_out = True
             self.last = f"write {value}: no answer"
         else:
             respond(self)
             self.answered += 1
             self.last = f"wrote {value}"
+
+    def has_given_up(self) -> bool:
+        """Return whether every operation has timed out. That some do is part of the game."""
+        return self._has_timed_out and not self.answered
 
     def say_goodbye(self) -> None:
         """Tell the gateway that this client has finished, and then stop."""

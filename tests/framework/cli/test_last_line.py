@@ -114,6 +114,14 @@ def test_a_run_in_which_a_client_gives_up_is_not_green(tmp_path, lecture, algori
     assert (result.tone, result.status) == ("open", 0)
 
 
+def test_a_game_in_which_nothing_is_answered_is_not_green(tmp_path):
+    solution = (ROOT / "tests/solutions/exercise15.py").read_text(encoding="utf-8")
+    program = solution.replace("return Client", "return None  # Client")
+    (tmp_path / "exercise15.py").write_text(program, encoding="utf-8")
+    result = scripts.run("ReplicationNetwork", lecture=15, exercises=tmp_path, seed=1)
+    assert result.summary.startswith("Not finished: clients 1, 2 and 3 gave up waiting; ")
+
+
 @pytest.mark.parametrize("search", [(), ("explore",), ("stress",)])
 def test_the_steps_come_before_the_rule_that_is_broken(mute, search):
     rows = command(*search, *mute).out.splitlines()
