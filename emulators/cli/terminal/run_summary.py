@@ -104,7 +104,7 @@ def _print_failures_without_code(result: RunResult) -> None:
             report_lines = replace(cause, why=explanation).format_report(result.run)
             print("", *report_lines, sep="\n", flush=True)
         else:
-            failure_explanation = indent_chain(explanation.text())
+            failure_explanation = ["", *indent_chain(explanation.text())]
 
     # Only the headlines are used, because the rest of a failure's report quotes the program.
     headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]

@@ -49,3 +49,7 @@ def test_a_hint_does_not_quote_the_hidden_code(typed):
     source = FAILS.replace("30 // (6 - offer.price)", "self._best.get(offer.price).count")
     assert "_best.get(" in typed(source, "code").partition("try:")[2]
     assert "_best.get(" not in typed(source)
+
+
+def test_the_steps_to_a_failure_are_set_off_from_the_statistics(typed):
+    assert "\n\n  1. " in typed(FAILS)
