@@ -12,6 +12,7 @@ from emulators.grading.submission import Submission
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.network import Network
 from tests.framework.command_line import ROOT, command
+from tests.framework.grading.test_short_runs import events
 from tests.framework.grading.test_stories import PROGRAM, verdict
 
 BOTH_TYPES = pytest.mark.parametrize("kind", ["sync", "async"])
@@ -269,4 +270,4 @@ def test_a_failure_that_needs_the_latency_is_shrunk(file, kind):
 
     result = verdict(file, story, types=(kind,))
     assert "AssertionError" in result.happened
-    assert "deliveries to 2" in result.evidence.run
+    assert events(result)["receive"] == 2

@@ -162,7 +162,6 @@ def test_a_story_that_breaks_a_promise_is_shrunk_with_its_cues(tmp_path):
 
     (made,) = get_cases(case("Replication")(test_it))
     found = grade_case(made, Submission(18, mutant.write(tmp_path), out=tmp_path, pages=False))
-    assert "shrunk" in found.evidence.run
     assert events(found)["receive"] < 12
     assert replayed(found, tmp_path)[0].splitlines()[0] in found.happened
 

@@ -12,6 +12,7 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.simulation.faults.adversary import Adversary
+from tests.framework.grading.test_short_runs import events
 
 SOLUTIONS = Path(PROVIDED_COURSE_DIR, "tests", "solutions")
 
@@ -47,18 +48,18 @@ def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
         busy = {"FIFO": False, "SNAPSHOTS": 4, "TRANSFERS": 20}
         submission.stress(runs=40, settings=busy).satisfy("channel_states")
 
-    evidence = verdict(13, "Bank", judge, out=tmp_path).evidence
-    assert re.search(r"fails in run \d+ against an adversary.*; shrunk from", evidence.run)
-    assert evidence.recording.is_file()
+    found = verdict(13, "Bank", judge, out=tmp_path)
+    assert re.search(r"fails in run \d+ against an adversary", found.evidence.run)
+    assert events(found)["receive"] < 60  # of 135 before shrinking
 
 
 @pytest.mark.slow
-def test_the_evidence_of_a_failing_seed_is_shrunk():
+def test_the_evidence_of_a_failing_seed_is_shrunk(tmp_path):
     def judge(submission):
         lossy = {"loss": 0.3}
         submission.runs(devices=(6,), seeds=1, network=lossy).satisfy("all_secrets_known")
 
-    assert "shrunk" in verdict(1, "Gossip", judge).evidence.run
+    assert events(verdict(1, "Gossip", judge, out=tmp_path))["receive"] < 10  # of 20
 
 
 class Deaf(Adversary):

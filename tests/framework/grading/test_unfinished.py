@@ -208,7 +208,7 @@ def test_a_given_class_that_sleeps_is_not_broken(tmp_path):
     made = judging(4, tmp_path, seeds=1)
     verdict = made.grade(made.cases["everyone_gets_in[TokenRing]"])
     assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
-    assert "does it sleep?" in verdict.happened
+    assert "unchanged, but too slow" in verdict.happened
 
 
 RING = """
