@@ -14,7 +14,7 @@ from tests.framework.export.window_and_page_texts import story_in
 
 SOLVED = ("--exercises", ROOT / "tests/solutions")
 GOSSIP = ("--lecture", 1, "--algorithm", "Gossip", "--seed", 1)
-ONE_RUN = "This was one run; `grade` tries many."
+ONE_RUN = "This was one run; `grade` tries many per task."
 
 
 @pytest.fixture
@@ -112,6 +112,14 @@ def test_a_run_in_which_a_client_gives_up_is_not_green(tmp_path, lecture, algori
     result = scripts.run(algorithm, lecture=lecture, exercises=tmp_path, seed=1)
     assert result.summary.startswith(f"Not finished: {clients} gave up waiting; ")
     assert (result.tone, result.status) == ("open", 0)
+
+
+def test_a_game_in_which_nothing_is_answered_is_not_green(tmp_path):
+    solution = (ROOT / "tests/solutions/exercise15.py").read_text(encoding="utf-8")
+    program = solution.replace("return Client", "return None  # Client")
+    (tmp_path / "exercise15.py").write_text(program, encoding="utf-8")
+    result = scripts.run("ReplicationNetwork", lecture=15, exercises=tmp_path, seed=1)
+    assert result.summary.startswith("Not finished: clients 1, 2 and 3 gave up waiting; ")
 
 
 @pytest.mark.parametrize("search", [(), ("explore",), ("stress",)])
