@@ -245,7 +245,10 @@ def draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
     text = shorten_message(history.describer.sentence(fault.event), fault.event)
     if fault.kind == "switch" and fault.execution is not None:
         text += f" (line {fault.execution.statement.lines[0]})"
-    return StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
+    draft = StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
+    if names := history.erased_attributes.get(fault.number):
+        draft.effect = f"lost in the restart: {', '.join(names)}"
+    return draft
 
 
 def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> StepDraft:

@@ -49,17 +49,20 @@ def message(sent: Any, field: str = "") -> Subject:
     """Name a message that should not have been sent, or not with that value in `field`.
 
     Pass the message as an event, an envelope or a serial number. The report shows why it was sent.
+    If this is the first subject and has a `field`, the report also looks for the step that last
+    wrote any state from which the message was computed.
     """
     serial = _serial_of(sent)
     return Subject(MESSAGE, device=None, path=(serial, field) if field else (serial,))
 
 
-def ignored(sent: Any) -> Subject:
+def ignored(sent: Any, *keys: Hashable) -> Subject:
     """Name a message that should have had an effect on its receiver, or a different effect.
 
-    The report shows what the receiver did with it.
+    The report shows what the receiver did with it. If the message has many items, a key such as a
+    word says which of them matters, and a loop over them is then shown in that turn.
     """
-    return Subject(IGNORED, device=None, path=(_serial_of(sent),))
+    return Subject(IGNORED, device=None, path=(_serial_of(sent), *map(_to_hashable, keys)))
 
 
 def event(happened: RawEvent) -> Subject:

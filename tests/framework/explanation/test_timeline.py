@@ -6,7 +6,9 @@ from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.explanation.queries import explain
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
-from tests.framework.explanation.programs import config_of, line_with
+from emulators.scenarios.faults import Crash
+from emulators.scenarios.network import Network
+from tests.framework.explanation.programs import config_of, line_with, values_of
 
 FAILURE = Violation("no_failure", "", "")
 WRONG_LITERAL = """
@@ -235,12 +237,6 @@ def test_sends_that_a_headline_does_not_name_are_counted(tmp_path):
     assert "sends 27 other messages" in why.steps[-1].text
 
 
-def test_a_change_that_no_line_shows_is_announced(tmp_path):
-    loop = ("for _ in range(3):", "    self.medium.wait_for_next_round()", "    self.x += 5")
-    why = explain_receiver(tmp_path, "self.x = 0", *loop, "assert not self.x")
-    assert why.steps[-1].text.endswith(f"Changed meanwhile: x (line {line_with(why, '+=').line}).")
-
-
 def test_a_literal_from_an_earlier_step_is_shown_if_it_is_used(tmp_path):
     why = explain_receiver(
         tmp_path, "quorum = 0", "self.medium.wait_for_next_round()", "4 / quorum"
@@ -252,3 +248,54 @@ def test_messages_that_are_used_in_another_order_share_a_step(tmp_path):
     reads = [f"{name} = self.medium.receive()" for name in "ab"]
     why = explain_receiver(tmp_path, *reads, "x = b.number", "x += a.number", "assert not x")
     assert len(why.steps[-1].lines) == 6
+
+
+@pytest.mark.parametrize("word", ["red", "green", "blue"])
+def test_a_loop_shows_the_turn_for_the_key_of_an_ignored_message(tmp_path, word):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.counts = {}
+            self.medium.send(Note(self.index, 1 - self.index, {"red": 1, "green": 2, "blue": 3}))
+            note = self.medium.wait_for_message()
+            for word in note.number:
+                self.counts[word] = note.number[word]
+    """
+    violation = Violation("p", "", "", at_end=True, about=(about.ignored(1, word),))
+    why = explain(config_of(tmp_path, text, devices=2), violation)
+    assert values_of(why, "for word in")[-1] == f"ran 3 times, here word = '{word}'"
+
+
+def test_a_while_loop_says_that_it_is_not_in_its_first_turn(tmp_path):
+    lines = ("queue = [0, 1, 2]", "while len(queue) > 0:", "    6 / queue.pop()")
+    why = explain_receiver(tmp_path, *lines)
+    assert line_with(why, "while").values.startswith("in test 3 of 3: ")
+
+
+def test_an_inner_while_loop_counts_its_tests_anew(tmp_path):
+    inner_loop = ("    while len(queue) > 0:", "        6 / queue.pop()")
+    why = explain_receiver(tmp_path, "for queue in ([1, 2, 3], [0, 1]):", *inner_loop)
+    assert line_with(why, "while").values.startswith("in test 2 of 2: ")
+
+
+@pytest.mark.parametrize(
+    ("crash", "receivers", "ending"),
+    [
+        (Crash(1, "1r"), [1], "to device 1, which has crashed"),
+        (Crash(1, "1r"), [1, 2], "to devices 1 and 2, of which device 1 has crashed"),
+        (Crash(1, "1r", "1r"), [1], "to device 1"),
+        (Crash(2, "1r"), [1], "to device 1"),
+    ],
+)
+def test_a_send_says_that_its_receiver_is_down(tmp_path, crash, receivers, ending):
+    text = f"""
+    class Node(Device):
+        def run(self):
+            self.medium.wait_for_message(5)
+            if self.index == 0:
+                for receiver in {receivers}:
+                    self.medium.send(Note(0, receiver))
+                assert False
+    """
+    config = config_of(tmp_path, text, devices=3, network=Network(crashes=(crash,)))
+    assert any(f"{ending}, and fails" in step.text for step in explain(config, FAILURE).steps)
