@@ -69,7 +69,8 @@ class ShownDevices:
         self.hides_indices = any(hides_index(index, names) for index in names)
         self._indices: dict[str, list[int]] = defaultdict(list)
         for index, name in self._names.items():
-            for spelling in {name.lower(), self._abbreviate(index).lower()}:
+            joined = re.sub(r" (?=[a-z])", "", name)  # A condition says ``chunkserver[1]``.
+            for spelling in {name.lower(), joined.lower(), self._abbreviate(index).lower()}:
                 self._indices[spelling].append(index)
         spellings = map(re.escape, sorted(self._indices, key=len, reverse=True))
         alternatives = "|".join([*spellings, r"(?:device )?\d{1,9}"])

@@ -53,6 +53,10 @@ def test_what_a_device_shows_wins_over_an_index(text, indices):
     assert DEVICES.translate(text) == indices
 
 
+def test_a_name_of_two_words_can_be_typed_as_one():
+    assert ShownDevices({1: "chunk server 7"}, 2).translate("chunkserver 7") == "1"
+
+
 def test_a_number_in_two_circles_is_not_guessed():
     with pytest.raises(UsageError, match="type client 1 or node 1"):
         DEVICES.translate("1")
