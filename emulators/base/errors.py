@@ -43,6 +43,8 @@ DEADLOCK_PROBLEM = "all devices wait forever (deadlock)"
 """The `problem` of a deadlocked run, for people to read."""
 RECORDED_DEADLOCK = "all devices wait forever (deadlock)"
 """What stands for a deadlock in a recording, which has no field for the kind. It never changes."""
+RECORDED_STALL = "endless loop: it never sends, receives or waits"
+"""The same for any `Unresponsive`. Whether a loop is proven may differ from a run to its replay."""
 UNSEEDED_INPUTS = (
     "something that the seed does not control, such as os.urandom, id(), the order of a set of "
     "objects, a real clock or file, or a library's own random generator, like numpy.random.PCG64()"
@@ -96,6 +98,18 @@ class Unresponsive(BaseException):
 
     It extends BaseException, so that no ``except Exception`` in that code catches it.
     """
+
+    hint = (
+        "a device may compute for only a few seconds at a time. Is it in an endless loop, or "
+        "working on something that keeps growing?"
+    )
+
+    def __str__(self) -> str:
+        return "it ran too long without sending, receiving or waiting"
+
+
+class EndlessLoop(Unresponsive):
+    """Raised in a loop that is proven never to end. Any other stall may be a long computation."""
 
     hint = (
         "end the loop, or wait inside it: self.medium.wait_for_message() receives a message, and "
@@ -173,7 +187,9 @@ class Failure:
     last_received: str = field(default="", repr=False)
     """How the report shows `last_message`: by its fields or its label, and with its sender."""
     kind: FailureKind = "other"
-    """`"deadlock"`, `"endless_loop"`, or `"other"` for anything else, such as an exception."""
+    """`"deadlock"`, `"endless_loop"` for a device that was stopped because it did not use its
+    medium, even if it might have done so later, or `"other"` for anything else.
+    """
     is_in_print_result: bool = False
     """Whether it happened after the run, while a device printed its result."""
 
@@ -255,7 +271,7 @@ def _grouping_key(failure: Failure) -> tuple[str, SourceLocation | None]:
 def describe(error: BaseException) -> str:
     """Return an exception as one line of text.
 
-    The name of its class is left out for a `StudentError`, and for an endless loop.
+    The name of its class is left out for a `StudentError`, and for a stall.
     """
     if isinstance(error, (StudentError, Unresponsive)):
         return str(error)

@@ -12,7 +12,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.errors import Failure, Unresponsive, safe_str
+from emulators.base.errors import RECORDED_STALL, Failure, Unresponsive, safe_str
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import CLASS, SERIAL, RawEnvelope, open_envelope
 from emulators.events.model import MESSAGE_KINDS, RawEvent
@@ -110,7 +110,9 @@ class FrozenTexts:
             cls = envelope[CLASS]
             try:
                 text = self._student_calls.call(cls, "text", lambda: _format_message(envelope))
-            except (Exception, Unresponsive) as error:  # Its `__str__` has failed or hangs.
+            except Unresponsive:
+                text = f"<{cls.__name__}: {RECORDED_STALL}>"
+            except Exception as error:  # Its `__str__` has failed.
                 text = f"<{cls.__name__}: {error}>"
             self._text_by_serial[serial] = text
         return self._text_by_serial[serial]

@@ -9,7 +9,7 @@ from traceback import walk_tb
 from types import CodeType, FrameType
 
 from emulators.base.cannot_tell import CannotTell
-from emulators.base.errors import Unresponsive, describe, explain_missing_package
+from emulators.base.errors import EndlessLoop, Unresponsive, describe, explain_missing_package
 from emulators.base.source_locations import display_path, is_engine_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.Device import Device
@@ -150,8 +150,10 @@ def errors_as_mistakes(*authored: object) -> Iterator[None]:
 
 def _describe_error(error: BaseException) -> str:
     """Describe an exception in one line, with advice for the common mistakes in properties."""
-    if isinstance(error, Unresponsive):
+    if isinstance(error, EndlessLoop):
         return "endless loop: it does not return"
+    if isinstance(error, Unresponsive):
+        return "it ran too long without returning (an endless loop?)"
     if isinstance(error, SyntaxError):
         return f"SyntaxError: {error.msg}"
     if isinstance(error, AttributeError) and isinstance(error.obj, Device) and error.name:

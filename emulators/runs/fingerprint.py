@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Protocol
 from zlib import crc32
 
-from emulators.base.errors import Failure
+from emulators.base.errors import RECORDED_STALL, Failure
 from emulators.base.time_units import Limits
 from emulators.events.recording import encode_lines, event_to_line
 from emulators.events.statistics import Statistics
@@ -69,7 +69,9 @@ def take_fingerprint(run: _Run, is_over: bool = True) -> RunFingerprint:
     first_failure = None
     if run.failures:
         failure = run.failures[0]
-        first_failure = (failure.device, strip_incidentals(failure.problem))
+        # Whether a stall is proven to be a loop depends on who observes it.
+        problem = RECORDED_STALL if failure.kind == "endless_loop" else failure.problem
+        first_failure = (failure.device, strip_incidentals(problem))
 
     has_reached_limit = run.stopped_by in Limits._fields
     has_ended = is_over and (has_reached_limit or run.stopped_by in ("", "deadlock"))

@@ -98,10 +98,10 @@ def check_backlog(result: Result, is_exhausted: bool) -> Violation | None:
     examples = [envelope for envelope in in_transit if envelope.cls is commonest_class]
     return Violation(
         "no_flood",
-        sentence="Messages do not pile up without end.",
+        sentence="Messages do not pile up.",
         reason=f"the network is flooded with {name}",
-        hint=f"what should stop a device from sending yet another {name}? Look for a send in a "
-        "loop that does not end, or in reply to a message that brings nothing new",
+        hint=f"what should stop a device from sending yet another {name}? Is it sent in every "
+        "turn of a loop, or in reply to a message that brings nothing new?",
         at_end=True,
         about=(subjects.message(examples[-1]),) if examples else (),
     )

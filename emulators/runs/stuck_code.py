@@ -1,4 +1,4 @@
-"""Prints a last report when student code loops forever and cannot be interrupted.
+"""Prints a last report when student code runs too long and cannot be interrupted.
 
 The watchdog normally ends an endless loop with an exception. If the code catches that too, the only
 way out is to end the process. Just before, the watchdog's thread calls a handler from this module.
@@ -14,7 +14,7 @@ from collections.abc import Callable, Iterator
 from threading import get_ident
 from typing import TYPE_CHECKING, ClassVar, Protocol, TextIO
 
-from emulators.base.errors import Failure, Unresponsive
+from emulators.base.errors import RECORDED_STALL, Failure, Unresponsive
 from emulators.base.source_locations import SourceLocation
 from emulators.simulation import watchdog
 from emulators.simulation.alarm import prepare_for_ctrl_z
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from emulators.runs.run import Result
     from emulators.simulation.simulation import Simulation
 
-ENDLESS_LOOP_HINT = "make sure that the loop ends, and do not catch every exception inside it"
+ENDLESS_LOOP_HINT = "is it in an endless loop? A loop must end, and must not catch every exception"
 
 
 class ActiveRun(Protocol):
@@ -39,11 +39,11 @@ class ActiveRun(Protocol):
 
 def describe_stuck_code(place: SourceLocation) -> str:
     """Return a phrase saying that the code at this line cannot be interrupted."""
-    return f"the code at {place} does not end and cannot be interrupted"
+    return f"the code at {place} has run too long and cannot be interrupted"
 
 
 def print_stuck_code(place: SourceLocation) -> None:
-    """Print that the code at this line does not end, with its source and a hint."""
+    """Print that the code at this line is stuck, with its source and a hint."""
     print(
         f"The run cannot continue: {describe_stuck_code(place)}\n"
         f"      {place.source}\n"
@@ -115,12 +115,13 @@ def redirect_output(stream: TextIO) -> Iterator[None]:
 
 
 def stuck_code_failure(device: int | None, when: str, location: SourceLocation) -> Failure:
-    """Return the report of an endless loop that cannot be interrupted."""
+    """Return the report of a stall that cannot be interrupted."""
     return Failure(
         device=device,
         when=when,
         kind="endless_loop",
         problem=f"{Unresponsive()}, and it cannot be interrupted",
+        recorded_problem=f"{RECORDED_STALL}, and it cannot be interrupted",
         place=location,
         hint=ENDLESS_LOOP_HINT,
     )

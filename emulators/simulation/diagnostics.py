@@ -7,9 +7,11 @@ from collections.abc import Callable
 
 from emulators.base.blame import framework_failure, invariant_failure, is_framework_fault
 from emulators.base.errors import (
+    RECORDED_STALL,
     Failure,
     PollingError,
     Refusal,
+    Unresponsive,
     describe,
     kind_of_error,
     location_of_error,
@@ -155,7 +157,7 @@ class Diagnostics:
             is_in_print_result=where == IN_PRINT_RESULT,
             kind=kind_of_error(error),
             problem=format_error(error),
-            recorded_problem=describe(error),
+            recorded_problem=RECORDED_STALL if isinstance(error, Unresponsive) else describe(error),
             place=student_line or location_of_function(misnamed_method) or default_location,
             raised_in="" if raising_line is None else raising_line.function,
             details=details,

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from types import CodeType, FrameType
 from typing import Any
 
-from emulators.base.errors import Unresponsive
+from emulators.base.errors import EndlessLoop
 from emulators.base.source_locations import is_program_file
 from emulators.simulation.loop_code import FileOutline, LineNames, names_by_line
 from emulators.simulation.loop_state import HiddenState, StateReader
@@ -54,7 +54,7 @@ class LoopProof:
     """One attempt to prove that the current thread is in an endless loop.
 
     The attempt ends as soon as `is_stalled` returns False. If it succeeds, it calls `on_success`
-    and raises `Unresponsive` in the first line of the loop.
+    and raises `EndlessLoop` in the first line of the loop.
     """
 
     def __init__(self, is_stalled: Callable[[], bool], on_success: Callable[[], object]) -> None:
@@ -95,7 +95,7 @@ class LoopProof:
     def _trace(self, frame: FrameType, event: str, argument: object) -> _TraceFunction | None:
         """Handle an event of `sys.settrace`, whose signature includes the unused `argument`.
 
-        Return this method to keep tracing the frame, and None to stop. Raise `Unresponsive` if the
+        Return this method to keep tracing the frame, and None to stop. Raise `EndlessLoop` if the
         event completes the proof.
         """
         # Whatever happens inside a write to the console is ignored, until that call returns.
@@ -126,7 +126,7 @@ class LoopProof:
         self._stop()
         if is_proven:
             self._on_success()
-            raise Unresponsive
+            raise EndlessLoop
         return None
 
     def _observe(self, frame: FrameType, event: str) -> bool:

@@ -226,7 +226,7 @@ class SuiteTimer:
         `totals_then` is a copy of `suite_totals` from that time.
         """
         if _exceeds(_used_since(totals_then), MAX_STALL):
-            problem = f"endless loop: it does not return within {MAX_STALL:.0f} s"
+            problem = f"it does not return within {MAX_STALL:.0f} s (an endless loop?)"
             self._set_overrun(problem, is_stuck=True)
 
     def _set_overrun(self, problem: str, is_stuck: bool) -> None:

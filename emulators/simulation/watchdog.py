@@ -11,7 +11,8 @@ long, the watchdog escalates:
 None of its limits counts the time for which the process is suspended: see base/clock.py.
 
 Most endless loops do not get that far. Between two checks, the watchdog glances at the run, and
-lets loop_proof.py examine a stall of a few hundredths of a second.
+lets loop_proof.py examine a stall of a few hundredths of a second. Only what that proves is
+reported as an endless loop.
 
 While a test case is graded, the same thread takes the samples for suite_time.py, and stops a suite
 that does not end. A browser has no threads, so a signal handler calls `check_from_this_thread`

@@ -27,6 +27,7 @@ from emulators.explanation.answer import Why
 from emulators.explanation.report_helpers import format_chain, get_device_names, has_chain
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
+from emulators.runs.stuck_code import describe_stuck_code
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import NO_MIX, describe_mix, format_mix
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
@@ -151,8 +152,8 @@ def format_unshrunk_failure(failure: FoundFailure) -> str:
 
 
 def format_endless_loop(location: SourceLocation) -> str:
-    """Return the summary for an endless loop that even catches the exception meant to end it."""
-    return f"Broken: the code at {location} does not end, and cannot be interrupted."
+    """Return the summary for code that even catches the exception meant to end it."""
+    return f"Broken: {describe_stuck_code(location)}."
 
 
 def summarize_counterexample(find: StressCounterexample, beginning: str = "Broken") -> str:

@@ -72,7 +72,8 @@ class Heartbeat:
             return
         location = _find_program_line(frame)
         if location is not None:
-            text = f"The loop in {_format_line(location)} does not end and cannot be interrupted"
+            line = _format_line(location)
+            text = f"The code in {line} has run too long and cannot be interrupted"
             place = Place(location.file, location.line)
             self._send_update(Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, place)))
 

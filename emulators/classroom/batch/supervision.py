@@ -274,7 +274,7 @@ class WorkerExit:
         if self.exceeded_limit == "suite":
             return f"your suite takes more than {MAX_SUITE_SECONDS} s for one submission"
         if location := _find_stuck_suite(error_lines):
-            return f"your suite does not return and cannot be interrupted: {location}"
+            return f"your suite has run too long and cannot be interrupted: {location}"
         if self.exceeded_limit or self.has_run_out_of_memory():
             return ""
         was_killed = self.status in _KILLED_STATUSES or last_line.startswith(_UNSHARE_KILLED_PREFIX)
@@ -306,10 +306,10 @@ class WorkerExit:
         if error_lines[0].startswith(_FAULTHANDLER_PREFIXES):
             student_frames = [line.strip() for line in error_lines if "submission" in line]
             location = student_frames[0] if student_frames else ""
-            return f"a call does not return and cannot be interrupted: {location}"
+            return f"a call has run too long and cannot be interrupted: {location}"
         if last_line.startswith(worker.STUCK_PREFIX):
             location = last_line.removeprefix(worker.STUCK_PREFIX)
-            return f"an endless loop that cannot be interrupted, at {location}"
+            return f"it ran too long and cannot be interrupted, at {location}"
         message = last_line[:_MAX_ERROR_LENGTH]
         return f"its process ended with status {self.status}: {message}".rstrip(": ")
 

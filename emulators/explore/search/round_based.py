@@ -106,7 +106,7 @@ class RoundLocalStates(LocalStates):
             for turn, unread in self.complete_transitions(first_steps)
         ]
         if not turns:  # every path has run into a cycle
-            raise self._endless_turn_error()
+            raise self._endless_turn_error("runs forever")
         return turns
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
@@ -126,7 +126,7 @@ class RoundLocalStates(LocalStates):
     def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
         """Yield the incomplete turn `one`, extended by each possible next step."""
         if len(one.steps) > _MAX_STEPS_PER_TURN:
-            raise self._endless_turn_error()
+            raise self._endless_turn_error(f"takes more than {_MAX_STEPS_PER_TURN:,} steps")
         state = one.device_state
         options: Iterable[tuple[ScheduleStep, Inbox]]
         if spontaneous_steps := self.automaton.spontaneous_steps(state):
@@ -137,8 +137,8 @@ class RoundLocalStates(LocalStates):
             continuation = self.automaton.take_step(state, step, one.shared_state)
             yield one.then(continuation), rest
 
-    def _endless_turn_error(self) -> Unsupported:
-        reason = f"device {self.index} runs forever without waiting for a round"
+    def _endless_turn_error(self, behavior: str) -> Unsupported:
+        reason = f"device {self.index} {behavior} without waiting for a round"
         if self.automaton.has_truncated_draw() or self.automaton.has_drawn_float:
             reason += f", or {DRAWS_IN_VAIN}"
         return Unsupported(reason)

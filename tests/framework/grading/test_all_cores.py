@@ -111,7 +111,7 @@ def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
     loop = "\n        ".join(lines)
     hasty = "watchdog.scale_timeouts(0.1)"
     done = process(*grade(tmp_path, then=loop, more=hasty))
-    assert "does not end and cannot be interrupted" in " ".join(done.stdout.split())
+    assert "has run too long and cannot be interrupted" in " ".join(done.stdout.split())
     assert "2 passed, 2 failed, 1 not tested" in done.stdout
 
 

@@ -223,5 +223,5 @@ def test_a_loop_that_is_interrupted_outside_a_run_fails_its_case(tmp_path):
 
     (verdict,) = verdicts(handed_in(tmp_path), get_cases(test_it_comes_back))
     assert verdict.outcome is Outcome.FAILED
-    assert verdict.happened.startswith("endless loop: it never sends, receives or waits")
+    assert verdict.happened.startswith("it ran too long without sending, receiving or waiting")
     assert verdict.hint == ""

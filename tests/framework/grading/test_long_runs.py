@@ -155,7 +155,7 @@ def test_a_loop_that_was_endless_once_is_not_waited_for_again(tmp_path, monkeypa
     for name in ("STALL_TIMEOUT", "_MAX_STALL_TIMEOUT"):
         monkeypatch.setattr(f"emulators.simulation.watchdog.{name}", float("inf"))
     assert failed(asked).happened == first.happened
-    assert "endless loop" in first.happened
+    assert "ran too long" in first.happened
 
 
 def test_runs_that_end_by_themselves_are_never_cut_however_much_they_send(tmp_path, done):

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.base.errors import Unresponsive
+from emulators.base.errors import EndlessLoop, Unresponsive
 from emulators.simulation import watchdog
 from emulators.simulation.loop_proof import LoopProof
 from emulators.simulation.thread_interrupts import MainThreadCaller
@@ -185,6 +185,6 @@ def test_each_device_in_an_endless_loop_fails_without_a_time_limit(monkeypatch):
     monkeypatch.setattr(watchdog.Watchdog, "_note_proven_loop", count_and_note)
     monkeypatch.setattr(watchdog, "STALL_TIMEOUT", float("inf"))
     watchdog.forget_endless_loops()
-    assert device_runs.run(AsyncEmulator, spinner).problems == [str(Unresponsive())] * 2
+    assert device_runs.run(AsyncEmulator, spinner).problems == [str(EndlessLoop())] * 2
     assert len(proofs) == 2
     assert sys.gettrace() is None

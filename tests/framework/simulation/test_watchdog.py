@@ -21,7 +21,7 @@ from emulators.simulation import diagnostics, watchdog
 from emulators.simulation.call_stacks import waits_for_user
 from emulators.stand_ins.output_capture import capture_output
 from tests.framework import device_runs
-from tests.framework.command_line import FAILURES, process, refusal, write_exercise
+from tests.framework.command_line import FAILURES, command, process, refusal, write_exercise
 from tests.framework.simulation.test_student_failures import line_of, report_of, run
 
 
@@ -45,6 +45,13 @@ def impatient(monkeypatch):
         monkeypatch.setattr(watchdog, name, value)
 
 
+@pytest.fixture
+def without_proof(monkeypatch):
+    """Leave every loop to the time limit."""
+    monkeypatch.setattr(watchdog, "_proof_delay", float("inf"))
+
+
+STALL = "it ran too long without sending, receiving or waiting"
 LOOPS = {
     "Loops": ("go_wrong", "while True", ""),
     "LoopsInConstructor": ("__init__", "while index == 1", "in its constructor"),
@@ -54,33 +61,48 @@ LOOPS = {
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("impatient")
+@pytest.mark.usefixtures("impatient", "without_proof")
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize("algorithm", LOOPS)
-def test_an_endless_loop_is_found_and_named(algorithm, network):
+def test_a_stall_is_found_and_named(algorithm, network):
     method, statement, where = LOOPS[algorithm]
     answer = run(algorithm, "--type", network)
     report = report_of(answer)
     begin = line_of(f"{algorithm}.{method}", statement)
     assert answer.status == 1
-    assert report.startswith(f"Device 1 failed {where}")
-    assert "endless loop: it never sends, receives or waits" in report
+    assert f"Device 1 failed {where}" in report
+    assert STALL in report
     assert re.search(rf"demo\.py, line ({begin}|{begin + 1}), in {method}\n", report)
-    assert "try: end the loop, or wait inside it: self.medium.wait_for_message()" in report
-    assert "self.medium.wait_for_next_round() lets time pass" in report
+    assert "Is it in an endless loop" in report
     assert {"0", "2"} <= set(re.findall(r"Device (\d) was here", answer.out))
     assert "Statistics\n" in answer.out
 
 
+def test_a_proven_loop_is_called_endless():
+    report = report_of(run("Loops"))
+    assert "endless loop: it never sends, receives or waits" in report
+    assert "try: end the loop, or wait inside it: self.medium.wait_for_message()" in report
+    assert "self.medium.wait_for_next_round() lets time pass" in report
+
+
+def test_a_recorded_loop_replays_without_its_proof(tmp_path, request):
+    recording = tmp_path / "run.jsonl"
+    run("Loops", "--record", recording)
+    request.getfixturevalue("impatient")
+    request.getfixturevalue("without_proof")
+    answer = command("--replay", recording, "--exercises", FAILURES)
+    assert answer.out.strip().endswith(STALL)
+
+
 @pytest.mark.slow
-@pytest.mark.usefixtures("impatient")
+@pytest.mark.usefixtures("impatient", "without_proof")
 def test_a_loop_that_sends_and_swallows_its_limit_is_found():
     answer = run("LoopsAndSendsAndCatchesInConstructor", "--max-messages", 50, "--quiet")
     assert answer.status == 1
-    assert "Device 1 failed in its constructor: endless loop" in report_of(answer)
+    assert f"Device 1 failed in its constructor: {STALL}" in report_of(answer)
 
 
-@pytest.mark.usefixtures("impatient")
+@pytest.mark.usefixtures("impatient", "without_proof")
 def test_a_slow_report_of_a_loop_is_not_interrupted(monkeypatch):
     def slowly(error):
         time.sleep(10 * watchdog._CHECK_INTERVAL)
@@ -90,16 +112,14 @@ def test_a_slow_report_of_a_loop_is_not_interrupted(monkeypatch):
     slowly.__code__ = slowly.__code__.replace(co_filename=diagnostics.__file__)
     monkeypatch.setattr(diagnostics, "explain_missing_init", slowly)
     answer = run("LoopsInConstructor", "--quiet")
-    assert "Device 1 failed in its constructor: endless loop" in report_of(answer)
+    assert f"Device 1 failed in its constructor: {STALL}" in report_of(answer)
 
 
-@pytest.mark.usefixtures("impatient")
+@pytest.mark.usefixtures("impatient", "without_proof")
 def test_a_file_that_is_never_loaded_to_its_end_is_refused(tmp_path):
     given = write_exercise(tmp_path, "while True:\n    pass\n\nclass Never: ...\n")
     told = refusal(*given, "--algorithm", "Never")
-    assert re.search(
-        r"demo\.py, line [12], in <module>: the file cannot be loaded: endless loop", told
-    )
+    assert re.search(rf"demo\.py, line [12], in <module>: the file cannot be loaded: {STALL}", told)
 
 
 PROCESSOR_TIME = [time.process_time]  # in a list, where no stand-in takes its place
@@ -170,10 +190,7 @@ def test_a_loop_that_swallows_every_exception_is_named_and_no_result_is_lost(tmp
     assert "it cannot be interrupted" in done.stderr
     begin = line_of("LoopsAndCatches", "while True")
     assert re.search(rf"demo\.py, line ({begin + 2}|{begin + 3}), in go_wrong", done.stderr)
-    assert (
-        "try: make sure that the loop ends, and do not catch every exception inside it"
-        in done.stderr
-    )
+    assert "A loop must end, and must not catch every exception" in done.stderr
     assert re.findall(r"Device (\d) was here", done.stdout) == ["0", "1", "2"]
     assert " of 1 message received" in done.stdout
     assert file.read_bytes().splitlines()[-1].startswith(b'{"e":"finish"')

@@ -79,11 +79,11 @@ def test_output_without_end_is_dropped():
 
 LOCK = "lock = __import__('_thread').allocate_lock()\n"
 WRONG = {
-    "endless loop": (
+    "it ran too long": (
         "while True:\n    try:\n        while True: pass\n    except BaseException: pass",
         SOON,
     ),
-    "a call does not return and cannot be interrupted: File": ("sum(range(10**13))", SOON),
+    "a call has run too long and cannot be interrupted: File": ("sum(range(10**13))", SOON),
     "more than 2 s of CPU time": (
         "while True:\n    sum(range(10**6))\n    self.medium.wait_for_next_round()",
         {"cpu": 2},
