@@ -43,6 +43,8 @@ class FailureModel:
     liars_keep_turn: bool = False
     cut_clients: bool = False
     capped_back_off: bool = False
+    max_bytes: int | None = None
+    """The total size of its messages at which a run is given up as too costly."""
 
     def with_drawn_mix(self, seed: int) -> FailureModel:
         """Draw a mix of corner cases with this seed, and return the model with them applied.

@@ -118,7 +118,7 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
     unchecked_config = replace(config, checks=(), max_messages=_MAX_MESSAGES)
 
     probe = _FaultFreeProbe(builds_catalog="byzantine" in model.faults)
-    trial = Trial(unchecked_config, program, adversary=probe).build()
+    trial = Trial(unchecked_config, program, adversary=probe, max_bytes=model.max_bytes).build()
     defect = trial.run()
     is_too_slow = defect is not None and defect.is_costly
     waits = {} if is_too_slow else _measure_waits(unchecked_config, program)

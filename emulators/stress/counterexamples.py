@@ -146,13 +146,15 @@ def shrink_run(
     go_on: ShouldContinue = lambda: True,
     *,
     confirms: FailurePredicate | None = None,
+    max_bytes: int | None = None,
     **bounds: object,
 ) -> StressCounterexample | None:
     """Return a small counterexample for the run of a configuration, or None if it does not fail.
 
     `effort` is the budget, in scheduler steps. `go_on` is called before each run, and ends the
     shrinking by returning False. If `confirms` is given, a smaller run counts only if it also
-    passes that test. `bounds` are passed on to `models_of`.
+    passes that test. A variant is given up once its messages exceed `max_bytes`. `bounds` are
+    passed on to `models_of`.
 
     The result has no kind of fault that the original run lacks, except delays if the algorithm must
     survive those. Raises `UsageError` if the program cannot be run.
@@ -161,14 +163,14 @@ def shrink_run(
     if config.attack is not None and not config.attack.stays_open:
         # The run may have been truncated at a repetition, so let it continue to its real end.
         config = replace(config, attack=config.attack._replace(end=None), finding=None)
-    model = model_of_run(config, **bounds)
+    model = replace(model_of_run(config, **bounds), max_bytes=max_bytes)
     original = Shrinker(model, ProgramCode(), effort).reproduce(config)
     if original is None:
         return None
     faults = model.faults & {"delay", *original.size.faults}
     model = replace(model, faults=faults, rank=(config.devices, _LAST_RANK))
     alternatives = _alternative_models(config, model, original, bounds)
-    runner = SeriesRunner([*alternatives, model])
+    runner = SeriesRunner([replace(other, max_bytes=max_bytes) for other in alternatives] + [model])
     return _Minimizer(original, model, runner, go_on, confirms).minimize(effort)
 
 
@@ -331,7 +333,8 @@ class _Minimizer:
     def _search(self, models: Sequence[FailureModel], seed: int, budget: int) -> list[_Candidate]:
         """Search `models` briefly, and return the runs that have the original defect.
 
-        The search ends once it has spent `budget` scheduler steps, or has enough candidates.
+        The search ends once it has spent `budget` scheduler steps, has met a run that is too
+        costly, or has enough candidates.
         """
         if self._original.defect.is_safety:
             models = [_with_few_messages(model) for model in models]
@@ -342,7 +345,8 @@ class _Minimizer:
             if defect is not None and self._matches_original(defect):
                 candidates.append(_Candidate(model, trial.config, trial.emulator.sent))
             budget -= trial_cost(trial)
-            if budget < 0 or len(candidates) > _MAX_CANDIDATES:
+            is_costly = defect is not None and defect.is_costly
+            if budget < 0 or is_costly or len(candidates) > _MAX_CANDIDATES:
                 break
         return candidates
 

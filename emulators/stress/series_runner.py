@@ -140,6 +140,7 @@ class SeriesRunner:
                     self.program,
                     adversary=timed_adversary,
                     observers=[throttle],
+                    max_bytes=model.max_bytes,
                 ).build()
             defect = trial.run()
 
@@ -254,8 +255,10 @@ class SeriesRunner:
         )
 
         observers = [adversary, throttle, *extra_faults.observers]
-        trial = Trial(adversary.config, self.program, observers=observers).build()
-        run = trial.emulator
+        trial = Trial(
+            adversary.config, self.program, observers=observers, max_bytes=model.max_bytes
+        )
+        run = trial.build().emulator
         assert isinstance(run.timing, StepTiming)
         run.timing.steps = extra_faults.apply_to(adversary.steps(run), run)
         return model, trial

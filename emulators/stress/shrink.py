@@ -258,7 +258,7 @@ class Shrinker:
             config = replace(config, attack=Attack())  # its injector gives the messages names
         cues = cue_calls_of(config.attack) if player is None else player.cues
         recorder = MoveRecorder(draws, cues) if record_moves else None
-        trial = _build_trial(config, self._program, draws, recorder, player)
+        trial = _build_trial(config, self._program, draws, recorder, player, self._model.max_bytes)
         overlap_detector = _OverlapDetector(trial.scheduler)
         if self._signature is not None and cues:
             trial.emulator.observe(overlap_detector)
@@ -270,6 +270,8 @@ class Shrinker:
                 raise
             defect = None  # An action of the user is not possible in this variant.
         self._budget -= trial_cost(trial)
+        if defect is not None and defect.is_costly:
+            self._budget = 0  # Its steps do not show what it has cost, and others may cost as much.
         if defect is None or overlap_detector.has_overlap:
             return None
         if self._signature is not None and defect.signature != self._signature:
@@ -415,10 +417,11 @@ def _build_trial(
     draws: ReplayableDraws,
     recorder: MoveRecorder | None = None,
     player: MovePlayer | None = None,
+    max_bytes: int | None = None,
 ) -> Trial:
     """Return a trial that is ready to run, connected to its draws, recorder and player."""
     observers = [observer for observer in (player, recorder) if observer is not None]
-    trial = Trial(config, program, draws, observers=observers)
+    trial = Trial(config, program, draws, observers=observers, max_bytes=max_bytes)
     draws.scheduler = trial.scheduler
     run = trial.build().emulator
     draws.run = run

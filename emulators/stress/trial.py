@@ -85,23 +85,25 @@ class Trial:
         choices: DecisionSource | None = None,
         adversary: Adversary | None = None,
         observers: Iterable[object] = (),
+        max_bytes: int | None = None,
     ) -> None:
         """Prepare a run of `config`, which an optional `adversary` and `observers` will watch.
 
         `program` caches the compiled files between trials. `choices` replaces the random decisions
-        of the configuration.
+        of the configuration. The run is too costly once its messages exceed `max_bytes`.
         """
         notify_run_started()
         self._config = config
         self._program = program
         self._adversary = adversary
         self._observers = observers
+        self._max_bytes = max_bytes
         self.size_observer = SizeObserver()
         self.last_device: int | None = None
         """The device whose code has run most recently."""
         self._task_steps = 0
         self._start_time = program_time()
-        self._is_too_slow = False
+        self._overrun: str | None = None
         self._is_decided = False
         if choices is None:
             choices = config.decision_source(Seeded(config.seed or 0))
@@ -116,7 +118,7 @@ class Trial:
                     [self.size_observer, *self._observers],
                     quiet=True,
                     source_lines=False,
-                    statistics=False,
+                    statistics=self._max_bytes is not None,
                     adversary=self._adversary,
                 )
         self.emulator.warns_about_code = False
@@ -142,7 +144,10 @@ class Trial:
         self._task_steps += 1
         is_time_check_due = self._task_steps % _STEPS_PER_TIME_CHECK == 0
         if is_time_check_due and program_time() - self._start_time > MAX_CPU_SECONDS:
-            self._is_too_slow = True
+            self._overrun = f"a run takes more than {MAX_CPU_SECONDS:.0f} s of CPU time"
+            self.scheduler.stop("interrupted")
+        if self._max_bytes is not None and self.emulator.statistics.bytes > self._max_bytes:
+            self._overrun = f"the messages of a run have more than {self._max_bytes:,} bytes"
             self.scheduler.stop("interrupted")
 
     def run(self) -> Defect | None:
@@ -161,8 +166,8 @@ class Trial:
                 raise guard.error
         if self.emulator.todos:
             return None
-        if self._is_too_slow:
-            return _slowness_defect()
+        if self._overrun is not None:
+            return self._find_defect_during_run() or _effort_defect(self._overrun)
         # A defect during the run is the likely cause of whatever is wrong at its end.
         return self._find_defect_during_run() or self._find_defect_at_end()
 
@@ -256,11 +261,11 @@ def _needs_complete_run(checker: Property) -> bool:
     return checks_the_end or _needs_shared_clock(checker) or not checker.final
 
 
-def _slowness_defect() -> Defect:
+def _effort_defect(reason: str) -> Defect:
     violation = Violation(
         EFFORT_PROPERTY,
         sentence="A run reaches its end or its limit within reasonable time and memory.",
-        reason=f"a run takes more than {MAX_CPU_SECONDS:.0f} s of CPU time",
+        reason=reason,
         hint="does something keep growing? If not, set smaller limits",
     )
     return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
