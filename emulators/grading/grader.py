@@ -25,7 +25,7 @@ from emulators.grading.cases.case import Case, FitFunction
 from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.given_classes import BriefTest, find_unchanged_classes
-from emulators.grading.outcome import NotPassed, Outcome
+from emulators.grading.outcome import FailureKind, NotPassed, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.leftover_todos import name_leftover_todos
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
@@ -225,9 +225,8 @@ class Grader:
             return verdict
 
         is_first_in_report = not reported_failures and self.is_asked_for(case)
-        is_nearer_to_bug = (
-            case.task == cause.case.task and verdict.failure_kind < cause.failure_kind
-        )
+        is_comparable = case.task == cause.case.task or cause.failure_kind is FailureKind.STALL
+        is_nearer_to_bug = is_comparable and verdict.failure_kind < cause.failure_kind
         if is_first_in_report or is_nearer_to_bug:
             return self._add_evidence(verdict)
         return _mark_as_consequence(verdict, cause)

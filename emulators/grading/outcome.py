@@ -70,11 +70,13 @@ class FailureKind(IntEnum):
     """How directly a failure points at its bug. A report leads with the lowest."""
 
     ERROR = 1
-    """An exception, an endless loop, or a message to a wrong address."""
+    """An exception, or a message to a wrong address."""
     VIOLATION = 2
     """Something has happened that a check forbids."""
     NO_END = 3
     """The run merely does not end, or something is missing because it does not."""
+    STALL = 4
+    """A device has stopped using its medium, or a run has used up its time or memory."""
 
 
 @dataclass(frozen=True)
@@ -136,6 +138,9 @@ class NotPassed(Exception):
     outcome = Outcome.FAILED
     failure_kind = FailureKind.VIOLATION
     """How directly the failure points at its bug. The framework sets it."""
+    shown_instead: NotPassed | None = None
+    """Another failure that says more, and is reported if this one ends the case. The framework
+    sets it."""
 
     def __init__(
         self,

@@ -42,6 +42,32 @@ def classify_failed_run(run: GradedRun) -> FailureKind:
     return kind
 
 
+# -- a stall
+
+
+def is_stall(violation: Violation) -> bool:
+    """Return whether a violation says only that the program was stopped for what it has cost."""
+    if violation.property != NO_FAILURE_CHECK:
+        return violation.property == EFFORT_CHECK
+    kinds = [failure.kind for kind, _, _, failure in violation.events if kind == "fail"]
+    return "endless_loop" in (violation.failure_kind, *kinds)
+
+
+def list_violations_despite_stall(run: GradedRun) -> list[Violation]:
+    """Return the violations of a run, without a stall and whatever may be missing because of it."""
+    if not run.hangs:
+        return [violation for violation in run.violations if not is_stall(violation)]
+    # A property always says with `at_end` if something is missing, but a function need not.
+    function_names = {getattr(judgement, "__name__", "") for judgement in run.judgements}
+    return [
+        violation
+        for violation in run.violations
+        if not is_stall(violation)
+        and not violation.at_end
+        and (violation.events or violation.property not in function_names)
+    ]
+
+
 # -- a flood as the cause
 
 

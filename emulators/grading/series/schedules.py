@@ -31,13 +31,14 @@ from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import is_todo_of_case
-from emulators.grading.failures.failure_order import classify_property
+from emulators.grading.failures.failure_order import classify_property, is_stall
 from emulators.grading.failures.failure_tracing import add_story_note
 from emulators.grading.failures.replay_commands import format_recording_command
 from emulators.grading.outcome import (
     CouldNotRun,
     Evidence,
     Failed,
+    FailureKind,
     NothingToCheck,
     NotYetImplemented,
 )
@@ -392,6 +393,8 @@ def _build_failure(
         check=violation.property,
     )
     failure.failure_kind = classify_property(violation.property)
+    if is_stall(violation):
+        failure.failure_kind = FailureKind.STALL
     return failure
 
 

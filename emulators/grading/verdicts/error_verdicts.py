@@ -172,7 +172,7 @@ def _build_unreadable_value_verdict(case: Case, error: BaseException) -> Verdict
 def build_endless_loop_verdict(case: Case, submission: Submission, error: Unresponsive) -> Verdict:
     """Return the verdict on a case that the watchdog has interrupted outside a device's task.
 
-    This happens if the program's code loops again while its first endless loop is being reported.
+    This happens if the program's code stalls again while its first stall is being reported.
     """
     location = None
     if _has_passed_through_submission(error, submission):
@@ -184,7 +184,7 @@ def build_endless_loop_verdict(case: Case, submission: Submission, error: Unresp
         expected=case.sentence,
         gist=str(error),
         place=location,
-        failure_kind=FailureKind.ERROR,
+        failure_kind=FailureKind.STALL,
     )
 
 

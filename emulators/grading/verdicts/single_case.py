@@ -192,7 +192,10 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
         broken_rule = submission.coverage.rules.broken
         if broken_rule is not None and isinstance(error, (Failed, CouldNotRun)):
             return _build_harmful_rule_verdict(case, submission, broken_rule, error)
-        return _build_verdict(case, error)
+        if error.shown_instead is None:
+            return _build_verdict(case, error)
+        verdict = _build_verdict(case, error.shown_instead)
+        return replace(verdict, details=(*verdict.details, f"Also: {error.gist or error.happened}"))
     except CannotTell as error:
         return build_undecided_verdict(case, error)
     except Unresponsive as error:
