@@ -59,8 +59,8 @@ def _find_causes_of_aborted_run(
     """Return the causes of a run that has a failure or ends in a deadlock.
 
     The causes are the failure or deadlock itself, and the first few violations that happened before
-    it. A failure is listed first, and a deadlock last. Violations of the final state are left out,
-    because they merely follow from the early end.
+    it. An error is listed first, and a deadlock or a stall last. Violations of the final state are
+    left out, because they merely follow from the early end.
     """
     failure = run.failures[0] if run.failures else None
     if failure is None or failure.kind == "deadlock":
@@ -80,7 +80,7 @@ def _find_causes_of_aborted_run(
     if fatal_violation is None:
         return causes
     fatal_cause = FailureCause(fatal_violation, explain(fatal_violation), failure)
-    if fatal_violation.property == "deadlock":  # a lack of progress, which comes last
+    if failure is None or failure.kind != "other":  # a lack of progress, which comes last
         return [*causes, fatal_cause]
     return [fatal_cause, *causes]
 

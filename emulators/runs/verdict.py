@@ -197,7 +197,10 @@ def _base_verdict(result: Result) -> RunVerdict:
     excuse = _describe_untolerated(result.config, result, violated)
     fault_notes = [excuse] if excuse else []
     is_proved_deadlock = not result.failures and is_deadlock(result)
-    if recorded is not None and not is_proved_deadlock:
+    is_violated_before_stall = _has_stalled(result) and any(
+        judgement.violation and not judgement.violation.at_end for judgement in violated
+    )
+    if is_violated_before_stall or (recorded is not None and not is_proved_deadlock):
         verdict = _violation_verdict(result, judgements, fault_notes)
     elif result.failures and result.failures[0].kind != "deadlock":
         notes = violation_notes + fault_notes
@@ -273,7 +276,7 @@ def _violation_verdict(
     main_judgement = _recorded_violation(result, judgements) or violated[0]
     reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
     outcome = _describe_outcome(result)
-    if _should_have_ended(result):
+    if _should_have_ended(result) or _has_stalled(result):
         conjunction = ", and"
     elif ", but " in reason:
         conjunction = ". However,"
@@ -668,6 +671,8 @@ def _describe_outcome(result: Result) -> str:
     """Return how a run without a failure ended, such as "Finished" or "Stopped after ..."."""
     if _is_cut_short(result):
         return "Stopped where the recording ends"
+    if _has_stalled(result):
+        return NOT_FINISHED
     if result.outcome != "limit":
         return FINISHED
 
@@ -678,6 +683,10 @@ def _describe_outcome(result: Result) -> str:
         unit = unit.removesuffix("s")
     prefix = f"{NOT_FINISHED}: stopped" if _should_have_ended(result) else "Stopped"
     return f"{prefix} after {amount} {unit}"
+
+
+def _has_stalled(result: Result) -> bool:
+    return bool(result.failures) and result.failures[0].kind == "endless_loop"
 
 
 def _should_have_ended(result: Result) -> bool:

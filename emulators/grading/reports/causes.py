@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from emulators.explanation.report_helpers import list_shown_lines
-from emulators.grading.outcome import Outcome
+from emulators.grading.outcome import FailureKind, Outcome
 from emulators.grading.verdicts.verdict import Verdict
 
 OK_OUTCOMES = frozenset({Outcome.PASSED, Outcome.NOT_ASKED})
@@ -62,7 +62,8 @@ def group_by_cause(verdicts: Iterable[Verdict]) -> list[Cause]:
     """Group the verdicts that did not pass by their cause, with the most useful cause first.
 
     Tasks keep the order of the suite, and causes that cost only bonus points come last. Within a
-    task, the failure that points most directly at its bug comes first.
+    task, the failure that points most directly at its bug comes first. A stall follows the other
+    failures of all tasks.
     """
     task_positions: dict[str, int] = {}
     causes_by_mistake: dict[tuple[object, ...], Cause] = {}
@@ -82,11 +83,19 @@ def group_by_cause(verdicts: Iterable[Verdict]) -> list[Cause]:
             cause.consequences.append(verdict)
         causes_by_case[verdict.case.name] = cause
 
-    def rank(cause: Cause) -> tuple[bool, int, int]:
-        task_position = task_positions[get_task(cause.verdict)]
-        return cause.is_about_bonus, task_position, cause.verdict.failure_kind
+    causes = causes_by_mistake.values()
+    has_other_failure = any(
+        cause.verdict.outcome is Outcome.FAILED
+        and cause.verdict.failure_kind is not FailureKind.STALL
+        for cause in causes
+    )
 
-    return sorted(causes_by_mistake.values(), key=rank)
+    def rank(cause: Cause) -> tuple[bool, bool, int, int]:
+        kind = cause.verdict.failure_kind
+        is_deferred = has_other_failure and kind is FailureKind.STALL
+        return cause.is_about_bonus, is_deferred, task_positions[get_task(cause.verdict)], kind
+
+    return sorted(causes, key=rank)
 
 
 def get_task(verdict: Verdict) -> str:

@@ -14,9 +14,12 @@ from emulators.grading.failures.closeness import TriedRun, describe_closeness
 from emulators.grading.outcome import FailureKind
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.verdicts.single_case import grade_case
+from emulators.properties.property import Property
 from tests.framework.grading.small_submissions import handed_in, verdicts
 
 PROGRAM = """
+from emulators.base.errors import Unresponsive
+
 class PingPong(Device):
     heard = False
 
@@ -36,14 +39,14 @@ def device_0_hears(run):
     return None if run.devices[0].heard else "device 0 hears nothing"
 
 
-def checking(*checks, name="first", after=(), **options):
+def checking(*checks, name="first", after=(), task="", **options):
     def judge(submission):
         """A sentence."""
         defaults = {"devices": (2,), "seeds": 2, "types": ("async",), "max_time": 3}
         submission.runs(**(defaults | options)).satisfy(*checks)
 
     judge.__name__ = f"test_{name}"
-    return case("PingPong", after=after, hint="the hint of the case")(judge)
+    return case("PingPong", after=after, task=task, hint="the hint of the case")(judge)
 
 
 def graded(folder, source, *functions):
@@ -144,7 +147,7 @@ def test_points_do_not_depend_on_whether_a_run_is_shown(tmp_path, evidence):
         with submission.only_a_rule():
             submission.runs(devices=(2,), seeds=1, latency=(2, 3)).satisfy(rule)
 
-    source = program(receive="wait_for_message()", then="assert self.medium.now() < 2")
+    source = program(receive="wait_for_message()", then="assert not 2 < self.medium.now < 3")
     submission = handed_in(tmp_path, source=source, evidence=evidence)
     (verdict,) = verdicts(submission, get_cases(test_rule))
     assert (verdict.points, verdict.failure_kind) == (0, FailureKind.ERROR)
@@ -164,6 +167,81 @@ def test_an_endless_loop_in_a_run_that_only_the_report_needs_costs_no_points(tmp
 
     (verdict,) = graded(tmp_path, program(receive="wait_for_message(timeout=3)"), test_rule)
     assert verdict.only_rule
+
+
+# -- a stall
+
+STALL = "raise Unresponsive"
+"""What the watchdog does to a device, but without the wait."""
+
+
+class NobodyHears(Property):
+    """No device receives a message."""
+
+    def on_receive(self, event):
+        self.violated("a device hears something")
+
+
+def broken_in_sync(run):
+    """The network is not synchronous."""
+    return run.wrong("broken", next(iter(run.trace))) if run.config.type == "sync" else None
+
+
+def test_a_stall_follows_a_violation_in_its_run(tmp_path):
+    (verdict,) = graded(tmp_path, program(then=STALL), checking(NobodyHears))
+    assert verdict.happened == "a device hears something"
+
+
+def test_a_stall_precedes_what_is_missing_because_of_it(tmp_path):
+    source = program(then=f"self.heard = False; {STALL}")
+    (verdict,) = graded(tmp_path, source, checking(device_0_hears, "termination"))
+    assert verdict.failure_kind is FailureKind.STALL
+
+
+def test_a_stall_follows_a_violation_in_another_run_but_still_decides_the_points(tmp_path):
+    @case("PingPong")
+    def test_rule(submission):
+        """A sentence."""
+        with submission.only_a_rule():
+            submission.runs(devices=(2,), seeds=1, latency=(2, 3)).satisfy(broken_in_sync)
+
+    source = program(receive="wait_for_message()", then=f"if 2 < self.medium.now < 3: {STALL}")
+    (verdict,) = graded(tmp_path, source, test_rule)
+    assert (verdict.happened, verdict.points) == ("broken", 0)
+    assert "ran too long" in verdict.details[-1]
+
+
+@pytest.mark.parametrize("builds_on_stall", [True, False])
+def test_a_stall_follows_a_violation_in_a_later_task(tmp_path, builds_on_stall):
+    first = checking(device_0_hears, task="1")
+    after = [first] if builds_on_stall else []
+    second = checking(NobodyHears, name="second", task="2", after=after, devices=(3,))
+    source = program(then=f"if self.number_of_devices == 2: {STALL}")
+    violation, stall = group_by_cause(graded(tmp_path, source, first, second))
+    assert violation.verdict.happened == "a device hears something"
+    assert stall.verdict.failure_kind is FailureKind.STALL
+
+
+def test_a_stall_while_a_run_is_shortened_does_not_replace_its_failure(tmp_path, monkeypatch):
+    def stall(*_):
+        raise Unresponsive
+
+    monkeypatch.setattr("emulators.grading.series.runs.shorten_run", stall)
+    (verdict,) = graded(tmp_path, program(), checking(NobodyHears))
+    assert verdict.happened == "a device hears something"
+
+
+@pytest.mark.slow
+def test_a_growing_chain_is_reported_by_its_doubled_transaction(tmp_path):
+    solution = current_course().solution_path(10)
+    source = solution.read_text(encoding="utf-8").replace("not in in_new_chain", "not in chain")
+    (tmp_path / solution.name).write_text(source, encoding="utf-8")
+    result = scripts.grade(10, algorithm="BlockchainNetwork", exercises=tmp_path, jobs=1)
+    assert (
+        "is in the chain 2 times"
+        in group_by_cause(result.grading_report.verdicts)[0].verdict.happened
+    )
+    assert result.why.lines
 
 
 def run_with(devices, has_failed, network="async", mix=()):

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from emulators.base.errors import Unresponsive
+from emulators.base.errors import EndlessLoop
 from emulators.runs.prepared_run import Result
 from tests.framework.command_line import command, in_one_process
 
@@ -23,6 +23,12 @@ class Spins(Device):
     def run(self):
         while self.index == 0:
             pass
+
+
+class SendsAndSpins(Spins):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        super().run()
 
 
 class Echoes(Device):
@@ -44,7 +50,7 @@ def program(tmp_path):
 
 def reword_everything(monkeypatch):
     monkeypatch.setattr("emulators.simulation.deadlock.DEADLOCK_PROBLEM", "nothing moves")
-    monkeypatch.setattr(Unresponsive, "__str__", lambda self: "it spins")
+    monkeypatch.setattr(EndlessLoop, "__str__", lambda self: "it spins")
     monkeypatch.setattr(Result, "ended", "over")
 
 
@@ -61,6 +67,22 @@ def test_rewording_changes_no_verdict(monkeypatch, program, words, algorithm):
     verdict = read_verdict(*words.split(), *program, algorithm)
     reword_everything(monkeypatch)
     assert read_verdict(*words.split(), *program, algorithm) == verdict
+
+
+SILENCE = """
+from emulators.api.lectures import Property
+
+
+class Silence(Property):
+    def on_send(self, event):
+        self.violated("a device sends", event)
+"""
+
+
+def test_a_violation_comes_before_a_stall_in_the_verdict(program, tmp_path):
+    (tmp_path / "mine.py").write_text(SILENCE, encoding="utf-8")
+    _, verdict = read_verdict(*program, "SendsAndSpins", "--check", f"{tmp_path}/mine.py:Silence")
+    assert verdict == "Not finished, and a device sends"
 
 
 def test_rewording_a_deadlock_changes_no_recording(monkeypatch, program, tmp_path):
