@@ -194,6 +194,8 @@ class NothingKnownInAdvance(Property):
         """
         index = event.device
         informants = self.informants_by_device.setdefault(index, {index})
+        if len(informants) == self.number_of_devices:
+            return  # It may know everything, as in most of a flood, and looking at it is slow.
         device = self.device[index]
         name = "_secrets"
         secrets = attribute(device, "secrets")
