@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from time import monotonic
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.blame import raise_if_framework_fault
@@ -37,7 +38,6 @@ EFFORT_PROPERTY = "effort"
 """The name under which a run is reported that takes too much processor time."""
 MAX_CPU_SECONDS = 10.0 * TIME_LIMIT_FACTOR
 """The processor time for one run. A program that needs more grows without end, or is too large."""
-_STEPS_PER_TIME_CHECK = 64
 
 
 class Defect(NamedTuple):
@@ -101,7 +101,7 @@ class Trial:
         self.size_observer = SizeObserver()
         self.last_device: int | None = None
         """The device whose code has run most recently."""
-        self._task_steps = 0
+        self._earliest_overrun = monotonic() + MAX_CPU_SECONDS
         self._start_time = program_time()
         self._overrun: str | None = None
         self._is_decided = False
@@ -141,8 +141,7 @@ class Trial:
         diagnostics = self.emulator.diagnostics
         if self._is_decided or diagnostics.failures or diagnostics.todos:
             self.scheduler.stop("moves")  # the stop reason of a run that is cut off on purpose
-        self._task_steps += 1
-        is_time_check_due = self._task_steps % _STEPS_PER_TIME_CHECK == 0
+        is_time_check_due = monotonic() > self._earliest_overrun  # far cheaper than `program_time`
         if is_time_check_due and program_time() - self._start_time > MAX_CPU_SECONDS:
             self._overrun = f"a run takes more than {MAX_CPU_SECONDS:.0f} s of CPU time"
             self.scheduler.stop("interrupted")
