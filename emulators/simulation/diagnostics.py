@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
+from contextlib import suppress
 
 from emulators.base.blame import framework_failure, invariant_failure, is_framework_fault
 from emulators.base.errors import (
@@ -151,6 +152,11 @@ class Diagnostics:
         misnamed_method = getattr(error, "method", None)
         # A constructor runs before the simulation starts, so there is no time to add.
         when = where if where == IN_CONSTRUCTOR else f"{where} {self.describe_time()}".strip()
+        last_message = last_received = ""
+        if port is not None:
+            with suppress(Unresponsive):  # A message's `__str__` may be as slow as its device.
+                last_message = describe_last_message(port)
+                last_received = describe_last_received(port)
         return Failure(
             device=None if port is None else port.index,
             when=when,
@@ -161,8 +167,8 @@ class Diagnostics:
             place=student_line or location_of_function(misnamed_method) or default_location,
             raised_in="" if raising_line is None else raising_line.function,
             details=details,
-            last_message="" if port is None else describe_last_message(port),
-            last_received="" if port is None else describe_last_received(port),
+            last_message=last_message,
+            last_received=last_received,
             hint=hint_for_error(error),
         )
 

@@ -115,6 +115,14 @@ def test_a_slow_report_of_a_loop_is_not_interrupted(monkeypatch):
     assert f"Device 1 failed in its constructor: {STALL}" in report_of(answer)
 
 
+def test_a_stall_is_reported_even_if_describing_its_last_message_stalls_too(monkeypatch):
+    def stall(port):
+        raise Unresponsive
+
+    monkeypatch.setattr(diagnostics, "describe_last_message", stall)
+    assert "Device 1 failed" in report_of(run("Loops"))
+
+
 @pytest.mark.usefixtures("impatient", "without_proof")
 def test_a_file_that_is_never_loaded_to_its_end_is_refused(tmp_path):
     given = write_exercise(tmp_path, "while True:\n    pass\n\nclass Never: ...\n")
