@@ -155,6 +155,21 @@ def test_a_flood_that_forgets_its_secrets_late_in_larger_networks_is_caught(tmp_
     assert "did not keep it" in graded.grade(graded.cases["fifty_devices"]).happened
 
 
+INVENTS_LATE = """
+        for count in range(10**9):
+            self.tell(self.listen())
+            if count >= 300:
+                self._secrets.add(99)
+
+    def tell("""
+
+
+def test_a_flood_that_invents_a_secret_late_is_caught(tmp_path):
+    load_runaways()["endless_ping_pong"]._replace(new=INVENTS_LATE[1:]).write(tmp_path)
+    graded = judging(1, tmp_path, evidence=False)
+    assert "passes on 99" in graded.grade(graded.cases["no_secret_comes_from_nowhere"]).happened
+
+
 def test_a_report_that_follows_only_a_part_of_a_flood_does_not_claim_to_count_it(tmp_path):
     load_runaways()["sends_without_waiting"].write(tmp_path)
     options = ("--lecture", 1, "--algorithm", "Gossip", "--type", "async", "--devices", 2)

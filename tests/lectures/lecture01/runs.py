@@ -74,7 +74,10 @@ def generous_limits(devices):
 
 
 def flood_limits(devices):
-    """Return limits within which a program that never ends can still spread the secrets."""
+    """Return limits within which a program that never ends can still spread the secrets.
+
+    A run goes on after they have spread, because a device may yet lose a secret or invent one.
+    """
     return Limits(time=FULL_TIME, messages=min(300 * devices**2, MAX_FLOOD_MESSAGES))
 
 
