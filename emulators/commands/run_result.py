@@ -11,7 +11,6 @@ from emulators.base.phrases import devices
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Score
-from emulators.Device import Device
 from emulators.events.statistics import Statistics
 from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
 from emulators.properties.property_verdict import PropertyVerdict
@@ -19,6 +18,7 @@ from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.device_results import capture_results, mark_byzantine_lines
+from emulators.runs.loaded_run import may_have_names
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, is_deadlock, judgements_of, verdict_of
 from emulators.simulation.deadlock import explain_standstill
@@ -51,6 +51,9 @@ class RunResult(CommandResult):
     def __init__(self, run: Result, verdict: RunVerdict | None = None, is_replay: bool = False):
         self.run = run
         self._is_replay = is_replay
+        # By the time that a script prints the result, another course may be the current one.
+        lecture = run.config.lecture
+        self._has_suite = lecture != NO_LECTURE and current_course().suite_path(lecture).is_file()
         self._printed_lines = list(capture_results(run.emulator))
         if verdict is None:
             verdict = verdict_of(run)
@@ -83,12 +86,10 @@ class RunResult(CommandResult):
     @property
     def verdict_line(self) -> str:
         """The summary, and for a graded exercise that has passed, that one run proves little."""
-        lecture = self.run.config.lecture
-        if not self.passed or lecture == NO_LECTURE:
-            return self.summary
-        if not current_course().suite_path(lecture).is_file():
-            return self.summary
-        return f"{self.summary} This was one run; `grade` tries many."
+        if self.passed and self._has_suite:
+            # Only the suite knows whether this algorithm is a task, and it is slow to load.
+            return f"{self.summary} This was one run; `grade` tries many per task."
+        return self.summary
 
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]
@@ -150,7 +151,7 @@ class RunResult(CommandResult):
     def format_statistics(self) -> list[str]:
         """Return the counts of messages and faults, in total and for each device."""
         lines = list(self.statistics.format_lines())
-        if self.failed or _may_have_names(self.devices):
+        if self.failed or may_have_names(self.devices):
             lines = [self.run.name_devices_in(line) for line in lines]
         return [f"\t{line}" for line in lines]
 
@@ -305,16 +306,6 @@ def compute_exit_status(run: Result) -> int:
         if run.property_errors or any(judgement.violation for judgement in judgements):
             return EXIT_FAILURE
     return EXIT_SUCCESS
-
-
-def _may_have_names(run_devices: Sequence[Device]) -> bool:
-    """Return whether reports might call the devices by names, such as "Server", not by index.
-
-    Names come from different classes or from a custom `appearance`. This quick test spares most
-    runs the import of the code that works them out.
-    """
-    classes = {type(device) for device in run_devices}
-    return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
 
 
 def _find_flooding_devices(statistics: Statistics) -> list[int]:

@@ -164,7 +164,7 @@ def _label_multicast(message: Any) -> str | None:
         return None
     if getattr(message.content, "class_name", "") == "Order":
         return str(message.content)
-    return f"Message {_format_content(message.content)}"
+    return f"Multicast {_format_content(message.content)}"
 
 
 def _label_resend(resend: Any) -> str | None:

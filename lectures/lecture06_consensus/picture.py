@@ -192,7 +192,7 @@ PICTURE = Picture(
         "Propose": "Propose {value}",
         "PrepareMessage": "Prepare #{uid}",
         "PromiseMessage": _label_promise,
-        "RequestAcceptMessage": "Accept {value} (#{uid})",
+        "RequestAcceptMessage": "RequestAccept {value} (#{uid})",
         "AcceptMessage": "Accepted {value} (#{uid})",
     },
     reasons={

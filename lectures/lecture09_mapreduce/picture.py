@@ -114,6 +114,10 @@ def _label_visit(visit: Any) -> str:
     return f"Visit({fields})" if fields else "Visit"
 
 
+def _count_books(message: Any) -> str:
+    return words.plural(len(message.filenames), "book")
+
+
 PICTURE = Picture(
     places=_place_devices,
     marks=_annotate_device,
@@ -127,13 +131,13 @@ PICTURE = Picture(
     results={"result files": "{devices} got {count:result file}"},
     key_moments=MapReduceMoments,
     labels={
-        "ClientJobStartMessage": lambda job: f"Job ({words.plural(len(job.filenames), 'book')})",
-        "MapTaskMessage+": lambda task: f"Map {words.plural(len(task.filenames), 'book')}",
-        "MappingDoneMessage+": lambda message: f"Mapper {message.mapper} done",
-        "ReduceTaskMessage": lambda task: f"Reduce partition {task.my_partition}",
+        "ClientJobStartMessage": lambda job: f"ClientJobStart ({_count_books(job)})",
+        "MapTaskMessage+": lambda task: f"MapTask ({_count_books(task)})",
+        "MappingDoneMessage+": lambda message: f"MappingDone {message.mapper}",
+        "ReduceTaskMessage": lambda task: f"ReduceTask (partition {task.my_partition})",
         "ReducerVisitMapperMessage": _label_visit,
-        "ReducingDoneMessage": lambda message: "Reducer done",
-        "ClientJobCompletedMessage": lambda message: "Job done",
+        "ReducingDoneMessage": lambda message: "ReducingDone",
+        "ClientJobCompletedMessage": lambda message: "ClientJobCompleted",
         "QuitMessage": "Quit",
     },
     reasons={

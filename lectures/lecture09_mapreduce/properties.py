@@ -35,9 +35,9 @@ _MAX_SUBJECTS = 2
 
 
 def describe_repeated_reports(reports: list[Event]) -> str:
-    """Return a clause such as "reducer 4 reports twice", for several reports of one reducer."""
+    """Return a clause such as "device 4 reports twice", for several reports of one reducer."""
     how_often = "twice" if len(reports) == 2 else f"{len(reports)} times"
-    return f"reducer {reports[0].device} reports {how_often}"
+    return f"device {reports[0].device} reports {how_often}"
 
 
 class WordCounts(Property):
@@ -320,7 +320,7 @@ class WordCounts(Property):
             reducers = self.finished_reducers
         reports = [report for report in self._reports if report.device in reducers]
         subjects = [about.message(report) for report in reports[:_MAX_SUBJECTS]]
-        subjects += [about.ignored(answer) for answer in answers[-_MAX_SUBJECTS:]]
+        subjects += [about.ignored(answer, word) for answer in answers[-_MAX_SUBJECTS:]]
         return subjects
 
 

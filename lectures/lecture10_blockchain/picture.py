@@ -64,15 +64,15 @@ def _annotate_client(client: object) -> dict[str, Any]:
 # -- labels
 
 
-def _label_chain(message: Any) -> str:
-    """Label a chain with its length and its last block, to tell it from other chains."""
+def _describe_chain(message: Any) -> str:
+    """Return the length of a chain and its last block, to tell it from other chains."""
     chain = message.chain
     if len(chain) == 1:
-        return "Chain of 1 block"
+        return "1 block"
     try:
-        return f"Chain of {len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
+        return f"{len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
     except (AttributeError, LookupError, TypeError):  # The student's blocks have another form.
-        return f"Chain of {len(chain)} blocks"
+        return f"{len(chain)} blocks"
 
 
 def _name_block(block: Any, parent: Any) -> str:
@@ -123,9 +123,9 @@ PICTURE = Picture(
     results={"chain": "{devices} ended with a chain of {count:block}"},
     key_moments=ForkMoments,
     labels={
-        "BlockchainMessage": _label_chain,
-        "ForkMessage": lambda message: f"Secret {_label_chain(message).lower()}",
-        "BlockchainRequestMessage": "Chain request",
+        "BlockchainMessage": lambda message: f"Blockchain of {_describe_chain(message)}",
+        "ForkMessage": lambda message: f"Fork of {_describe_chain(message)}",
+        "BlockchainRequestMessage": "BlockchainRequest",
         "TransactionMessage": _label_transaction,
         "QuitMessage": "Quit",
     },

@@ -120,8 +120,8 @@ PICTURE = Picture(
     },
     labels={
         "PutMessage": "Put {data!r} (key {guid})",
-        "GetReqMessage": lambda request: f"Get (key {request.guid})",
-        "GetRspMessage": "Reply {data!r} (key {guid})",
+        "GetReqMessage": lambda request: f"GetReq (key {request.guid})",
+        "GetRspMessage": "GetRsp {data!r} (key {guid})",
         "StartJoinMessage": "StartJoin",
         "JoinReqMessage": _label_join_message,
         "JoinRspMessage": _label_join_message,

@@ -130,7 +130,7 @@ PICTURE = Picture(
         "Ping": lambda ping: f"Ping (view {ping.confirmed})" if ping.confirmed else "Ping",
         "WhichView": "Which view?",
         "Update": lambda update: f"Update {update.step} of view {update.view}",
-        "Updated": "Ack {step} of view {view}",
+        "Updated": "Updated {step} of view {view}",
         "Call": lambda call: f"Call ({call.operation})",
         "Answer": lambda answer: f"Answer {answer.result!r}",
     },

@@ -76,9 +76,9 @@ DUEL = ("request 0 propose", 10, "request 4 propose", 72)
 @pytest.mark.slow
 def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it():
     assert key_moments(PAXOS, *DUEL) == [
-        "Device 1 rejects Accept #0: it has promised #4",
+        "Device 1 rejects RequestAccept #0: it has promised #4",
         "Value 1 is chosen: 3 of 5 devices have accepted it under #0",
-        "Device 4 rejects Accept #0: it has promised #4",
+        "Device 4 rejects RequestAccept #0: it has promised #4",
         "Device 4 adopts value 1, not its own 4: device 0 has accepted 1",
     ]
 

@@ -28,10 +28,10 @@ def test_a_routing_table_gives_its_distance_to_device_0():
 @pytest.mark.parametrize(
     ("algorithm", "pattern"),
     [
-        ("BasicMulticast", r"Message \d#1"),
-        ("ReliableMulticast", r"Message \d#1"),
-        ("COMulticast", r"Message \d#1 \[\d,\d,\d\]"),
-        ("FifoGroupMulticast", r"Message \d#1 \((low|high) group\)"),
+        ("BasicMulticast", r"Multicast \d#1"),
+        ("ReliableMulticast", r"Multicast \d#1"),
+        ("COMulticast", r"Multicast \d#1 \[\d,\d,\d\]"),
+        ("FifoGroupMulticast", r"Multicast \d#1 \((low|high) group\)"),
     ],
 )
 def test_a_multicast_is_named_by_its_content(algorithm, pattern):

@@ -58,14 +58,14 @@ RUNS = {
     "06-paxos": PictureRun(
         SOLUTIONS,
         "PAXOS --type async --devices 3 --seed 1354 --latency=0.02:0.4",
-        r"^(Prepare|Promise) #[23]\b|^Accept ",
+        r"^(Prepare|Promise) #[23]\b|^RequestAccept ",
     ),
     "07": PictureRun(SOLUTIONS, "Bully --type sync --devices 4 --seed 1 --set STARTER=0"),
     "08": PictureRun(SOLUTIONS, "GfsNetwork --type sync --devices 6 --seed 1", r"5\.1|#0"),
     "09": PictureRun(
         SOLUTIONS,
         "MapReduceNetwork --type sync --devices 6 --seed 1 --set NUMBER_OF_BOOKS=2",
-        "Mapper . done from . to [14]|partition 0|Reducer done from 4|Job done",
+        "MappingDone . from . to [14]|partition 0|ReducingDone from 4|ClientJobCompleted",
     ),
     "10": PictureRun(
         SOLUTIONS, "BlockchainNetwork --type async --devices 6 --seed 32", "of [23] .* to [024]"

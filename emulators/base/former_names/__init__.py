@@ -45,6 +45,11 @@ def read_renamed_members() -> dict[str, dict[str, str]]:
     return _read_renamed("members.txt")
 
 
+def read_renamed_labels() -> dict[str, dict[str, str]]:
+    """Return, for each lecture's package, its former labels by the first word of today's."""
+    return _read_renamed("labels.txt")
+
+
 def _read_renamed(table: str) -> dict[str, dict[str, str]]:
     if table not in _renamed:
         modules: dict[str, dict[str, str]] = {}

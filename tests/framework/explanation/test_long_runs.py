@@ -118,6 +118,16 @@ def test_the_turns_of_a_loop_are_not_counted_across_a_gap(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("failure_kind", [None, "endless_loop"])
+def test_the_tests_of_a_while_loop_are_not_counted_in_a_part_of_it(tmp_path, failure_kind):
+    body = "local += 1" if failure_kind else "local += 1; assert local < 5000"
+    config = ping_pong(tmp_path, end=f"while local >= 0:\n    {body}")
+    why = explain(config, replace(FAILURE, failure_kind=failure_kind))
+    assert values_of(why, "while local")
+    assert not [line for line in why.lines if "in test" in line.values]
+
+
+@pytest.mark.slow
 def test_a_long_computation_is_followed_to_its_end(tmp_path):
     end = "for number in range(5000):\n    self.x += 1\nassert self.x < 0"
     why = explain(ping_pong(tmp_path, end=end), FAILURE)
@@ -169,7 +179,17 @@ def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypat
     monkeypatch.setattr(planning, "_OPTIONAL_TICKS_BUDGET", 0)
     stuck = replace(DEADLOCK, about=(about.device(2),))
     why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), stuck)
-    assert "The last message sent to it, Note from device 1, was received." in why.steps[-1].text
+    assert why.steps[-1].text.startswith("At the end, device 2 is waiting.")
+    assert "message" not in why.steps[-1].text
+
+
+@pytest.mark.slow
+def test_a_message_after_the_cut_of_a_flood_is_not_called_unsent(tmp_path, monkeypatch):
+    monkeypatch.setattr(queries, "_MAX_FLOOD_TICKS", 500)
+    stuck = Violation("termination", "", "", at_end=True, about=(about.device(2),))
+    why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), stuck, has_flooded=True)
+    assert "device 2 waits" in why.steps[-1].text
+    assert "message" not in why.steps[-1].text
 
 
 @pytest.mark.slow
