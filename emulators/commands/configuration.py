@@ -21,6 +21,7 @@ from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import command
 from emulators.commands.example_commands import find_example_runs, suggest_run_options
 from emulators.commands.request import ProgramRequest
+from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.options.declaration import options_of
@@ -53,7 +54,9 @@ def build_run_config(
         _add_lecture_and_type(fields, request.command, default_type)
         _add_network(fields, request, recorded=None)
         config = _create_config(fields, checks)
-        return config.for_plain_run() if request.command == "run" else config
+        # A recording stores its limits, and a command must record the same bytes in every release.
+        is_unrecorded_run = isinstance(request, RunRequest) and request.record is None
+        return config.for_plain_run() if is_unrecorded_run else config
     _add_network(fields, request, recorded)
     config = replace(_restore_config(recorded, fields), checks=checks)
     return with_recorded_checks(config, recorded.header)

@@ -24,6 +24,7 @@ AODV = {"lecture": 12, "algorithm": "AodvNode"}
         ({"devices": 1_000}, 1_000_000),
         ({"devices": 10, "max_messages": 2_000_000}, 2_000_000),
         ({"devices": 10, "type": "process"}, 1_000_000),
+        ({"devices": 10, "record": "run.jsonl"}, 1_000_000),
     ],
 )
 def test_the_message_limit_of_a_plain_run_fits_its_size(options, messages):
@@ -46,11 +47,9 @@ def test_the_rerun_command_goes_as_far_as_the_graded_run(sent, has_limit):
 
 
 @pytest.mark.slow
-def test_a_flood_at_the_limit_of_a_plain_run_is_named_and_replays(tmp_path):
+def test_a_flood_at_the_limit_of_a_plain_run_is_called_a_flood(tmp_path):
     mutant = next(mutant for mutant in load_mutants(12) if mutant.name == "floods_for_ever")
     program = ("--exercises", mutant.write(tmp_path), "--quiet")
     options = ("--lecture=12", "--algorithm=AodvNode", "--type=async", "--devices=10", "--seed=1")
-    recording = tmp_path / "flood.jsonl"
     verdict = "stopped after 40,000 messages; the network is flooded"
-    assert verdict in command(*program, *options, "--record", recording).out
-    assert verdict in command(*program, "--replay", recording).out
+    assert verdict in command(*program, *options).out
