@@ -453,7 +453,7 @@ class Lecture(NamedTuple):
     messages_per_device: int | None = None
     """Far more messages than a correct program sends, for each device of a run. A plain run stops
     at that number, so that a flood in a small network need not go on to the one in `limits`.
-    Grading, `stress`, `explore`, `sweep`, `--record` and runs in real processes ignore it.
+    It does not apply with `--set`, `--record` or another limit, nor in real processes.
     """
 
     def __str__(self) -> str:

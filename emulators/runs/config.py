@@ -291,10 +291,14 @@ class RunConfig(ConfigOptions):
         return Limits(rounds=rounds, time=time, messages=messages)
 
     def for_plain_run(self) -> RunConfig:
-        """Return the configuration with a plain run's limit on messages, unless it has its own."""
+        """Return the configuration with the lecture's limit on the messages of a plain run.
+
+        That limit fits only the usual workload, so any changed constant or limit lifts it.
+        """
         lecture = current_course().get(self.lecture, Lecture())
-        is_simulated = self.type not in REAL_PROCESS_TYPES
-        if self.max_messages is not None or not lecture.messages_per_device or not is_simulated:
+        if not lecture.messages_per_device or self.type in REAL_PROCESS_TYPES:
+            return self
+        if self.settings or self.max_rounds or self.max_time or self.max_messages is not None:
             return self
         messages = lecture.messages_per_device * self.devices
         return replace(self, max_messages=min(messages, lecture.limits.messages or messages))

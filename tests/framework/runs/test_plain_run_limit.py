@@ -19,7 +19,9 @@ AODV = {"lecture": 12, "algorithm": "AodvNode"}
     ("options", "messages"),
     [
         ({"devices": 10}, 40_000),
-        ({"devices": 50, "max_time": 40}, 200_000),
+        ({"devices": 50}, 200_000),
+        ({"devices": 50, "max_time": 400}, 1_000_000),
+        ({"devices": 10, "settings": {"probability_arc": 1.0}}, 1_000_000),
         ({"devices": 10, "type": "stepping"}, 40_000),
         ({"devices": 1_000}, 1_000_000),
         ({"devices": 10, "max_messages": 2_000_000}, 2_000_000),
@@ -38,7 +40,7 @@ def test_stress_is_given_no_limit_of_a_plain_run():
 @pytest.mark.parametrize(("sent", "has_limit"), [(100, False), (50_000, True)])
 def test_the_rerun_command_goes_as_far_as_the_graded_run(sent, has_limit):
     run = SimpleNamespace(
-        config=RunConfig(12, "AodvNode", "async", 10, seed=1, max_time=40),
+        config=RunConfig(12, "AodvNode", "async", 10, seed=1),
         violations=[SimpleNamespace(property="no_failure")],
         stopped_by="",
         statistics=SimpleNamespace(rounds=0, time=0, sent=sent),
