@@ -315,14 +315,18 @@ class Watchdog:
         def is_stalled() -> bool:
             return self._depth > 0 and self._run.progress() == progress
 
-        if frame is None or sys.gettrace() is not None or not is_stalled():
+        if frame is None or not is_stalled():
             return
-        if not self._is_in_student_code() or is_importing(frame) or may_have_real_threads():
+        # A refusal counts as an attempt. No interrupt is sent while a proof is requested, so a
+        # request before every check would let the loop run forever.
+        self._last_proof_time = program_time()
+        _proof_delay = min(2 * _proof_delay, _MAX_PROOF_DELAY)
+        if sys.gettrace() is not None or not self._is_in_student_code():
+            return
+        if is_importing(frame) or may_have_real_threads():
             return
         from emulators.simulation.loop_proof import LoopProof
 
-        self._last_proof_time = program_time()
-        _proof_delay = min(2 * _proof_delay, _MAX_PROOF_DELAY)
         LoopProof(is_stalled, self._note_proven_loop).start(frame)
 
     def _note_proven_loop(self) -> None:

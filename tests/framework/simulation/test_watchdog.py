@@ -85,6 +85,13 @@ def test_a_proven_loop_is_called_endless():
     assert "self.medium.wait_for_next_round() lets time pass" in report
 
 
+@pytest.mark.usefixtures("impatient")
+def test_a_loop_is_interrupted_if_no_proof_may_be_attempted(monkeypatch):
+    monkeypatch.setattr(watchdog, "may_have_real_threads", lambda: True)
+    monkeypatch.setattr(watchdog, "_proof_delay", 0.001)
+    assert STALL in report_of(run("Loops"))
+
+
 def test_a_recorded_loop_replays_without_its_proof(tmp_path, request):
     recording = tmp_path / "run.jsonl"
     run("Loops", "--record", recording)
