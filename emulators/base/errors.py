@@ -99,10 +99,7 @@ class Unresponsive(BaseException):
     It extends BaseException, so that no ``except Exception`` in that code catches it.
     """
 
-    hint = (
-        "a device may compute for only a few seconds at a time. Is it in an endless loop, or "
-        "working on something that keeps growing?"
-    )
+    hint = "a device may compute for only a few seconds before it uses its medium again"
 
     def __str__(self) -> str:
         return "it ran too long without sending, receiving or waiting"

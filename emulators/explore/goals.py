@@ -147,7 +147,7 @@ def _build_missed_goal_violation(
         UNREACHABLE_GOAL,
         f"Some order of messages reaches the goal: {condition.text}.",
         f"no order of messages reaches the goal: {condition.text} ({extent})",
-        hint="one of the runs is shown; which message is never sent, or has no effect?",
+        hint="the run that is shown is only one example",
         at_end=True,
         about=final_state.about,
     )

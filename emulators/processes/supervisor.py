@@ -619,7 +619,6 @@ class Supervisor:
                 device=child.index,
                 when=f"after {self.now():.1f} seconds",
                 problem=f"its process did not stop within {_STOP_TIMEOUT:g} seconds and was killed",
-                hint="is there an endless loop, or was the process suspended from outside?",
                 fatal=False,
             )
         )

@@ -153,7 +153,7 @@ def _describe_error(error: BaseException) -> str:
     if isinstance(error, EndlessLoop):
         return "endless loop: it does not return"
     if isinstance(error, Unresponsive):
-        return "it ran too long without returning (an endless loop?)"
+        return "it ran too long without returning"
     if isinstance(error, SyntaxError):
         return f"SyntaxError: {error.msg}"
     if isinstance(error, AttributeError) and isinstance(error.obj, Device) and error.name:

@@ -100,8 +100,7 @@ def check_backlog(result: Result, is_exhausted: bool) -> Violation | None:
         "no_flood",
         sentence="Messages do not pile up.",
         reason=f"the network is flooded with {name}",
-        hint=f"what should stop a device from sending yet another {name}? Is it sent in every "
-        "turn of a loop, or in reply to a message that brings nothing new?",
+        hint=f"the devices send more than they receive, and {name} more often than anything else",
         at_end=True,
         about=(subjects.message(examples[-1]),) if examples else (),
     )

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from emulators.runs.run import Result
     from emulators.simulation.simulation import Simulation
 
-ENDLESS_LOOP_HINT = "is it in an endless loop? A loop must end, and must not catch every exception"
+ENDLESS_LOOP_HINT = "a loop must end, and must not catch every exception"
 
 
 class ActiveRun(Protocol):

@@ -207,7 +207,7 @@ class SuiteTimer:
         ]
         for used, limit in budgets:
             if _exceeds(used, limit):
-                problem = f"it takes more than {limit:.0f} s for one run (an endless loop?)"
+                problem = f"it takes more than {limit:.0f} s for one run"
                 self._set_overrun(problem, is_stuck=False)
 
     def discard_elapsed_time(self) -> None:
@@ -226,7 +226,7 @@ class SuiteTimer:
         `totals_then` is a copy of `suite_totals` from that time.
         """
         if _exceeds(_used_since(totals_then), MAX_STALL):
-            problem = f"it does not return within {MAX_STALL:.0f} s (an endless loop?)"
+            problem = f"it does not return within {MAX_STALL:.0f} s"
             self._set_overrun(problem, is_stuck=True)
 
     def _set_overrun(self, problem: str, is_stuck: bool) -> None:

@@ -265,7 +265,7 @@ def _effort_defect(reason: str) -> Defect:
         EFFORT_PROPERTY,
         sentence="A run reaches its end or its limit within reasonable time and memory.",
         reason=reason,
-        hint="does something keep growing? If not, set smaller limits",
+        hint="fewer devices or lower limits make a run shorter",
     )
     return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
 

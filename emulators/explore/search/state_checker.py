@@ -334,7 +334,7 @@ class StateChecker:
         if todos := self.system.program.reached_todos:
             return f"write what is not implemented yet: {next(iter(todos))}"
         if _no_device_has_sent(self.system):
-            return "did you forget self.medium.send(...)?"
+            return "the only way from one device to another is self.medium.send(message)"
         return "find the device that should have sent or released what the others are waiting for"
 
 

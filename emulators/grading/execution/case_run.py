@@ -82,10 +82,7 @@ def explain_silence(run: GradedRun) -> Violation:
         if failure.fatal and failure.device is not None and _is_mistake(failure, run):
             return _convert_to_violation(failure, run)
     if any(failure.kind == "deadlock" for failure in run.failures):
-        hint = (
-            "all devices wait for a message before any has been sent: which device should send "
-            "first?"
-        )
+        hint = "all devices wait for a message, so one of them has to send first"
     else:
         hint = "the only way from one device to another is self.medium.send(message)"
     return Violation(MESSAGES_CHECK, SOME_MESSAGES, "no device sends a message", hint=hint)

@@ -22,8 +22,6 @@ from emulators.simulation.suite_time import program_time
 
 MAX_BYTES = 10_000_000
 """The limit on the total size of a run's messages, as its statistics count it."""
-_MAX_ORDINARY_MESSAGE_BYTES = 1_000
-"""If messages are smaller on average, it is their number that exceeds `MAX_BYTES`."""
 MAX_CPU_PER_RUN = 10.0 * TIME_LIMIT_FACTOR
 """The limit on the CPU seconds of one run."""
 CPU_BUDGET_PER_RUN = 3.0 * TIME_LIMIT_FACTOR
@@ -35,6 +33,7 @@ VIOLATION_CHECK_INTERVAL = 2_000
 _SAMPLE_INTERVAL = 0.02
 """Real seconds between two measurements of CPU time and memory."""
 _BYTES_PER_MEGABYTE = 1_000_000
+_HINT = "the time, memory and traffic of a graded program are limited"
 
 
 class ResourceLimiter(Observer):
@@ -75,15 +74,10 @@ class ResourceLimiter(Observer):
         _, _, sender, envelope = event
         _, serial, _, destination, message_class, _, _, _ = envelope
         if self._statistics.bytes > MAX_BYTES:
-            if self._statistics.bytes > _MAX_ORDINARY_MESSAGE_BYTES * self._statistics.sent:
-                hint = "does the content of a message keep doubling?"
-            else:
-                hint = "what should stop the devices from sending ever more messages?"
             self._fail_run(
                 f"{self._statistics.sent} messages have {self._statistics.bytes:,} bytes in total "
                 f"when device {sender} sends a {message_class.__name__} to device {destination}; "
                 f"{MAX_BYTES:,} are enough for a whole run",
-                hint,
                 event,
             )
         if serial % VIOLATION_CHECK_INTERVAL == 0 and self._has_final_violation():
@@ -101,8 +95,7 @@ class ResourceLimiter(Observer):
             _, _, device, _ = event
             if device is not None:
                 reason += f"; device {device} was running when it was stopped"
-            hint = "does the code loop again and again over something that keeps growing?"
-            self._fail_run(reason, hint, event)
+            self._fail_run(reason, event)
         self.check_memory(event)
 
     on_receive = _check_time_and_memory
@@ -114,23 +107,20 @@ class ResourceLimiter(Observer):
         The watchdog calls this too, because a run can grow without any events.
         """
         if self._measure_memory_growth() > MAX_MEMORY_GROWTH:
-            self._fail_run(
-                f"a run takes more than {MAX_MEMORY_GROWTH // _BYTES_PER_MEGABYTE} MB of memory",
-                "does a device store something that keeps growing?",
-                *events,
-            )
+            megabytes = MAX_MEMORY_GROWTH // _BYTES_PER_MEGABYTE
+            self._fail_run(f"a run takes more than {megabytes} MB of memory", *events)
 
     def _has_final_violation(self) -> bool:
         """Return whether a property is violated in a way that the rest of the run cannot undo."""
         return any(checker.final and checker.violation is not None for checker in self._properties)
 
-    def _fail_run(self, reason: str, hint: str, *events: RawEvent) -> None:
+    def _fail_run(self, reason: str, *events: RawEvent) -> None:
         """Record that the run has exceeded a limit, and stop it. Only the first limit counts."""
         if self.is_over_limit:
             return
         self.is_over_limit = True
         proof = tuple(as_event(event) for event in events)
-        self.violation = Violation(EFFORT_CHECK, REASONABLE_EFFORT, reason, proof, hint)
+        self.violation = Violation(EFFORT_CHECK, REASONABLE_EFFORT, reason, proof, _HINT)
         self._stop_run("interrupted")  # Properties do not check the end of an interrupted run.
 
     def _stop_run(self, reason: str) -> None:
@@ -151,5 +141,4 @@ def check_cpu_budget(runs: int, began: float) -> Violation | None:
     if program_time() - began <= budget:
         return None
     reason = f"the runs of this case take more than {budget:.0f} s of CPU time"
-    hint = "what takes so long in each of them?"
-    return Violation(EFFORT_CHECK, REASONABLE_EFFORT, reason, hint=hint)
+    return Violation(EFFORT_CHECK, REASONABLE_EFFORT, reason, hint=_HINT)

@@ -118,10 +118,7 @@ def _build_slow_suite_verdict(
     merely slow. The program has then given the case too much to check.
     """
     if not error.is_stuck and is_sound():
-        problem = (
-            "checking your program takes far longer than checking the reference solution: does a "
-            "device store or send something that keeps growing?"
-        )
+        problem = "checking your program takes far longer than checking the reference solution"
         return Verdict(case, Outcome.COULD_NOT_RUN, problem)
     location = error.location
     file_kind = course_file_kind(location.file) or "suite"

@@ -72,7 +72,7 @@ def test_who_waits_before_anybody_has_sent_is_told_so(tmp_path):
     waits = f"{PINGPONG}def run(self): self.medium.wait_for_message()\n{PRINTS}"
     (verdict, _) = verdicts(handed_in(tmp_path, source=waits))
     assert verdict.happened == "no device sends a message"
-    assert verdict.hint.endswith("which device should send first?")
+    assert verdict.hint.endswith("one of them has to send first")
 
 
 @pytest.mark.parametrize(
@@ -154,7 +154,7 @@ def test_messages_that_double_are_stopped(tmp_path):
     first, _ = verdicts(handed_in(tmp_path, source=source))
     assert first.outcome is Outcome.FAILED
     assert first.happened.endswith("10,000,000 are enough for a whole run")
-    assert first.hint == "does the content of a message keep doubling?"
+    assert first.hint == "the time, memory and traffic of a graded program are limited"
     assert "fails in the first run" in first.evidence.run
 
 

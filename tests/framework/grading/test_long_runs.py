@@ -87,11 +87,11 @@ def test_after_a_cut_that_was_too_short_runs_of_that_kind_are_not_done_twice(tmp
     assert sent(done) == [600, 200, 600, 600, 600]
 
 
-def test_many_small_messages_are_not_said_to_double(tmp_path, monkeypatch):
+def test_many_small_messages_exceed_the_limit_on_bytes(tmp_path, monkeypatch):
     monkeypatch.setattr(resource_limits, "MAX_BYTES", 1_000)
     chatter = f"while True: {SENDS}; self.medium.wait_for_next_round(); self.medium.receive_all()"
     error = failed(submitted(tmp_path, chatter, evidence=False).runs(**TEN))
-    assert error.hint == "what should stop the devices from sending ever more messages?"
+    assert error.happened.endswith("1,000 are enough for a whole run")
 
 
 @pytest.mark.slow

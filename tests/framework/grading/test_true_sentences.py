@@ -77,7 +77,7 @@ def test_a_burst_that_the_user_cuts_off_is_no_flood(tmp_path, limit):
 def test_a_graded_flood_does_not_read_like_a_deadlock(tmp_path):
     (verdict,) = graded(tmp_path, ECHO.format(copies=3), checking("termination", max_messages=150))
     assert verdict.happened.startswith("the network is flooded with MessageStub; ")
-    assert "sending yet another MessageStub" in verdict.hint
+    assert "MessageStub more often than anything else" in verdict.hint
 
 
 @pytest.mark.slow

@@ -73,7 +73,7 @@ def test_a_stall_is_found_and_named(algorithm, network):
     assert f"Device 1 failed {where}" in report
     assert STALL in report
     assert re.search(rf"demo\.py, line ({begin}|{begin + 1}), in {method}\n", report)
-    assert "Is it in an endless loop" in report
+    assert "try: a device may compute for only a few seconds" in report
     assert {"0", "2"} <= set(re.findall(r"Device (\d) was here", answer.out))
     assert "Statistics\n" in answer.out
 
@@ -205,7 +205,7 @@ def test_a_loop_that_swallows_every_exception_is_named_and_no_result_is_lost(tmp
     assert "it cannot be interrupted" in done.stderr
     begin = line_of("LoopsAndCatches", "while True")
     assert re.search(rf"demo\.py, line ({begin + 2}|{begin + 3}), in go_wrong", done.stderr)
-    assert "A loop must end, and must not catch every exception" in done.stderr
+    assert "try: a loop must end, and must not catch every exception" in done.stderr
     assert re.findall(r"Device (\d) was here", done.stdout) == ["0", "1", "2"]
     assert " of 1 message received" in done.stdout
     assert file.read_bytes().splitlines()[-1].startswith(b'{"e":"finish"')
