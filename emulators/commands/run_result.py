@@ -7,7 +7,6 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, format_grouped_failures
-from emulators.base.phrases import devices
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Score
@@ -27,11 +26,6 @@ from emulators.simulation.hints.uncalled_methods import find_stored_methods
 if TYPE_CHECKING:  # a run that passes needs neither
     from emulators.commands.run_causes import FailureCause
     from emulators.explanation.answer import Why
-
-# A device counts as sending endlessly if it has sent more than this many messages, and more than
-# this many times as many as it has received.
-_FLOOD_MESSAGE_COUNT = 90
-_FLOOD_RATIO = 10
 
 
 class RunResult(CommandResult):
@@ -177,30 +171,14 @@ class RunResult(CommandResult):
         return [f"Replay: {self.run.name_devices_in(departure)}"] if departure else []
 
     def explain_endless_run(self) -> list[str]:
-        """If a simulated run hit a limit, return a line that says why, where that is evident.
-
-        Either all devices are waiting, or some of them never stop sending.
-        """
+        """If a simulated run hit a limit while all devices were waiting, return a line on that."""
         run = self.run
         if run.outcome != "limit" or run.config.type in REAL_PROCESS_TYPES:
             return []
-        if run.emulator.standstill:
-            summary, _, _ = explain_standstill(run.emulator)
-            return [run.name_devices_in(f"Nothing more can happen: {summary}")]
-        if self._verdict.limit_hint:
-            return []  # The run was meant to go on, as heartbeats do.
-        if senders := _find_flooding_devices(self.statistics):
-            return [run.name_devices_in(self._describe_flood(senders))]
-        return []
-
-    def _describe_flood(self, senders: Sequence[int]) -> str:
-        verb = "sends" if len(senders) == 1 else "send"
-        text = f"{devices(senders).capitalize()} {verb} endlessly"
-        if last_send := self.run.emulator.diagnostics.message_limit_sender:
-            sender, location = last_send
-            if location and sender in senders:
-                text += f" ({location.file}, line {location.line})"
-        return text
+        if not run.emulator.standstill:
+            return []
+        summary, _, _ = explain_standstill(run.emulator)
+        return [run.name_devices_in(f"Nothing more can happen: {summary}")]
 
     def format_limit_hint(self) -> list[str]:
         """If the run was meant to stop at its limit, return a line on how to change that limit."""
@@ -318,15 +296,6 @@ def _may_have_names(run_devices: Sequence[Device]) -> bool:
     """
     classes = {type(device) for device in run_devices}
     return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
-
-
-def _find_flooding_devices(statistics: Statistics) -> list[int]:
-    counts = zip(statistics.sent_by, statistics.received_by, strict=True)
-    return [
-        index
-        for index, (sent_count, received_count) in enumerate(counts)
-        if sent_count > max(_FLOOD_MESSAGE_COUNT, _FLOOD_RATIO * received_count)
-    ]
 
 
 def _abbreviate_failure_report(report: str) -> str:

@@ -152,7 +152,7 @@ def test_devices_that_only_poll_and_never_send_are_deadlocked():
         ("SendsWhatCannotBeShown", "\tSend <Unshowable: its __str__ raises AttributeError: "),
         ("LoopsOverTheClock --type async", "stopped after 100 virtual seconds (--max-time sets an"),
         ("LoopsAndSends --quiet --max-messages 500", "stopped after 500 messages"),
-        ("LoopsAndSends --quiet --max-messages 500", "Device 1 sends endlessly ("),
+        ("LoopsAndSends --quiet --max-messages 500", "self.medium.send(Hello(1, 0))"),
         ("LoopsAndSends --quiet --max-messages 500 --type async", "stopped after 500 messages"),
     ],
 )
