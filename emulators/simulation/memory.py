@@ -34,6 +34,8 @@ if sys.platform == "darwin":
 
 MAX_MEMORY_GROWTH = 300_000_000
 """Bytes by which the process may grow during a run."""
+MAX_BYTES = 10_000_000
+"""The total size of its messages, as its statistics count it, at which a run is too costly."""
 _MIN_AVAILABLE_MEMORY = 400_000_000
 """Bytes of the machine's memory that should remain available to other programs."""
 _STATM_PATH = Path("/proc/self/statm")

@@ -23,6 +23,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
+from emulators.simulation.memory import MAX_BYTES
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.byzantine.message_catalog import MessageCatalog
 from emulators.stress.byzantine.message_tampering import ObservedValues
@@ -110,7 +111,7 @@ def time_limit_of(config: RunConfig) -> float:
 def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
     """Measure a program in a run without faults, and in one where every message is lost.
 
-    The second run is skipped if the first is too slow. Raises `UsageError` if the program cannot
+    The second run is skipped if the first is too costly. Raises `UsageError` if the program cannot
     be run.
     """
     config = replace(model.config, seed=0)
@@ -118,7 +119,7 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
     unchecked_config = replace(config, checks=(), max_messages=_MAX_MESSAGES)
 
     probe = _FaultFreeProbe(builds_catalog="byzantine" in model.faults)
-    trial = Trial(unchecked_config, program, adversary=probe, max_bytes=model.max_bytes).build()
+    trial = Trial(unchecked_config, program, adversary=probe, max_bytes=MAX_BYTES).build()
     defect = trial.run()
     is_too_slow = defect is not None and defect.is_costly
     waits = {} if is_too_slow else _measure_waits(unchecked_config, program)

@@ -30,6 +30,7 @@ from emulators.runs.fingerprint import RunFingerprint, strip_incidentals
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.verdict import is_deadlock, unfinished_parts, verdict_of
 from emulators.scenarios.corners import NO_MIX
+from emulators.simulation.memory import MAX_BYTES
 from emulators.simulation.suite_time import program_time
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
@@ -47,7 +48,7 @@ from emulators.stress.shrink import (
     trial_cost,
 )
 from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
-from emulators.stress.trial import MAX_CPU_SECONDS, NO_FAILURE_PROPERTY, Defect
+from emulators.stress.trial import EFFORT_PROPERTY, MAX_CPU_SECONDS, NO_FAILURE_PROPERTY, Defect
 
 _SHORT_ENOUGH = 25
 """A run with at most this many messages and faults is not worth much further searching."""
@@ -134,7 +135,10 @@ def shrink_failure(
     model are searched for the same defect. `effort` is the budget, in scheduler steps. `go_on` is
     called before each run, and ends the shrinking by returning False.
     """
-    original = Shrinker(found.model, attacker.program).reproduce(found.config)
+    model = found.model
+    if found.signature == (EFFORT_PROPERTY,):  # Only its beginning is repeated and shown.
+        model = _with_few_bytes(model)
+    original = Shrinker(model, attacker.program).reproduce(found.config)
     if original is None:
         return None
     return _Minimizer(original, found.model, attacker, go_on).minimize(effort)
@@ -146,15 +150,13 @@ def shrink_run(
     go_on: ShouldContinue = lambda: True,
     *,
     confirms: FailurePredicate | None = None,
-    max_bytes: int | None = None,
     **bounds: object,
 ) -> StressCounterexample | None:
     """Return a small counterexample for the run of a configuration, or None if it does not fail.
 
     `effort` is the budget, in scheduler steps. `go_on` is called before each run, and ends the
     shrinking by returning False. If `confirms` is given, a smaller run counts only if it also
-    passes that test. A variant is given up once its messages exceed `max_bytes`. `bounds` are
-    passed on to `models_of`.
+    passes that test. `bounds` are passed on to `models_of`.
 
     The result has no kind of fault that the original run lacks, except delays if the algorithm must
     survive those. Raises `UsageError` if the program cannot be run.
@@ -163,14 +165,14 @@ def shrink_run(
     if config.attack is not None and not config.attack.stays_open:
         # The run may have been truncated at a repetition, so let it continue to its real end.
         config = replace(config, attack=config.attack._replace(end=None), finding=None)
-    model = replace(model_of_run(config, **bounds), max_bytes=max_bytes)
+    model = model_of_run(config, **bounds)
     original = Shrinker(model, ProgramCode(), effort).reproduce(config)
     if original is None:
         return None
     faults = model.faults & {"delay", *original.size.faults}
     model = replace(model, faults=faults, rank=(config.devices, _LAST_RANK))
     alternatives = _alternative_models(config, model, original, bounds)
-    runner = SeriesRunner([replace(other, max_bytes=max_bytes) for other in alternatives] + [model])
+    runner = SeriesRunner([*alternatives, model])
     return _Minimizer(original, model, runner, go_on, confirms).minimize(effort)
 
 
@@ -269,7 +271,7 @@ class _Minimizer:
         original = self._original
         if original.defect.is_costly:
             return StressCounterexample(original, original.size)
-        shrinker = self._create_shrinker(self._model, effort)
+        shrinker = self._create_shrinker(_with_few_bytes(self._model), effort)
         is_too_long = _MIN_EFFORT_PER_MESSAGE * original.size.messages > effort
         if original.defect.is_safety and is_too_long:
             # Too few variants would be affordable, so the effort for shrinking goes to the search.
@@ -336,6 +338,7 @@ class _Minimizer:
         The search ends once it has spent `budget` scheduler steps, has met a run that is too
         costly, or has enough candidates.
         """
+        models = [_with_few_bytes(model) for model in models]
         if self._original.defect.is_safety:
             models = [_with_few_messages(model) for model in models]
         series = Series(models, seed, offset=0, runs=_MAX_SEARCH_RUNS)
@@ -383,6 +386,11 @@ def _is_smaller(model: FailureModel, other: FailureModel) -> bool:
 def _with_few_messages(model: FailureModel) -> FailureModel:
     limit = min(_MAX_CANDIDATE_MESSAGES, model.config.limits.messages or _MAX_CANDIDATE_MESSAGES)
     return replace(model, config=replace(model.config, max_messages=limit))
+
+
+def _with_few_bytes(model: FailureModel) -> FailureModel:
+    """Return a model in which growing messages end a run, since steps do not show their cost."""
+    return replace(model, max_bytes=MAX_BYTES)
 
 
 def _replay(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:

@@ -435,7 +435,7 @@ def _build_trial(
 def _replay_config(trial: Trial, draws: ReplayableDraws) -> RunConfig:
     """Return a configuration that repeats a finished trial, and stops where the trial stopped."""
     config = replace(trial.config, decisions=tuple(draws.sequence))
-    was_cut_off = trial.emulator.stopped_by == "moves"
+    was_cut_off = trial.emulator.stopped_by in ("moves", "interrupted")
     needs_end_time = was_cut_off and not config.has_own_clocks
     if needs_end_time and config.attack is not None:
         config = replace(config, attack=config.attack._replace(end=trial.scheduler.now))

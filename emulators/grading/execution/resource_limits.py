@@ -16,12 +16,10 @@ from emulators.events.statistics import Statistics
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, REASONABLE_EFFORT
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
-from emulators.simulation.memory import MAX_MEMORY_GROWTH
+from emulators.simulation.memory import MAX_BYTES, MAX_MEMORY_GROWTH
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.suite_time import program_time
 
-MAX_BYTES = 10_000_000
-"""The limit on the total size of a run's messages, as its statistics count it."""
 MAX_CPU_PER_RUN = 10.0 * TIME_LIMIT_FACTOR
 """The limit on the CPU seconds of one run."""
 CPU_BUDGET_PER_RUN = 3.0 * TIME_LIMIT_FACTOR

@@ -37,6 +37,19 @@ class Tickets(Device):
             self.ticket = answer and answer.number
 
 
+class Swells(Device):
+    """Each word is twice as long as the one before. After ten words, device 0 raises an error."""
+
+    def run(self):
+        text = "x"
+        for _ in range(10):
+            text += text
+            self.medium.send(Word(self.index, (self.index + 1) % self.number_of_devices, text))
+            self.medium.wait_for_message()
+        if self.index == 0:
+            raise RuntimeError("too long")
+
+
 def tickets_differ(devices):
     """No two devices have the same ticket."""
     tickets = [device.ticket for device in devices if device.ticket]

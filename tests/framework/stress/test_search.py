@@ -13,13 +13,13 @@ from emulators.runs.recording_reader import read_recording
 from emulators.runs.run import RunConfig, config_of, open_recording, prepared
 from emulators.scenarios.network import Network
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress.counterexamples import shrink_run
+from emulators.stress.counterexamples import shrink_failure, shrink_run
 from emulators.stress.model import models_of
 from emulators.stress.repetition import truncate_at_repetition
 from emulators.stress.search import stress
 from emulators.stress.series import Series, StressTally
 from emulators.stress.series_runner import SeriesRunner
-from emulators.stress.trial import Trial
+from emulators.stress.trial import EFFORT_PROPERTY, Trial
 
 PROGRAMS = Path(__file__).with_name("programs.py")
 QUICK = 3_000  # effort for making a run short
@@ -67,6 +67,22 @@ def test_a_run_of_threads_and_polling_loops_is_shrunk():
     find = shrink_run(replace(long, devices=4), QUICK, faults=["delay"])
     assert find.original_size.messages > 10
     assert (find.run.size.messages, find.run.config.has_own_clocks) == (2, True)
+
+
+def test_a_variant_with_too_many_bytes_is_given_up(monkeypatch):
+    monkeypatch.setattr("emulators.stress.counterexamples.MAX_BYTES", 1_000)
+    find = search(config("Swells"), ["delay"]).find
+    assert "RuntimeError: too long" in find.run.defect.violation.reason
+    assert find.run.size == find.original_size
+
+
+def test_a_costly_run_is_repeated_only_until_it_has_too_many_bytes(monkeypatch):
+    monkeypatch.setattr("emulators.stress.counterexamples.MAX_BYTES", 1_000)
+    models = models_of(config("Swells"), faults=["delay"], devices=[3])
+    failure = stress(models, runs=1, effort=0).found._replace(signature=(EFFORT_PROPERTY,))
+    run = shrink_failure(failure, SeriesRunner(models)).run
+    assert run.defect.violation.reason == "the messages of a run have more than 1,000 bytes"
+    assert Trial(run.config, ProgramCode()).build().run() is None
 
 
 def test_a_seed_that_does_not_fail_is_not_shrunk():
