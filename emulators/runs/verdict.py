@@ -276,7 +276,7 @@ def _violation_verdict(
     main_judgement = _recorded_violation(result, judgements) or violated[0]
     reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
     outcome = _describe_outcome(result)
-    if _should_have_ended(result) or _has_stalled(result):
+    if _should_have_ended(result) or outcome == NOT_FINISHED:
         conjunction = ", and"
     elif ", but " in reason:
         conjunction = ". However,"
@@ -671,7 +671,7 @@ def _describe_outcome(result: Result) -> str:
     """Return how a run without a failure ended, such as "Finished" or "Stopped after ..."."""
     if _is_cut_short(result):
         return "Stopped where the recording ends"
-    if _has_stalled(result):
+    if _has_stalled(result) and not result.failures[0].is_in_print_result:
         return NOT_FINISHED
     if result.outcome != "limit":
         return FINISHED

@@ -31,6 +31,15 @@ class SendsAndSpins(Spins):
         super().run()
 
 
+class SpinsInResult(Device):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+
+    def print_result(self):
+        while self.index == 1:
+            pass
+
+
 class Echoes(Device):
     def run(self):
         while True:
@@ -79,10 +88,14 @@ class Silence(Property):
 """
 
 
-def test_a_violation_comes_before_a_stall_in_the_verdict(program, tmp_path):
+@pytest.mark.parametrize(
+    ("algorithm", "outcome"),
+    [("SendsAndSpins", "Not finished, and"), ("SpinsInResult", "Finished, but")],
+)
+def test_a_violation_comes_before_a_stall_in_the_verdict(program, tmp_path, algorithm, outcome):
     (tmp_path / "mine.py").write_text(SILENCE, encoding="utf-8")
-    _, verdict = read_verdict(*program, "SendsAndSpins", "--check", f"{tmp_path}/mine.py:Silence")
-    assert verdict == "Not finished, and a device sends"
+    _, verdict = read_verdict(*program, algorithm, "--check", f"{tmp_path}/mine.py:Silence")
+    assert verdict == f"{outcome} a device sends"
 
 
 def test_rewording_a_deadlock_changes_no_recording(monkeypatch, program, tmp_path):
