@@ -73,9 +73,7 @@ class _DiscardedOutput(TextCapture):
 class Trial:
     """One silent run. Call `build`, and then `run`.
 
-    `program` caches the compiled files between trials. `choices` replaces the random decisions of
-    the configuration. Both methods raise `UsageError` for a mistake in the exercise file or in a
-    property.
+    Both methods raise `UsageError` for a mistake in the exercise file or in a property.
     """
 
     def __init__(
