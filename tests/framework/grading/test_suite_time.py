@@ -158,7 +158,7 @@ def test_an_endless_suite_is_a_suite_error_that_names_its_line(place, tmp_path):
     verdict = verdict_of(tmp_path, place, loop_forever)
     assert verdict.outcome is Outcome.SUITE_ERROR
     assert "test_suite_time.py" in verdict.happened
-    assert "endless loop" in verdict.happened
+    assert "does not return within" in verdict.happened or "s for one run" in verdict.happened
 
 
 @pytest.mark.slow

@@ -122,7 +122,7 @@ def impatient(monkeypatch):
         (
             "def print_result",
             "def appearance(self): Endless().__repr__()\n    def print_result",
-            "endless loop",
+            "ran too long",
         ),
         ("self.leader = None", "self.leader = Endless(4711)", "4711"),
     ],
