@@ -73,9 +73,7 @@ class _DiscardedOutput(TextCapture):
 class Trial:
     """One silent run. Call `build`, and then `run`.
 
-    `program` caches the compiled files between trials. `choices` replaces the random decisions of
-    the configuration. Both methods raise `UsageError` for a mistake in the exercise file or in a
-    property.
+    Both methods raise `UsageError` for a mistake in the exercise file or in a property.
     """
 
     def __init__(
@@ -265,7 +263,7 @@ def _effort_defect(reason: str) -> Defect:
         EFFORT_PROPERTY,
         sentence="A run reaches its end or its limit within reasonable time and memory.",
         reason=reason,
-        hint="does something keep growing? If not, set smaller limits",
+        hint="fewer devices or lower limits make a run shorter",
     )
     return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
 
