@@ -69,6 +69,7 @@ def test_the_first_failure_is_told_last_and_alone_in_full():
 def test_the_last_ten_rows_have_the_rule_the_headline_the_hint_and_the_points():
     table = "\n".join(f"row {number}" for number in range(30))
     first = replace(failed(FIRST, 5), happened=f"it is wrong\n{table}", hint="rule 7")
+    first = replace(first, details=("word " * 200,))
     others = [failed(SECOND, 9), failed(replace(SECOND, name="third", task="2"), 9)]
     rows = ending(first, *others, undone("7"), undone(FIRST.task)).splitlines()
     screen = "\n".join(rows[-10:])
