@@ -833,12 +833,16 @@ class Simulation(EmulatorStub):
     def print_result(self, devices: Iterable[Device] | None = None) -> None:
         """Call `print_result` on each of `devices`, or by default on all devices in index order.
 
-        If one call fails, the others are still made.
+        If one call fails, the others are still made, unless two have stalled. The watchdog would
+        take further stalls for one loop that cannot be interrupted.
         """
         if devices is None:
             devices = self.devices
         with self.active_run(), self.watchdog:
             for device in devices:
+                failures = [failure for failure in self.failures if failure.is_in_print_result]
+                if sum(failure.kind == "endless_loop" for failure in failures) >= 2:
+                    continue
                 port = self.ports.get(device._id)
                 with self.scheduler.on_behalf_of(port):
                     print_device_result(device, port, self.diagnostics)

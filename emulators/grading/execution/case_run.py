@@ -96,6 +96,8 @@ def _is_mistake(failure: Failure, run: GradedRun, judged_apart: str = "") -> boo
 
     `judged_apart` names a function of the program whose exceptions do not count.
     """
+    if failure.kind == "endless_loop":
+        return True  # Even in `print_result`, since it keeps the case's other runs from being made.
     if failure.is_in_print_result and not run.prints_matter:
         return False  # No check has looked at what the devices print.
     if judged_apart and failure.raised_in == judged_apart:

@@ -200,6 +200,13 @@ def test_a_stall_follows_a_violation_in_its_run(tmp_path):
     assert verdict.happened == "a device hears something"
 
 
+def test_a_stall_in_print_result_fails_the_case_whose_runs_it_cuts_short(tmp_path):
+    source = program() + "\n    def print_result(self):\n        raise Unresponsive\n"
+    (verdict,) = graded(tmp_path, source, checking(device_0_hears))
+    assert verdict.points == 0
+    assert "failed in print_result" in verdict.happened
+
+
 def test_a_stall_precedes_what_is_missing_because_of_it(tmp_path):
     source = program(then=f"self.heard = False; {STALL}")
     (verdict,) = graded(tmp_path, source, checking(device_0_hears, "termination"))

@@ -78,6 +78,21 @@ def test_a_stall_is_found_and_named(algorithm, network):
     assert "Statistics\n" in answer.out
 
 
+@pytest.mark.slow
+def test_loops_in_every_print_result_are_not_taken_for_one_that_cannot_be_interrupted(tmp_path):
+    program = tmp_path / "loops.py"
+    program.write_text(
+        "from emulators.Device import Device\n"
+        "class Loops(Device):\n"
+        "    def run(self): pass\n"
+        "    def print_result(self):\n"
+        "        while True: pass\n"
+    )
+    answer = process("exercise_runner.py", f"--file={program}", "--algorithm=Loops", "--devices=8")
+    assert "Device 0 failed in print_result" in answer.stderr
+    assert "cannot be interrupted" not in answer.stderr
+
+
 def test_a_proven_loop_is_called_endless():
     report = report_of(run("Loops"))
     assert "endless loop: it never sends, receives or waits" in report
