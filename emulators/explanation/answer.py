@@ -17,7 +17,9 @@ import msgspec
 _MAX_WIDTH = 98
 _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
-_CODE_REFERENCE = re.compile(r" in line \d+| in given code| \(line \d+\)| there(?= too\.)")
+_CODE_REFERENCE = re.compile(
+    r" in line \d+(?: of \S+\.py)?| in given code| \(line \d+\)| there(?= too\.)"
+)
 """The phrases with which the text of a step points to the code."""
 
 
@@ -146,14 +148,14 @@ class Why(msgspec.Struct, frozen=True):
     def text(self) -> list[str]:
         """Return the explanation as a list of lines, as the terminal shows it."""
         rows = [self.sentence] if self.sentence else []
-        file_names = {_get_file_name(line) for line in self.lines}
+        file_names = _name_files({line.file for line in self.lines})
         if len(file_names) == 1:
-            [file_name] = file_names
+            [file_name] = file_names.values()
             rows.append(f"Step by step, in {file_name}:" if self.steps else f"In {file_name}:")
 
         number = 0
         for step, lines in self.timeline():
-            code_rows = _format_code(lines, with_file_names=len(file_names) > 1)
+            code_rows = _format_code(lines, file_names)
             if step is None:
                 rows += code_rows
                 continue
@@ -168,8 +170,12 @@ class Why(msgspec.Struct, frozen=True):
         return rows
 
 
-def _get_file_name(line: WhyLine) -> str:
-    return line.file.split("/")[-1]
+def _name_files(paths: set[str]) -> dict[str, str]:
+    """Return the name of each file, with its folder if two files have the same name."""
+    names = {path: path.split("/")[-1] for path in paths}
+    if len(set(names.values())) == len(names):
+        return names
+    return {path: "/".join(path.split("/")[-2:]) for path in paths}
 
 
 def _format_step(number: int, step: WhyStep) -> list[str]:
@@ -190,14 +196,16 @@ def _format_step(number: int, step: WhyStep) -> list[str]:
     return rows
 
 
-def _format_code(lines: list[WhyLine], with_file_names: bool) -> Iterator[str]:
+def _format_code(lines: list[WhyLine], file_names: dict[str, str]) -> Iterator[str]:
     """Yield the rows of a listing. The lines of each function lose their common indentation."""
     for _, group in groupby(lines, key=lambda line: (line.file, line.function)):
         function_lines = list(group)
         indentation = min(len(line.code) - len(line.code.lstrip()) for line in function_lines)
         for line in function_lines:
             marker = ">" if line.is_marked else " "
-            label = f"{_get_file_name(line)}:{line.line}" if with_file_names else f"{line.line:>4}"
+            label = f"{line.line:>4}"
+            if len(file_names) > 1:
+                label = f"{file_names[line.file]}:{line.line}"
             row = f" {marker} {label}  {line.code[indentation:]}"
             comment = f"  # {line.values}" if line.values else ""
             if not comment or len(row) + len(comment) <= _MAX_WIDTH:

@@ -49,7 +49,7 @@ def find_return_of_partner(
     # A violation without subjects of its own names all devices, which says nothing about any.
     names_all_devices = _collect_named_devices(criteria) == set(history.devices)
     for device, reasons in _find_returns(graph, partners + _list_suspects(history, criteria)):
-        unfinished_work = describe_unfinished_work(history, device, criteria, stuck_devices)
+        unfinished_work = describe_unfinished_work(history, device, criteria)
         if stuck_devices or unfinished_work or not names_all_devices:
             return _draft_return_step(history, device, reasons, unfinished_work)
     return None

@@ -16,17 +16,11 @@ from emulators.properties import subjects
 
 
 def describe_unfinished_work(
-    history: TraceHistory,
-    device: int,
-    criteria: Sequence[SlicingCriterion],
-    stuck_devices: Sequence[int] = (),
+    history: TraceHistory, device: int, criteria: Sequence[SlicingCriterion]
 ) -> str:
-    """Return up to two sentences: on what a device never sent, and on what it never read.
-
-    `stuck_devices` are those that may be waiting for a message from it.
-    """
+    """Return up to two sentences: on what a device never sent, and on what it never read."""
     sentences = []
-    if sentence := _describe_missing_send(history, device, criteria, stuck_devices):
+    if sentence := _describe_missing_send(history, device, criteria):
         sentences.append(sentence)
 
     unread_sends = find_unread_sends(history, device)
@@ -41,10 +35,7 @@ def describe_unfinished_work(
 
 
 def _describe_missing_send(
-    history: TraceHistory,
-    device: int,
-    criteria: Sequence[SlicingCriterion],
-    stuck_devices: Sequence[int],
+    history: TraceHistory, device: int, criteria: Sequence[SlicingCriterion]
 ) -> str:
     """Return a sentence about what a device should have sent before it returned, or ""."""
     if history.gaps:  # it may have sent anything in a part of the run that was not traced
@@ -59,11 +50,6 @@ def _describe_missing_send(
     for class_name in _list_expected_classes(history, device, criteria):
         if class_name not in sent_classes:
             return f"It never sent any {class_name}."
-
-    destinations = [send.envelope[DESTINATION] for send in sends]
-    for stuck_device in stuck_devices:
-        if stuck_device not in destinations:
-            return f"It never sent anything to {device_name(stuck_device, history.names)}."
 
     # Some device has to receive the last message, so that matters only if another one needs more.
     if history.waiting or _is_about_other_device(criteria, device):

@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from emulators.base.errors import Unresponsive
-from emulators.base.phrases import listed
+from emulators.base.phrases import listed, plural
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.runs.config import RunConfig
 from emulators.runs.validation import validate_options
@@ -228,7 +228,8 @@ def describe_closeness(tried: Sequence[TriedRun]) -> str:
     text = f"fails {' '.join(fails_when)}"
     if passes_when and not any(run.has_flooded and not run.has_failed for run in tried):
         # Other seeds may fail there too, so the phrase says what it rests on.
-        text += f", passes {' and '.join(passes_when)} ({len(tried)} runs tried)"
+        passing_runs = plural(len(tried) - len(similar_runs), "run")
+        text += f", passes {' and '.join(passes_when)} ({passing_runs} tried)"
     return text
 
 

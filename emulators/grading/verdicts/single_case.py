@@ -294,7 +294,7 @@ def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Sub
         # This may be another run than that of the rule, and its devices may have other names.
         reason = with_names(reason, trace().device_names)
     if isinstance(error, Failed):
-        return f"A guarantee is broken too: {reason}"
+        return f"A guarantee is broken too, in this run or another: {reason}"
     return f"The guarantees could not be checked: {reason}"
 
 

@@ -1,7 +1,10 @@
 """A report shows no steps if the program does something else when its run is repeated."""
 
+import re
+
 import pytest
 
+from emulators.explanation.answer import Why, WhyLine
 from tests.framework.command_line import command, in_one_process, write_exercise
 from tests.framework.explanation.programs import HEAD
 
@@ -121,3 +124,23 @@ def test_a_replay_that_departs_names_more_causes_than_hashes(tmp_path):
     report_of(tmp_path, "Deadlocks", "--record", recording)
     answer = command("--replay", recording, "--exercises", tmp_path)
     assert "os.urandom" in answer.out + answer.err
+
+
+def test_two_files_with_one_name_are_told_apart():
+    lines = [WhyLine(f"{folder}/ring.py", 3, "run", "pass") for folder in ("mine", "exercises")]
+    text = "\n".join(Why(lines=tuple(lines)).text())
+    assert "mine/ring.py:3" in text
+    assert "exercises/ring.py:3" in text
+
+
+def test_a_wait_in_another_file_names_that_file(tmp_path):
+    (tmp_path / "waiting.py").write_text("def wait(medium):\n    medium.wait_for_message()\n")
+    (tmp_path / "ring.py").write_text(
+        "from emulators.Device import Device\n"
+        "from waiting import wait\n"
+        "class Node(Device):\n"
+        "    def run(self):\n"
+        "        wait(self.medium)\n"
+    )
+    answer = command("--file", tmp_path / "ring.py", "--algorithm", "Node")
+    assert re.search(r"device 0 waits in line 2 of\s+\S*waiting\.py", answer.err)

@@ -268,19 +268,19 @@ def run_with(devices, has_failed, network="async", mix=()):
     [
         (
             [run_with(size, size < 4) for size in range(2, 9)],
-            "fails with 2 and 3 devices, passes with 4 to 8 (7 runs tried)",
+            "fails with 2 and 3 devices, passes with 4 to 8 (5 runs tried)",
         ),
         (
             [run_with(2, False), run_with(3, True), run_with(3, False)],
-            "fails in 1 of 2 runs with 3 devices, passes with 2 (3 runs tried)",
+            "fails in 1 of 2 runs with 3 devices, passes with 2 (1 run tried)",
         ),
         (
             [run_with(2, True), run_with(2, False, "sync")],
-            "fails in async, passes in sync (2 runs tried)",
+            "fails in async, passes in sync (1 run tried)",
         ),
         (
             [*[run_with(2, True, mix=("equal_values",))] * 2, run_with(2, False)],
-            "fails with equal values, passes otherwise (3 runs tried)",
+            "fails with equal values, passes otherwise (1 run tried)",
         ),
         (
             [run_with(2, True, mix=("equal_values",)), run_with(2, False)],

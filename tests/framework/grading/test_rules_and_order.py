@@ -61,7 +61,9 @@ def test_a_rule_that_is_followed_costs_nothing(tmp_path):
 def test_a_broken_rule_does_not_hide_a_broken_guarantee(tmp_path):
     (verdict,) = graded(tmp_path, checking(guarantee, rules=[rule]))
     assert (verdict.points, verdict.happened) == (0, "the rule is not followed")
-    assert verdict.details == ("A guarantee is broken too: the guarantee is not kept",)
+    assert verdict.details == (
+        "A guarantee is broken too, in this run or another: the guarantee is not kept",
+    )
 
 
 def test_a_guarantee_that_fails_for_the_same_reason_does_not_repeat_it(tmp_path):

@@ -31,7 +31,7 @@ def failing(folder, then="pass", says="self.index", **options):
 def test_the_fewest_devices_that_fail_are_reported(tmp_path):
     run = failing(tmp_path, says="self.index if self.number_of_devices == 3 else 7").run
     assert "3 devices" in run
-    assert run.endswith("fails with 3 devices, passes with 2 and 4 to 8 (23 runs tried)")
+    assert run.endswith("fails with 3 devices, passes with 2 and 4 to 8 (19 runs tried)")
 
 
 @pytest.mark.slow

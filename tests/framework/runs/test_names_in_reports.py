@@ -82,4 +82,6 @@ def test_a_guarantee_that_is_broken_beside_a_rule_has_names(tmp_path, monkeypatc
     monkeypatch.chdir(tmp_path)
     task = "--lecture", 19, "--algorithm", "TwoPhaseCommit"
     _, out, _ = command("grade", *task, "--exercises", tmp_path)
-    assert re.search(r"A guarantee is broken too: bank \d aborts after bank \d has committed", out)
+    assert re.search(
+        r"or another: bank \d aborts after bank \d has committed", " ".join(out.split())
+    )
