@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import sys
-from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
+from collections.abc import Generator, Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
@@ -17,13 +17,11 @@ from pathlib import Path
 from emulators.base.clutter import find_paths
 from emulators.base.errors import UsageError
 from emulators.base.files import write_atomically
-from emulators.base.usage_error import write_text
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_parallel
 from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord, load_record
 from emulators.classroom.batch.sandbox import ProcessLimits
-from emulators.classroom.downloads.download import read_download
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.downloads.work_detection import find_work
 from emulators.course.catalog import current_course
@@ -31,8 +29,6 @@ from emulators.course.templates.choice import declared_template
 from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import check_suite_imports, list_helper_files
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.reports.student_page import render_local_page
 from emulators.grading.verdicts.report import Report
 
 _DIGEST_LENGTH = 16
@@ -81,12 +77,6 @@ class ClassGrader:
         return GradingJob(
             self.lecture, entry, self.seeds, self.limits, hidden_paths, rests_on=template
         )
-
-    def create_jobs(self) -> list[GradingJob]:
-        """Return one grading job for each submission. Raises `UsageError` if there is none."""
-        with contextlib.ExitStack() as open_files:
-            download = read_download(self.submissions, open_files)
-            return [self.create_job(hand_in) for hand_in in download.hand_ins]
 
     # -- stored results
 
@@ -206,41 +196,11 @@ class ClassGrader:
                 record.recordings.clear()  # they are large, and callers keep the records
                 yield record
 
-    def grade(
-        self,
-        jobs: list[GradingJob],
-        count: int,
-        cluster: str = "",
-        tell: Callable[[GradingRecord], object] = lambda record: None,
-    ) -> list[GradingRecord]:
-        """Grade the submissions that have no valid stored result, and return the results of all.
-
-        `count` is the number of processes. `tell` is called with each result as it is available.
-        """
-        records = {job.entry.name: self.load_result(job) for job in jobs}
-        for stored_record in records.values():
-            if stored_record is not None:
-                tell(stored_record)
-        ungraded_jobs = [job for job in jobs if records[job.entry.name] is None]
-        if ungraded_jobs:
-            for record in self.grade_and_store(ungraded_jobs, count, cluster):
-                records[record.name] = record
-                tell(record)
-        return [record for record in records.values() if record is not None]
-
     # -- reports
 
     def build_report(self, record: GradingRecord, cases: list[Case]) -> Report:
         """Build the report on a submission from its result."""
         return record.to_report(cases, self.results / record.name)
-
-    def write_pages(self, records: Iterable[GradingRecord]) -> None:
-        """Write an HTML page with the report for each submission that could be graded."""
-        cases = load_cases(self.lecture)
-        for record in records:
-            if not record.trouble:
-                page = render_local_page(self.build_report(record, cases))
-                write_text(self.get_page_path(record.name), page)
 
 
 def _hash_files(files: Iterable[Path]) -> str:

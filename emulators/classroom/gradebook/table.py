@@ -17,16 +17,13 @@ from emulators.base.errors import UsageError
 from emulators.base.phrases import replace_unprintable
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
-from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.downloads.named_rows import read_named_rows
-from emulators.classroom.gradebook.rows import compute_grade
 from emulators.classroom.sheets import read_table, write_workbook
 from emulators.classroom.sheets.joining import normalize_key
 from emulators.classroom.sheets.suffixes import check_suffix
 from emulators.grading.cases.case import Case
-from emulators.grading.grades import Concern, Grade, Student
+from emulators.grading.grades import Concern, Grade
 from emulators.grading.outcome import Outcome
-from emulators.grading.verdicts.report import Report
 
 CellValue = str | float | None
 
@@ -74,16 +71,6 @@ def check_gradebook(path: Path) -> None:
 def is_workbook(path: Path) -> bool:
     """Return whether a gradebook with this path is an Excel workbook."""
     return path.suffix.lower() == ".xlsx"
-
-
-def format_table(reports: Iterable[tuple[GradingRecord, Report]], cases: list[Case]) -> str:
-    """Return a gradebook as CSV text, given the result and the report of each submission."""
-    grades = []
-    lecture_number = 0  # only the rows of students use it
-    for record, report in reports:
-        grades.append(compute_grade(Student(record.name), record, report))
-        lecture_number = record.lecture  # all results are for the same lecture
-    return _format_csv(_build_rows(grades, cases, lecture_number))
 
 
 def write_table(path: Path, text: str) -> None:

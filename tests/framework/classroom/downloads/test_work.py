@@ -6,18 +6,16 @@ import subprocess
 import sys
 import tarfile
 import zipfile
+from contextlib import ExitStack
 
 import pytest
 
 from emulators.base.errors import UsageError
 from emulators.classroom.batch import submitted_files
 from emulators.classroom.batch.submitted_files import Entry
+from emulators.classroom.downloads.download import read_download
 from emulators.classroom.downloads.file_names import make_portable
-from emulators.classroom.downloads.paths import (
-    get_submission_name,
-    list_submissions,
-    read_submission,
-)
+from emulators.classroom.downloads.paths import read_submission
 from tests.exercise_runs import EXERCISES
 
 FILE = "exercise1.py"
@@ -54,10 +52,11 @@ def test_folders_and_files_are_listed_by_name_without_notes(tmp_path):
     for name in ("zoe.ZIP", "ben.tar.gz", "cy.docx", "notes.txt", "grades.csv", ".DS_Store"):
         (tmp_path / name).write_bytes(b"")
     (tmp_path / "anna").mkdir()
-    names = [get_submission_name(path) for path in list_submissions(tmp_path)]
-    assert names == ["anna", "ben", "cy", "zoe"]
-    with pytest.raises(UsageError, match="has no submissions"):
-        list_submissions(tmp_path / "anna")
+    with ExitStack() as open_files:
+        hand_ins = read_download(tmp_path, open_files).hand_ins
+        assert [hand_in.student.submission for hand_in in hand_ins] == ["anna", "ben", "cy", "zoe"]
+        with pytest.raises(UsageError, match="has no submissions"):
+            read_download(tmp_path / "anna", open_files)
 
 
 @pytest.mark.parametrize(

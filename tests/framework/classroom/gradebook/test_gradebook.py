@@ -1,5 +1,6 @@
 """A class whose grades are known: graded at once or interrupted, the same both times."""
 
+import contextlib
 import csv
 import errno
 import io
@@ -16,9 +17,12 @@ import pytest
 from emulators.classroom.batch import isolated_process, supervision
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.batch.submitted_files import Entry
+from emulators.classroom.downloads.download import read_download
 from emulators.classroom.gradebook.class_results import ClassGrader
-from emulators.classroom.gradebook.table import format_table
+from emulators.classroom.gradebook.rows import compute_grade
+from emulators.classroom.gradebook.table import write_gradebook
 from emulators.grading.cases.suites import load_cases
+from emulators.grading.grades import Student
 from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.report import Report
 from emulators.runs.run import EXERCISES
@@ -71,6 +75,14 @@ def rows(text):
     return {row["submission"]: row for row in csv.DictReader(io.StringIO(text))}
 
 
+def gradebook_row(record, folder):
+    cases = load_cases(1)
+    grade = compute_grade(Student(record.name), record, record.to_report(cases))
+    write_gradebook(folder / "grades.csv", [grade], cases, 1)
+    (row,) = rows((folder / "grades.csv").read_text("utf-8-sig")).values()
+    return row
+
+
 @pytest.fixture(scope="module")
 def grades(students, tmp_path_factory):
     """The gradebook of the class, as a text."""
@@ -111,10 +123,10 @@ def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, 
     assert (tmp_path / "grades.csv").read_text(encoding="utf-8-sig") == grades
 
 
-def test_no_cell_is_taken_for_a_formula():
+def test_no_cell_is_taken_for_a_formula(tmp_path):
     record = GradingRecord("=cmd()", "d", 1, "", problem="@bad")
-    found = rows(format_table([(record, record.to_report(load_cases(1)))], load_cases(1)))
-    assert found["'=cmd()"]["note"] == "'@bad"
+    row = gradebook_row(record, tmp_path)
+    assert (row["submission"], row["note"]) == ("'=cmd()", "'@bad")
 
 
 # -- a class of one
@@ -132,6 +144,12 @@ def handed_in(tmp_path):
     return made
 
 
+def only_job(grader):
+    with contextlib.ExitStack() as open_files:
+        (hand_in,) = read_download(grader.submissions, open_files).hand_ins
+        return grader.create_job(hand_in)
+
+
 def test_a_notebook_that_does_not_load_needs_a_look(tmp_path):
     cells = [{"cell_type": "code", "source": "class Gossip(Device):\n  a = 1\n b = 2"}]
     (tmp_path / "in").mkdir()
@@ -141,13 +159,11 @@ def test_a_notebook_that_does_not_load_needs_a_look(tmp_path):
     assert (row["total"], "anna.ipynb does not load" in row["note"]) == ("", True)
 
 
-def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):
+def test_a_stored_result_is_valid_until_the_submission_changes(handed_in):
     graded = handed_in("")
-    first = graded.grade(graded.create_jobs(), 1)
-    monkeypatch.setattr(isolated_process, "grade_in_isolation", None)
-    assert graded.grade(graded.create_jobs(), 1) == first
-    with pytest.raises(TypeError):
-        graded.grade(handed_in("changed = 1").create_jobs(), 1)
+    (record,) = graded.grade_and_store([only_job(graded)], 1)
+    assert graded.load_result(only_job(graded)) == record
+    assert graded.load_result(only_job(handed_in("changed = 1"))) is None
 
 
 @pytest.mark.skipif(
@@ -155,7 +171,7 @@ def test_what_is_kept_is_not_graded_again(handed_in, monkeypatch):
 )
 @pytest.mark.parametrize("times", [1, 2])
 def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_none(
-    times, handed_in, monkeypatch
+    times, handed_in, tmp_path, monkeypatch
 ):
     attempts = []
     supervise = isolated_process.supervise
@@ -168,10 +184,10 @@ def test_a_process_that_the_system_kills_is_judged_again_and_nothing_is_kept_of_
 
     monkeypatch.setattr(isolated_process, "supervise", disturbed)
     graded = handed_in(RIGHT)
-    (record,) = graded.grade(graded.create_jobs(), 1)
-    row = rows(format_table([(record, record.to_report(load_cases(1)))], load_cases(1)))["anna"]
+    (record,) = graded.grade_and_store([only_job(graded)], 1)
+    row = gradebook_row(record, tmp_path)
     assert len(attempts) == 2
-    assert (record.done, graded.get_result_path(graded.create_jobs()[0]).exists()) == (
+    assert (record.done, graded.get_result_path(only_job(graded)).exists()) == (
         times == 1,
         times == 1,
     )
@@ -193,7 +209,7 @@ def test_a_full_disk_is_named_with_those_who_are_not_graded(handed_in, tmp_path,
 
 def test_the_run_of_a_page_is_run_again_by_its_command(handed_in):
     graded = handed_in(RIGHT.replace("self.medium.send(", "print("), "ann o'nym")
-    (record,) = graded.grade(graded.create_jobs(), 1)
+    (record,) = graded.grade_and_store([only_job(graded)], 1)
     report = graded.build_report(record, load_cases(1))
     words = next(verdict.evidence.replay for verdict in report.verdicts if verdict.evidence)
     status, out, err = command(*words_of(words)[2:])
