@@ -95,10 +95,6 @@ class FileUseTracker:
         snapshot = list(self._fingerprints.items())  # The hook may add entries at any time.
         return [(path, fingerprint) for path, fingerprint in snapshot if fingerprint is not None]
 
-    def reset(self) -> None:
-        """Forget all files that have been recorded so far."""
-        self._fingerprints.clear()
-
     def watch_existence(self) -> None:
         """Patch `os.path` and `pathlib` to also record the paths that they find to be missing."""
         for name in ("exists", "isfile", "isdir"):

@@ -41,7 +41,6 @@ class EventLine:
     text: str
     location: SourceLocation | None = None
     round: int = 0
-    is_fault: bool = False
 
 
 @dataclass

@@ -331,8 +331,7 @@ class ScheduledRun(Observer):
                 current_round = subject
             elif kind not in _KINDS_WITHOUT_LINE:
                 text = describer.clause(event)
-                is_fault = kind in FAULT_BY_EVENT
-                lines.append(EventLine(text, location, current_round, is_fault=is_fault))
+                lines.append(EventLine(text, location, current_round))
         return lines
 
 

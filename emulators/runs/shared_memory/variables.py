@@ -148,8 +148,8 @@ class ProgramVariables:
         prefixes = {module: f"{module.__name__.rpartition('.')[2]}." for module in others}
         self._add_modules({exercise: "", **prefixes})
 
-    def add_late_import(self, late_import: LateImport) -> list[ProgramVariable]:
-        """Add the variables that a function's import has brought into reach, and return them.
+    def add_late_import(self, late_import: LateImport) -> None:
+        """Add the variables that a function's import has brought into reach.
 
         Their names begin with the module's full name, by which it can be found before it is loaded.
         """
@@ -157,7 +157,6 @@ class ProgramVariables:
         def name_of(module: ModuleType) -> str:
             return module.__name__.removeprefix("exercises.")
 
-        count_before = len(self.existing)
         new_modules = [module for module in self._loader.modules() if id(module) not in self._seen]
         self._add_modules({module: f"{name_of(module)}." for module in new_modules})
 
@@ -167,7 +166,6 @@ class ProgramVariables:
             value = vars(module).get(name)
             self._add_variables_of(f"{name_of(module)}.{name}", late_import.importer, value)
         self._add_imported_holders()
-        return self.existing[count_before:]
 
     def created(self) -> Iterator[ProgramVariable]:
         """Yield the variables that the program has created since it was loaded."""
