@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
+from emulators.kernel.scheduler import Task, active_scheduler
 from emulators.stand_ins.synchronization import (
     STARTED_THREAD,
     Barrier,
@@ -128,7 +128,7 @@ class Thread(SerialHashMixin):
             self.__real.start()
             return
         self.__main = main_thread()
-        self.__task = scheduler.spawn(self.__begin, self.name, _current_port(scheduler))
+        self.__task = scheduler.spawn(self.__begin, self.name, scheduler.current_owner())
         _threads_by_task[self.__task] = self
         switch_point(STARTED_THREAD)  # the new thread may run before this method returns
         self.__start_has_returned = True
@@ -297,7 +297,7 @@ def active_threads() -> list[Any]:
     scheduler = active_scheduler()
     if scheduler is None:
         return real_threading.enumerate()
-    port = _current_port(scheduler)
+    port = scheduler.current_owner()
     device_threads = [thread for task, thread in _threads_by_task.items() if task.owner is port]
     threads = [current_thread(), main_thread(), *device_threads]
     return list(dict.fromkeys(threads))  # without duplicates
@@ -327,12 +327,6 @@ def tasks_running_methods_of(owner: object) -> list[Task]:
         if thread_owner is owner:
             tasks.append(task)
     return tasks
-
-
-def _current_port(scheduler: Scheduler) -> Any:
-    """Return the port of the device on whose behalf code is running, in a task or outside one."""
-    task = scheduler.current_task()
-    return scheduler.callback_owner if task is None else task.owner
 
 
 def active_count() -> int:
