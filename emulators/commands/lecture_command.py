@@ -61,8 +61,4 @@ class LectureCommand(ProgramRequest):
         config = build_run_config(self)
         validate_config(config)
         loader, _, _ = load_silently(config)
-        modules = loader.modules()
-        for module in modules:
-            if name in vars(module):
-                return vars(module)[name]
-        return None
+        return loader.read_constant(name)

@@ -106,17 +106,9 @@ def _load_template(file: Path, student_folder: Path, config: RunConfig) -> _Load
 def _load_exercise(loader: Loader, file: Path, config: RunConfig) -> _LoadedExercise:
     """Execute an exercise file, and collect what the lecture would take from it for a run."""
     module = loader.load(file.stem)
-    modules = list(loader.modules())
+    values = [loader.read_constant(name) for name in config.declared_lecture.reads]
     network = build_network(config, loader)
-    values = [_find_global(modules, name) for name in config.declared_lecture.reads]
     return _LoadedExercise(module, [network, *values])
-
-
-def _find_global(modules: Iterable[ModuleType], name: str) -> object:
-    for module in modules:
-        if name in vars(module):
-            return vars(module)[name]
-    return None
 
 
 class _ProvidedCodeTable(dict[Path, CodeType]):

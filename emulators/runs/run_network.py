@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import importlib
 from dataclasses import replace
-from typing import Any
 
 from emulators.base.errors import UsageError, describe
 from emulators.base.time_units import DEFAULT_LATENCY
@@ -38,16 +37,8 @@ def _merge_with_lecture_network(config: RunConfig, loader: Loader) -> Network | 
 
     Returns None if neither the lecture nor the configuration has a network.
     """
-
-    def read_constant(name: str, default: Any) -> Any:
-        """Return the value of a global of the exercise, or `default` if there is none."""
-        for module in loader.modules():
-            if name in vars(module):
-                return vars(module)[name]
-        return default
-
     lecture = current_course().get(config.lecture, Lecture())
-    lecture_table = dict(lecture.network(read_constant)) if lecture.network else {}
+    lecture_table = dict(lecture.network(loader.read_constant)) if lecture.network else {}
     if config.latency != DEFAULT_LATENCY:  # --latency takes precedence
         lecture_table.pop("latency", None)
     if not lecture_table:

@@ -217,6 +217,13 @@ class Loader:
         """Return the `modules` without those that a lecture provides."""
         return [module for module in self.modules() if module.__file__ not in self._lecture_files]
 
+    def read_constant(self, name: str, default: Any = None) -> Any:
+        """Return the value of a global of the exercise, or `default` if there is none."""
+        for module in self.modules():
+            if name in vars(module):
+                return vars(module)[name]
+        return default
+
     def observe_imports(self, observer: ImportObserver) -> None:
         """Tell an observer of all late imports. The context of a later observer is the inner one.
 
