@@ -74,7 +74,7 @@ class FailureKind(IntEnum):
     VIOLATION = 2
     """Something has happened that a check forbids."""
     NO_END = 3
-    """The run merely does not end, or something is missing because it does not."""
+    """The run merely does not end, or something is still missing when its time is up."""
     STALL = 4
     """A device has stopped using its medium, or a run has used up its time or memory."""
 

@@ -35,3 +35,5 @@ class Violation:
     """
     failure_kind: FailureKind | None = None
     """The kind of the failure that it stands for, if that failure is not among its `events`."""
+    is_timeout: bool = False
+    """Whether it says only that a story has waited in vain."""

@@ -42,6 +42,23 @@ def classify_failed_run(run: GradedRun) -> FailureKind:
     return kind
 
 
+def classify_failed_case(run: GradedRun) -> FailureKind:
+    """Return the kind by which a report ranks the case that has failed in this run.
+
+    Unlike `classify_failed_run`, which chooses among the runs of a case, it cannot affect points.
+    """
+    violation = run.violations[0]
+    if is_stall(violation):
+        return FailureKind.STALL
+    if get_flood_to_blame(run):
+        return FailureKind.NO_END  # A case about the flood itself says more.
+    kind = classify_failed_run(run)
+    is_out_of_time = violation.is_timeout or (violation.at_end and bool(run.stopped_by))
+    if kind is FailureKind.VIOLATION and is_out_of_time:
+        return FailureKind.NO_END
+    return kind
+
+
 # -- a stall
 
 

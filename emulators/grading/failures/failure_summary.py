@@ -13,12 +13,8 @@ from emulators.events.model import Event, as_event
 from emulators.grading.execution.builtin_checks import EFFORT_CHECK, NO_FAILURE_CHECK
 from emulators.grading.execution.case_run import is_omission
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.grading.failures.failure_order import (
-    classify_failed_run,
-    get_flood_to_blame,
-    is_stall,
-)
-from emulators.grading.outcome import Evidence, Failed, FailureKind
+from emulators.grading.failures.failure_order import classify_failed_case, get_flood_to_blame
+from emulators.grading.outcome import Evidence, Failed
 from emulators.properties import subjects
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.violation import Violation
@@ -45,11 +41,7 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
         evidence=evidence,
         check=violation.property,
     )
-    failure.failure_kind = classify_failed_run(run)
-    if is_stall(violation):
-        failure.failure_kind = FailureKind.STALL
-    elif get_flood_to_blame(run):
-        failure.failure_kind = FailureKind.NO_END  # A case about the flood itself says more.
+    failure.failure_kind = classify_failed_case(run)
     if device_failure := _find_device_failure(violation):
         failure.gist = _summarize_device_failure(device_failure)
         failure.place = device_failure.place

@@ -182,11 +182,12 @@ class Stage:
         result = self.wait(timeout, until=_as_awaited(find))
         if result is None:
             actual = self._resolve_text(otherwise) or f"it is still not true that {expected}"
-            self.fail(
+            self._fail(
                 reason=f"after {within:g} s, {actual}",
                 expected=f"within {within:g} s, {expected}",
                 hint=hint,
                 about=about or _infer_subjects(find),
+                is_timeout=True,
             )
         if find_dropping_frame(sys._getframe(1)):  # Otherwise, the story may want such a value.
             reject_hidden_falsehood(result, find, self.devices)
@@ -267,6 +268,11 @@ class Stage:
         """End the story, and fail the case. `reason` says what has happened, and `expected` what
         should have. The report traces the subjects in `about` back to the program.
         """
+        self._fail(reason, expected, hint, about, is_timeout=False)
+
+    def _fail(
+        self, reason: str, expected: str, hint: str, about: SubjectSource, *, is_timeout: bool
+    ) -> NoReturn:
         expected = _to_clause(expected)
         subjects = about(self.devices) if callable(about) else about
         violation = Violation(
@@ -275,6 +281,7 @@ class Stage:
             reason=reason,
             hint=hint,
             about=as_subjects(subjects),
+            is_timeout=is_timeout,
         )
         self._runner.is_silent = False  # The failure is reported even inside `told_as`.
         first_line = _to_clause(reason).splitlines()[0]

@@ -16,6 +16,7 @@ from emulators.grading.outcome import FailureKind
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.properties.property import Property
+from emulators.runs.config import RunConfig
 from tests.framework.grading.small_submissions import handed_in, verdicts
 
 PROGRAM = """
@@ -76,6 +77,46 @@ def test_a_later_case_with_an_exception_is_explained_before_a_run_without_end(tm
     assert "ZeroDivisionError" in leading.verdict.happened
     assert leading.verdict.why.lines
     assert endless.verdict.failure_kind is FailureKind.NO_END
+
+
+@pytest.fixture
+def servers(monkeypatch):
+    """The devices do not promise to end."""
+    monkeypatch.setattr(RunConfig, "promises_to_end", False)
+
+
+def is_never_true(devices):
+    return False
+
+
+@pytest.mark.parametrize(
+    ("story", "kind"),
+    [
+        (lambda story: story.until(is_never_true, 0.5, "it is true"), FailureKind.NO_END),
+        (lambda story: story.expect(is_never_true, "it is true"), FailureKind.VIOLATION),
+    ],
+)
+@pytest.mark.usefixtures("servers")
+def test_a_story_that_times_out_ranks_below_one_that_sees_something_wrong(tmp_path, story, kind):
+    (verdict,) = graded(tmp_path, program(), checking(device_0_hears, story=story))
+    assert verdict.failure_kind is kind
+
+
+@pytest.mark.parametrize(
+    ("then", "kind"),
+    [
+        ("self.medium.wait_for_message(timeout=9)", FailureKind.NO_END),
+        ("pass", FailureKind.VIOLATION),
+    ],
+)
+@pytest.mark.usefixtures("servers")
+def test_something_missing_ranks_as_no_progress_only_if_the_run_was_stopped(tmp_path, then, kind):
+    def nothing_is_missing(run):
+        """Nothing is missing."""
+        return run.wrong("something is missing", at_end=True)
+
+    (verdict,) = graded(tmp_path, program(then=then), checking(nothing_is_missing))
+    assert verdict.failure_kind is kind
 
 
 def test_a_device_that_never_waits_is_told_that_receive_does_not(tmp_path):
