@@ -37,6 +37,13 @@ class _AppendAnswer(NamedTuple):
     result: str
 
 
+class _Objection(NamedTuple):
+    """Why it is too early for an ok, and the replica that the server should have waited for."""
+
+    replica: int
+    reason: str
+
+
 class Acknowledged(Replicas):
     """Property that a record is on all replicas when its client receives ``ok``.
 
@@ -65,11 +72,12 @@ class Acknowledged(Replicas):
         # By replica, its tick when a chain of messages from each request first reached it.
         self.arrival_ticks: dict[int, dict[AppendRequest, int]] = {}
         self.stamps: dict[int, _VectorClock] = {}  # by the serial number of a message in transit
-        # For each answer, why it came too early for an ok, or an empty string if it did not.
-        self.objections: dict[_AppendAnswer, str] = {}
+        # For each answer, why it came too early for an ok, or None if it did not.
+        self.objections: dict[_AppendAnswer, _Objection | None] = {}
         self.last_results: dict[int, str] = {}  # by client
         self.refusal_results = {"fail"}
         self._answer_events: dict[_AppendAnswer, Event] = {}
+        self._last_receipts: dict[tuple[int, int], Event] = {}  # by replica and sender
 
     def note_request(self, request: AppendRequest) -> None:
         """Record that a client has sent a request, and now waits for the answer.
@@ -114,6 +122,7 @@ class Acknowledged(Replicas):
             clock[device] = max(tick, clock.get(device, 0))
         if receiver in self.replicas:
             self._note_arrivals(receiver)
+            self._last_receipts[receiver, envelope.sender] = event
         elif envelope.is_a("RecordAppendRspMessage"):
             self.last_results[receiver] = strip_numbers(envelope.field("result"))
 
@@ -173,8 +182,8 @@ class Acknowledged(Replicas):
                 return request
         return candidates[0] if candidates else None
 
-    def find_objection(self, server: int, request: AppendRequest) -> str:
-        """Return why it is too early for `server` to confirm a request, or an empty string if not.
+    def find_objection(self, server: int, request: AppendRequest) -> _Objection | None:
+        """Return why it is too early for `server` to confirm a request, or None if it is not.
 
         The request must have reached every live replica, and `server` must have heard from each
         replica since then. The vector clocks show both.
@@ -182,10 +191,10 @@ class Acknowledged(Replicas):
         for replica in self.list_live_replicas(request.handle):
             arrival_tick = self.arrival_ticks.get(replica, {}).get(request)
             if arrival_tick is None:
-                return f"device {replica} has not received it"
+                return _Objection(replica, f"device {replica} has not received it")
             if self.get_known_tick(server, replica) < arrival_tick:
-                return f"it has not heard that device {replica} has it"
-        return ""
+                return _Objection(replica, f"it has not heard that device {replica} has it")
+        return None
 
     def list_live_replicas(self, handle: Any) -> list[int]:
         """Return the replicas of a chunk that have not failed."""
@@ -200,13 +209,18 @@ class Acknowledged(Replicas):
             return
         request = answer.request
         event = self._answer_events[answer]
+        subjects = [about.message(event)]
+        # What the replica has sent in the meantime may have been taken for its acknowledgment.
+        receipt = self._last_receipts.get((event.device, objection.replica))
+        if receipt is not None and self._request_events[request].time <= receipt.time <= event.time:
+            subjects.append(about.message(receipt))
         self.violated(
             f"device {event.device} tells client {request.client} ok for "
-            f"{format_record(request.record)}; {objection}",
+            f"{format_record(request.record)}; {objection.reason}",
             self._request_events[request],
             event,
             hint="rule 4: reply ok only after every other replica has acknowledged the record",
-            about=about.message(event),
+            about=subjects,
             notes=["asks", "says ok"],
         )
 
@@ -311,8 +325,8 @@ class StoredWhenAcknowledged(Acknowledged):
         """Return whether a server's copy of the chunk contains the record of a request."""
         return request.record in self.chunk_texts[server].get(request.handle, "")
 
-    def find_objection(self, server: int, request: AppendRequest) -> str:
-        """Return why it is too early for `server` to confirm a request, or an empty string if not.
+    def find_objection(self, server: int, request: AppendRequest) -> _Objection | None:
+        """Return why it is too early for `server` to confirm a request, or None if it is not.
 
         In addition to the inherited conditions, every other replica must have stored the record,
         and `server` must have heard from that replica since then.
@@ -323,8 +337,8 @@ class StoredWhenAcknowledged(Acknowledged):
             if replica == server or replica not in self.chunk_texts:
                 continue
             if not self._has_record(replica, request):
-                return f"device {replica} does not hold it"
+                return _Objection(replica, f"device {replica} does not hold it")
             storage_tick = self.storage_ticks[replica].get(request, 0)
             if self.get_known_tick(server, replica) < storage_tick:
-                return f"it has not heard that device {replica} has it"
-        return ""
+                return _Objection(replica, f"it has not heard that device {replica} has it")
+        return None

@@ -66,10 +66,13 @@ def blame_ownership_test(device: int, hop: Event) -> about.Subject:
     return about.call(device, "is_request_for_me", hop.envelope.field("guid"))
 
 
-def blame_broken_link(run: RunView | GradedRun) -> list[about.Subject]:
+def blame_broken_link(
+    run: RunView | GradedRun, announcements: Sequence[Event] = ()
+) -> list[about.Subject]:
     """Return the subjects for the first wrong chord id, `prev` or successor in the ring.
 
-    The list is empty if the ring is intact.
+    The list is empty if the ring is intact. `announcements` are the receipts of `StabilizeMessage`.
+    If they have missed a node whose successor is wrong, the last one is blamed first.
     """
     ring = read_ring(run)
     devices = {index_of(device): device for device in list_members(run)}
@@ -84,10 +87,10 @@ def blame_broken_link(run: RunView | GradedRun) -> list[about.Subject]:
             return [about.value(node.device, "routing_data", "prev")]
         first_finger = next(iter(fingers), None)
         if as_tuple(first_finger) != successor:
-            return [
-                about.value(node.device, "routing_data", "finger_table", 0),
-                about.missing(None, "StabilizeMessage"),
-            ]
+            finger = about.value(node.device, "routing_data", "finger_table", 0)
+            if announcements and all(event.device != node.device for event in announcements):
+                return [about.message(announcements[-1], "destination"), finger]
+            return [finger, about.missing(None, "StabilizeMessage")]
     return []
 
 
@@ -132,10 +135,13 @@ def blame_get(
     answer: Event | None,
     bits: int,
     client: int = CLIENT,
+    announcements: Sequence[Event] = (),
 ) -> list[about.Subject]:
     """Return the subjects that show why a GET has not returned its data.
 
     `hops` are the arrivals of the request, and `answer` is the send of the last response, if any.
+    `announcements` are as for `blame_broken_link`.
+
     The possible causes are tried in this order: a broken ring, no answer, an answer to or from the
     wrong device, wrong data in the answer, and data that the owner does not store.
     """
@@ -143,7 +149,7 @@ def blame_get(
         ring = read_ring(run)
         holders = _list_holders(run, guid)
         owner = find_owner(ring, guid, bits)
-        link_subjects = blame_broken_link(run)
+        link_subjects = blame_broken_link(run, announcements)
     except (Missing, TypeError, ValueError):  # The nodes' state has a form that we cannot read.
         return [about.ignored(hops[-1])] if hops else []
 

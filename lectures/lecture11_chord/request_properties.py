@@ -18,7 +18,7 @@ Route = tuple[Event, ...]
 """The events of a request's messages, in order."""
 
 _MAX_STORED_HOPS = 50
-"""Only this many hops of a GET are stored, since it may go in a circle forever."""
+"""Only this many hops of a message are stored, since it may go in a circle forever."""
 
 
 class FewHops(ChordProperty):
@@ -158,6 +158,7 @@ class DataFound(ChordProperty):
         self._requests: dict[int, Event] = {}
         self._answers: dict[int, Event] = {}
         self._routes: dict[int, Route] = {}
+        self._announcements: tuple[Event, ...] = ()
         self._is_live = False
 
     def on_live(self, event: Event) -> None:
@@ -185,7 +186,7 @@ class DataFound(ChordProperty):
             self._requests.pop(guid, None)
 
     def on_receive(self, event: Event) -> None:
-        """Extend the route of a GET, or record that the client has received the right data."""
+        """Extend the route of a GET or of a JOIN, or record that the client has the right data."""
         message = event.envelope
         requested_guid = _read_guid(event, "GetReqMessage")
         if requested_guid is not None:
@@ -193,6 +194,9 @@ class DataFound(ChordProperty):
             route = () if is_new_request else self._routes.get(requested_guid, ())
             if len(route) < _MAX_STORED_HOPS:
                 self._routes[requested_guid] = (*route, event)
+        elif message.is_a("StabilizeMessage"):
+            if len(self._announcements) < _MAX_STORED_HOPS:
+                self._announcements += (event,)
         elif event.device == self._client and message.is_a("GetRspMessage"):
             guid = message.required("guid")
             if message.required("data") == self.stored_data.get(guid):
@@ -223,7 +227,9 @@ class DataFound(ChordProperty):
             f"the client asked for {guid} "
             f"and did not get {words.format_value(self.stored_data[guid])}",
             self._requests[guid],
-            about=blame_get(run, guid, route, answer, self._bits, self._client),
+            about=blame_get(
+                run, guid, route, answer, self._bits, self._client, self._announcements
+            ),
         )
 
 

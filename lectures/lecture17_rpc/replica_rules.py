@@ -117,6 +117,7 @@ class ReplicaRules(NumberedCallProperty):
         self._acknowledged_updates: _TimesByLink = {}
         """By primary and backup, the newest update whose acknowledgment may have arrived."""
         self._last_receipts: dict[int, Event] = {}  # by replica, from another replica
+        self._last_updates: dict[int, Event] = {}  # by backup, from its primary
 
     def _list_views_since(self, number: int) -> list[View]:
         """Return the views with at least this number, the latest first."""
@@ -186,6 +187,7 @@ class ReplicaRules(NumberedCallProperty):
         views = self._list_possible_views(receiver)
         if any(view.primary == sender and view.backup == receiver for view in views):
             _advance_time(self._newest_updates, link, send_time)
+            self._last_updates[receiver] = receipt
 
     def on_send(self, event: Event) -> None:
         """Check a `Ping` or a `Reply` of a replica, and note any other message."""
@@ -316,14 +318,20 @@ class ReplicaRules(NumberedCallProperty):
         backup = responsive_backups[0]
         backup_execution = call.find_last_execution(backup)
         if backup_execution is None:
-            self._report_early_reply(call, reply, backup, "executed")
+            # The primary has waited, so the fault lies with the backup's handling of the update.
+            self._report_early_reply(call, reply, backup, "executed", self._last_updates[backup])
         elif self._knows_all_views:
             self._report_different_results(call, reply, primary_execution, backup_execution)
 
     # -- the report
 
     def _report_early_reply(
-        self, call: _CallProgress, reply: Event, backup: int, missing_step: str
+        self,
+        call: _CallProgress,
+        reply: Event,
+        backup: int,
+        missing_step: str,
+        ignored_update: Event | None = None,
     ) -> None:
         """Report that the primary has replied before its backup has done its part.
 
@@ -331,7 +339,7 @@ class ReplicaRules(NumberedCallProperty):
         """
         problem = f"{_describe_reply(call, reply)} before device {backup} has {missing_step} it"
         context = [call.first_request, self._last_receipts.get(reply.device)]
-        self._report(problem, _BACKUP_FIRST_RULE, reply, context)
+        self._report(problem, _BACKUP_FIRST_RULE, reply, context, ignored_update=ignored_update)
 
     def _report_different_results(
         self, call: _CallProgress, reply: Event, primary_execution: Event, backup_execution: Event
@@ -355,22 +363,24 @@ class ReplicaRules(NumberedCallProperty):
         send: Event,
         context: Sequence[Event | None],
         wrong_field: str = "",
+        ignored_update: Event | None = None,
     ) -> None:
         """Report that the message in `send` breaks a rule.
 
         Nothing is reported if some views could not be recognized, since one of them might justify
         the message. `context` has earlier events to show, and any None in it is skipped.
-        `wrong_field` names the field of the message to blame.
+        `wrong_field` names the field of the message to blame. An `ignored_update`, which a backup
+        has acknowledged without executing it, is blamed first.
         """
         if not self._knows_all_views:
             return
         earlier_events = [event for event in context if event is not None]
         earlier_events.sort(key=lambda event: event.time)
+        subjects = [about.message(send, wrong_field)]
+        if ignored_update is not None:
+            subjects.insert(0, about.ignored(ignored_update))
         self.violated(
-            f"device {send.device} {problem}\n  {rule}",
-            *earlier_events,
-            send,
-            about=about.message(send, wrong_field),
+            f"device {send.device} {problem}\n  {rule}", *earlier_events, send, about=subjects
         )
 
     def not_judged(self) -> str:
@@ -394,6 +404,7 @@ class BackupFirst(ReplicaRules):
         send: Event,
         context: Sequence[Event | None],
         wrong_field: str = "",
+        ignored_update: Event | None = None,
     ) -> None:
         """Report a violation only if the primary has failed to wait for its backup.
 
@@ -402,7 +413,7 @@ class BackupFirst(ReplicaRules):
         """
         is_about_waiting = rule in (_TRANSFER_RULE, _BACKUP_FIRST_RULE) and wrong_field != "result"
         if is_about_waiting:
-            super()._report(problem, rule, send, context, wrong_field)
+            super()._report(problem, rule, send, context, wrong_field, ignored_update)
 
 
 def _describe_reply(call: _CallProgress, reply: Event) -> str:

@@ -124,3 +124,27 @@ def test_a_follower_that_commits_an_entry_that_may_not_match_is_told_so(tmp_path
     edit = (refusal, f"{commit}\n            {refusal}")
     verdict = grade_edited_solution(tmp_path, 18, "a_leader_rejoins", edit, evidence=False)
     assert "which is further than its log is known to match the leader's" in verdict.happened
+
+
+def test_an_early_ok_is_traced_to_what_the_late_replica_has_sent(tmp_path):
+    edit = ("chunkhandle, serial)\n\n", "chunkhandle, serial + 1)\n\n")
+    verdict = grade_edited_solution(tmp_path, 8, "ok_means_stored_everywhere", edit)
+    assert shows(verdict, "send(ReplicatedMessage(")
+
+
+def test_a_shadow_that_was_told_nothing_is_traced_to_the_master(tmp_path):
+    edit = ("in GfsNetwork.gfsmaster[1:]:", "in GfsNetwork.gfsmaster[:1]:")
+    verdict = grade_edited_solution(tmp_path, 8, "clients_read_with_the_help_of_the_shadow", edit)
+    assert shows(verdict, "gfsmaster[:1]")
+
+
+def test_an_announcement_that_misses_the_predecessor_is_shown_as_it_is_sent(tmp_path):
+    edit = ("old_prev, _ = self.routing_data.prev", "old_prev = newcomer.index")
+    verdict = grade_edited_solution(tmp_path, 11, "device_1_joins", edit)
+    assert shows(verdict, "old_prev = newcomer.index")
+
+
+def test_an_update_that_is_acknowledged_but_not_executed_is_shown_at_the_backup(tmp_path):
+    edit = ("            self.step = 0\n", "")
+    verdict = grade_edited_solution(tmp_path, 17, "the_store_survives_crashes", edit)
+    assert shows(verdict, "if update.step == self.step:")

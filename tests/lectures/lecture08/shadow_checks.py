@@ -62,10 +62,32 @@ def locate_last_lookup(run, client):
     lookups = [event for event, _ in all_lookups if event.device == client]
     shadow_lookups = [event for event in lookups if event.envelope.destination != MASTER]
     if shadow_lookups:
-        return [about.ignored(shadow_lookups[-1])]
+        lookup = shadow_lookups[-1]
+        return [*locate_missing_update(run, lookup), about.ignored(lookup)]
     if lookups:
         return [about.message(lookups[-1], "destination"), about.device(client)]
     return [about.device(client)]
+
+
+def locate_missing_update(run, lookup):
+    """Return a subject for the step in which the master should have told a shadow of the chunk.
+
+    That is the step in which the last replica reports the chunk. The list is empty if the master
+    has sent anything to the receiver of `lookup` between that step and the lookup.
+    """
+    reports = [
+        event
+        for event, _ in run.messages("receive", of="AllocateChunkRspMessage")
+        if event.device == MASTER and event.time <= lookup.time
+    ]
+    if not reports:
+        return []
+    shadow = lookup.envelope.destination
+    for send in run.trace.of("send"):
+        is_update = send.device == MASTER and send.envelope.destination == shadow
+        if is_update and reports[-1].time <= send.time <= lookup.time:
+            return []
+    return [about.ignored(reports[-1])]
 
 
 def list_read_replies(run, client):

@@ -200,11 +200,13 @@ def report_missing_answer(run, guid, data, join_time):
 
     last_answer = find_last_answer(run, guid, since=join_time)
     arrivals = list_arrivals(run, "GetReqMessage", guid, since=join_time)
+    announcements = [event for event, _ in run.messages("receive", of="StabilizeMessage")]
+    bits = read_address_bits(run)
     return run.wrong(
         f"{time_prefix}the client does not get {data!r} back",
         *sends[-MAX_SHOWN_HOPS:],
         at_end=True,
-        about=blame_get(run, guid, arrivals, last_answer, read_address_bits(run)),
+        about=blame_get(run, guid, arrivals, last_answer, bits, announcements=announcements),
     )
 
 
