@@ -319,7 +319,8 @@ class ReplicaRules(NumberedCallProperty):
         backup_execution = call.find_last_execution(backup)
         if backup_execution is None:
             # The primary has waited, so the fault lies with the backup's handling of the update.
-            self._report_early_reply(call, reply, backup, "executed", self._last_updates[backup])
+            last_update = self._last_updates.get(backup)
+            self._report_early_reply(call, reply, backup, "executed", last_update)
         elif self._knows_all_views:
             self._report_different_results(call, reply, primary_execution, backup_execution)
 
