@@ -7,6 +7,7 @@ from one of those devices. A partition that cost none of them a message is left 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from itertools import product
 
 from emulators.base.device_names import list_devices, with_names
 from emulators.events.envelopes import (
@@ -18,9 +19,10 @@ from emulators.events.envelopes import (
     RawEnvelope,
 )
 from emulators.events.text_output import format_fault_reason
+from emulators.events.value_text import format_message
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import shorten_message
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, shorten_message
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
@@ -261,10 +263,13 @@ def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> St
         class_names = {envelope[CLASS].__name__ for envelope in envelopes}
         noun = f"{class_names.pop()} messages" if len(class_names) == 1 else "messages"
         count = f"At least {len(losses):,}" if history.gaps else f"{len(losses):,}"
-        text = f"{count} {noun} {_describe_routes(history, envelopes)} are lost"
+        routes = _describe_routes(history, envelopes)
+        text = f"{count} {noun} {routes} are lost" if routes else f"{count} {noun} are lost"
     reasons = {format_fault_reason(envelope) for envelope in envelopes}
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)
+    if len(losses) > 1 and not history.gaps:  # The step before may show a similar one that arrived.
+        text += f", starting with {format_message(first_loss.envelope, MAX_MESSAGE_LENGTH)}"
     return StepDraft(
         locate_event(first_loss),
         f"{text}.",
@@ -275,12 +280,18 @@ def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> St
     )
 
 
-def _describe_routes(history: TraceHistory, envelopes: Sequence[RawEnvelope]) -> str:
-    """Return a phrase such as "from device 0 to devices 1 and 2", or "between devices 0 and 1"."""
-    senders = sorted({envelope[SENDER] for envelope in envelopes})
-    receivers = sorted({int(envelope[DESTINATION]) for envelope in envelopes})
-    senders_text = list_devices(senders, history.names)
-    receivers_text = list_devices(receivers, history.names)
-    if senders_text == receivers_text:
-        return f"between {senders_text}"
-    return f"from {senders_text} to {receivers_text}"
+def _describe_routes(history: TraceHistory, envelopes: Sequence[RawEnvelope]) -> str | None:
+    """Return a phrase such as "from device 0 to devices 1 and 2", or "to or from device 0".
+
+    Return None if any short phrase would take in a link on which nothing was lost.
+    """
+    routes = {(envelope[SENDER], int(envelope[DESTINATION])) for envelope in envelopes}
+    senders = sorted({sender for sender, _ in routes})
+    receivers = sorted({receiver for _, receiver in routes})
+    if routes.issuperset(pair for pair in product(senders, receivers) if pair[0] != pair[1]):
+        senders_text = list_devices(senders, history.names)
+        if senders == receivers and len(senders) > 1:
+            return f"between {senders_text}"
+        return f"from {senders_text} to {list_devices(receivers, history.names)}"
+    common_ends = [device for device in senders if all(device in route for route in routes)]
+    return f"to or from {list_devices(common_ends, history.names)}" if common_ends else None

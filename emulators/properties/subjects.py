@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import MESSAGE_KINDS, RawEvent
+from emulators.events.value_text import format_value
 
 VALUE = "value"
 MESSAGE = "message"
@@ -19,6 +20,8 @@ CALL = "call"
 MISSING = "missing"
 DEVICE = "device"
 SUBJECT_KINDS = (VALUE, MESSAGE, IGNORED, EVENT, CALL, MISSING, DEVICE)
+
+_MAX_CALL_LENGTH = 200
 
 
 class Subject(NamedTuple):
@@ -73,6 +76,8 @@ def event(happened: RawEvent) -> Subject:
     kind, time, index, subject = happened
     if kind in MESSAGE_KINDS:
         return Subject(EVENT, index, (kind, time, as_envelope(subject).serial))
+    if kind == CALL:  # A device may make several calls at the same time.
+        return Subject(EVENT, index, (kind, time, format_value(subject, _MAX_CALL_LENGTH)))
     return Subject(EVENT, index, (kind, time))
 
 
@@ -102,6 +107,12 @@ def device(index: int) -> Subject:
     The report shows where it is waiting, and what could have woken it.
     """
     return Subject(DEVICE, int(index))
+
+
+def without_call_text(subject: Subject) -> Subject:
+    """Return a subject as recordings store it, where a call event has only its kind and time."""
+    is_call_event = subject.kind == EVENT and subject.path[:1] == (CALL,)
+    return subject._replace(path=subject.path[:2]) if is_call_event else subject
 
 
 def as_subjects(about: Subjects) -> tuple[Subject, ...]:

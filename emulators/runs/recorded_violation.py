@@ -18,7 +18,8 @@ from emulators.events.envelopes import as_envelope
 from emulators.events.header_schema import EventKey, StoredViolation
 from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
 from emulators.properties.property import Property
-from emulators.properties.subjects import SUBJECT_KINDS, Subject
+from emulators.properties.subjects import SUBJECT_KINDS, Subject, without_call_text
+from emulators.properties.subjects import event as subject_of_event
 from emulators.properties.violation import Violation
 from emulators.runs.recorded_values import recorded_text
 
@@ -42,7 +43,8 @@ def event_key(event: RawEvent) -> EventKey:
 def serialize_violation(violation: Violation, program: str) -> StoredViolation:
     """Return a violation in its form for a recording. `program` is the exercise file's digest."""
     subjects = tuple(
-        (kind, device, tuple(map(_format_path_key, path))) for kind, device, path in violation.about
+        (kind, device, tuple(map(_format_path_key, path)))
+        for kind, device, path in map(without_call_text, violation.about)
     )
     calls = [_describe_call(event) for event in violation.events]
     return StoredViolation(
@@ -149,6 +151,9 @@ class RecordedViolation(Property):
             for kind, device, path in stored.about
             if kind in SUBJECT_KINDS
         ]
+        # The events tell which of several calls at the same time a stored subject stands for.
+        exact = {without_call_text(subject): subject for subject in map(subject_of_event, events)}
+        subjects = [exact.get(subject, subject) for subject in subjects]
         reason = replace_unprintable(stored.reason)
         self.violated(reason, *events, hint=replace_unprintable(stored.hint), about=subjects)
         assert self.violation is not None  # `violated` has just set it

@@ -718,7 +718,7 @@ def _describe_failure(result: Result) -> str:
     failed_devices = _failed_devices(result)
     if failed_devices and emulator.stopped_by in ("time", "failure"):
         verb = "has" if len(failed_devices) == 1 else "have"
-        return f"Stopped: {devices(failed_devices)} {verb} failed, and the others did not end"
+        return f"Stopped: {devices(failed_devices)} {verb} failed"
 
     failure = result.failures[0]
     if failure.kind == "deadlock":

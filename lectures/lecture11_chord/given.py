@@ -104,7 +104,7 @@ class BaseChordNode(Device):
         """Print the node's position in the ring and the data it stores."""
         place = self.routing_data.to_string() if self.routing_data else "not in the ring"
         chord_id = getattr(self.routing_data, "chord_id", None)
-        name = f"Newcomer {self.index}"
+        name = f"Newcomer (device {self.index})"
         if chord_id is not None:
             name = f"Node {chord_id} (device {self.index})"
         print(f"{name}: {place}; saved data {self.saved_data}")

@@ -57,7 +57,7 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
     index = peek.index(device)
     if peek.attribute(device, "connected") is False and _peek_address(device) is None:
-        return {"name": f"newcomer {index}"}
+        return {"name": "newcomer"}  # A number would be taken for a chord id.
 
     fingers = _list_finger_devices(device) or []
     other_devices = [finger for finger in fingers if finger != index]

@@ -28,8 +28,8 @@ class Node(NamedTuple):
     chord_id: int
 
     def describe(self) -> str:
-        """Return the node as reports name it."""
-        return f"device {self.device} with id {self.chord_id}"
+        """Return the node as reports name it. A report may replace "device 3" by "node 12"."""
+        return f"device {self.device} (id {self.chord_id}, index {self.device})"
 
 
 def read_address_bits(run: GradedRun) -> int:

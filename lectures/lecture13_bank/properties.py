@@ -121,7 +121,7 @@ class ChannelStates(SnapshotProperty):
         other_nodes = self.node_numbers.keys() - {node}
         sources = sorted(candidates & other_nodes)
         for source in sources:
-            recorded_amounts = sorted(values.channels.get(source, []))
+            recorded_amounts = list(values.channels.get(source, []))
             self._check_channel(event, snapshot, (source, node), recorded_amounts)
         self._checked_records[snapshot, node] = _RecordSize(len(sources), amount_count)
 
@@ -130,7 +130,7 @@ class ChannelStates(SnapshotProperty):
     ) -> None:
         """Check that the amounts recorded for a channel are those that were in transit at the cut.
 
-        `recorded_amounts` must be sorted. They come from a complete record, so both ends of the
+        Their order does not matter. They come from a complete record, so both ends of the
         channel must have recorded their balances by now.
         """
         source, node = channel
@@ -145,8 +145,8 @@ class ChannelStates(SnapshotProperty):
             return
 
         positions = self.list_in_transit(snapshot, channel)
-        expected_amounts = sorted(self.sent_amounts[channel][position] for position in positions)
-        if recorded_amounts == expected_amounts:
+        expected_amounts = [self.sent_amounts[channel][position] for position in positions]
+        if sorted(recorded_amounts) == sorted(expected_amounts):
             return
         # The report also shows the transfers that seem to have been recorded by mistake.
         for position, amount in enumerate(self.sent_amounts.get(channel, ())):

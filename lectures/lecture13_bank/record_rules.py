@@ -297,9 +297,11 @@ class MoneyRules(RecordRule):
         # While a node is recording, it may hold back the money that arrives.
         is_recording = any(self._awaited_sources[key] for key in self.list_record_keys(node))
         if balance != expected_balance and not is_recording:
+            is_transfer = classify_message(step.envelope.cls) == "Transfer"
+            when = f" after receiving {step.envelope.required('amount')}" if is_transfer else ""
             self.report_step(
                 step,
-                f"{self.format_node(node)} has a balance of {balance}, "
+                f"{self.format_node(node)} has a balance of {balance}{when}, "
                 f"but its transfers result in {expected_balance}",
                 "rule 3: each amount is added to the balance once, whether it is recorded or not",
                 about.value(node, "balance"),

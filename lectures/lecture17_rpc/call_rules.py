@@ -268,7 +268,9 @@ class ServerRules(NumberedCallProperty):
         first_result = self.first_results.setdefault(client, repr(result))
         # A get may be executed again, so its result may change.
         if repr(result) != first_result and operation.name != "get":
-            problem = f"after it has replied {first_result[:RESULT_WIDTH]}"
+            first_server = self._first_replies[client].device
+            replier = "it" if first_server == reply.device else f"device {first_server}"
+            problem = f"after {replier} has replied {first_result[:RESULT_WIDTH]}"
             self._report_reply(problem, _SAVED_RESULT_RULE, reply)
         elif execution(operation, result) not in self.log_lines[client]:
             self._report_reply("which is not its result", _NEW_REQUEST_RULE, reply)

@@ -85,7 +85,7 @@ class _CallProgress:
 
 
 class ReplicaRules(NumberedCallProperty):
-    """Only the primary replies, and only with what its backup has acknowledged.
+    """Only the primary replies, and only with what its backup has executed and acknowledged.
 
     Because you define the messages between the replicas, any message from the backup that could be
     a response to the primary counts as an acknowledgment.

@@ -78,6 +78,9 @@ def _build_row(state: ServerState, indices: range, is_crashed: bool) -> list[str
         prefix += "|"  # The bar that ends the committed entries lies before the window.
     cells = [_format_cell(state, index) for index in indices]
     suffix = f"… up to {state.last_index}" if state.last_index >= indices.stop else ""
+    if suffix and state.commit_index >= indices.stop:  # The bar lies after the window.
+        committed = f"… up to {state.commit_index} |"
+        suffix = committed if state.commit_index == state.last_index else f"{committed} {suffix}"
     return [f"device {state.device}", role, f"term {state.term}", prefix, *cells, suffix]
 
 

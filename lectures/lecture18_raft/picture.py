@@ -101,9 +101,9 @@ PICTURE = Picture(
         "invoke:get": "{device} asks for {key}",
         "invoke:put": "{device} wants to put {value} under {key}",
         "invoke:append": "{device} wants to append {value} to {key}",
-        "respond:get": "{device} learns that {key} is {result}",
-        "respond:put": "{device} has put {value} under {key}",
-        "respond:append": "{device} has appended {value}: {key} is {result}",
+        "respond:get": "{device} gets {result} for {key}",
+        "respond:put": "{device} returns from its put of {value} under {key}",
+        "respond:append": "{device} gets {result} for its append of {value} to {key}",
     },
     labels={
         "Entry": lambda entry: f"{_format_command(entry)} (term {entry.term})",

@@ -262,3 +262,9 @@ def test_a_correct_read_index_has_no_stale_read(mistake, repairs, tmp_path):
 def test_a_follower_that_ignores_a_client_breaks_a_rule_of_the_store(tmp_path):
     folder = changed(tmp_path, ("            self.refuse(operation)", "            pass"))
     assert broken(folder, "Store", "reactions=4", devices=5) == ["reactions"]
+
+
+@pytest.mark.parametrize(("commit", "end"), [(9, "… up to 9 | … up to 10"), (10, "… up to 10 |")])
+def test_the_table_marks_commits_beyond_its_last_column(commit, end):
+    _, row, _ = format_log_table([server(0, [1] * 10, commit)], around=1).splitlines()
+    assert row.endswith(end)

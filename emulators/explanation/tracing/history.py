@@ -172,12 +172,14 @@ class TraceHistory:
 
     def find_event(self, subject: Subject) -> TracedEvent | None:
         """Return the last event that a subject names, if possible from before the `goal_clock`."""
-        kind = subject.path[0]
-        matches = [
+        simultaneous = [
             traced_event
             for traced_event in self.traced_events + self._events_after_run
-            if traced_event.kind == kind and subjects.event(traced_event.event) == subject
+            if traced_event.event[:3] == (*subject.path[:2], subject.device)
         ]
+        matches = [other for other in simultaneous if subjects.event(other.event) == subject]
+        if not matches and subject.path[0] == subjects.CALL:
+            matches = simultaneous  # The argument may have changed since, or was not stored.
         for traced_event in reversed(matches):
             if traced_event.clock <= self.goal_clock:
                 return traced_event

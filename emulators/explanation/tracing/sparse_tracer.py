@@ -70,7 +70,7 @@ class NamedEvents:
             if subject.kind in (subjects.MESSAGE, subjects.IGNORED):
                 self._serials.add(subject.path[0])
             elif subject.kind == subjects.EVENT:
-                kind, time, *serials = subject.path
+                kind, time, *serials = subjects.without_call_text(subject).path
                 serial = serials[0] if serials else None
                 self._keys.add((kind, time, subject.device, serial))
                 if serial is not None:

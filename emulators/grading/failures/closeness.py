@@ -277,14 +277,16 @@ def _build_corner_case_circumstance(name: str) -> _Circumstance:
 def _is_explained_by(circumstance: _Circumstance, runs: Sequence[TriedRun]) -> bool:
     """Return whether a circumstance explains why some of the `runs` fail.
 
-    Only runs with a number of devices that has failed are compared. Among these, there must be runs
-    without the circumstance, and all such runs must pass.
+    Only runs with a number of devices that has failed are compared. Among these, all runs without
+    the circumstance must pass, and one of them must be as small as the smallest run that fails,
+    which the report shows.
     """
     failing_sizes, _ = _split_sizes(runs)
     similar_runs = [run for run in runs if run.devices in failing_sizes]
     runs_with = [run for run in similar_runs if circumstance.applies_to(run)]
     runs_without = [run for run in similar_runs if not circumstance.applies_to(run)]
-    if not runs_without or count_failures(runs_without) > 0:
+    has_counterpart = any(run.devices == min(failing_sizes) for run in runs_without)
+    if not has_counterpart or count_failures(runs_without) > 0:
         return False
     if not circumstance.is_random:
         return True

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from msgspec import structs
 
+from emulators.base.device_names import with_names
 from emulators.explanation.answer import Why
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.run_execution import Repair, graded_run
@@ -96,5 +97,5 @@ def add_story_note(why: Why, story: Sequence[str]) -> Why:
             steps.append(step)
     if not steps:
         return why
-    note = f"The case so far: {'; '.join(steps[-_MAX_STORY_STEPS:])}."
+    note = with_names(f"The case so far: {'; '.join(steps[-_MAX_STORY_STEPS:])}.", why.device_names)
     return structs.replace(why, notes=(note, *why.notes))

@@ -183,7 +183,7 @@ class Stage:
         if result is None:
             actual = self._resolve_text(otherwise) or f"it is still not true that {expected}"
             self.fail(
-                reason=f"after {within:g} s, {actual}",
+                reason=f"after {within:g} s of waiting, {actual}",
                 expected=f"within {within:g} s, {expected}",
                 hint=hint,
                 about=about or _infer_subjects(find),

@@ -52,7 +52,7 @@ def put(*way):
 
 
 NO_ADDRESS = [("send", index % 2, 1, index, {}, PutMessage) for index in range(9)]
-OWNER = "its owner is device 2 with id 6"
+OWNER = "its owner is device 2 (id 6, index 2)"
 UNSAVED = f"the data for 4 is not saved by any node and ends at device 1; {OWNER}"
 X = (4, "x")
 
@@ -112,12 +112,12 @@ def test_a_wrong_prev_and_a_wrong_finger_are_named():
     assert not verdict(asked("right_ring", 11, address_size=4), devices=nodes)
     nodes[1].routing_data.finger_table[3] = (2, 6)
     assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
-        "finger 3 of device 1 with id 2 points to id 6; the owner of 10 is id 13"
+        "finger 3 of device 1 (id 2, index 1) points to id 6; the owner of 10 is id 13"
     )
     nodes = ring()
     nodes[2].routing_data.prev = (3, 13)
     assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
-        "device 2 with id 6 has id 13 as its prev; it should be id 2"
+        "device 2 (id 6, index 2) has id 13 as its prev; it should be id 2"
     )
 
 
@@ -126,7 +126,7 @@ def test_only_on_the_original_template_a_prev_may_have_a_wrong_index():
     nodes[1].routing_data.prev = (1, 13)
     assert not verdict(original.RightRing(4), devices=nodes)
     assert verdict(asked("right_ring", 11, address_size=4), devices=nodes) == (
-        "device 1 with id 2 has device 1 as its prev; it should be device 3"
+        "device 1 (id 2, index 1) has device 1 as its prev; it should be device 3"
     )
 
 

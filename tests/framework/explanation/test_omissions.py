@@ -155,6 +155,60 @@ def test_lost_messages_are_counted_in_one_step(tmp_path, long_run):
     assert "3 Note messages from device 1 to device 0 are lost" in story(why)
 
 
+SENDS_ON_ROUTES = """
+class Node(Device):
+    def run(self):
+        for number, (sender, receiver) in enumerate({routes}):
+            if sender == self.index:
+                self.medium.send(Note(sender, receiver, number))
+        self.medium.wait_for_message()
+"""
+
+
+@pytest.mark.parametrize(
+    ("routes", "text"),
+    [
+        ([(0, 1), (1, 0)], "2 Note messages between devices 0 and 1 are lost"),
+        ([(0, 1), (0, 2), (1, 0), (2, 0)], "4 Note messages to or from device 0 are lost"),
+        ([(0, 1), (1, 2), (2, 0)], "3 Note messages are lost"),
+    ],
+)
+def test_losses_name_no_link_that_has_lost_nothing(tmp_path, long_run, routes, text):
+    program = SENDS_ON_ROUTES.format(routes=routes)
+    config = config_of(tmp_path, program, devices=3, network=Network(loss=1.0))
+    assert text in story(explain(config, DEADLOCK))
+
+
+def test_losses_in_one_step_name_the_first_lost_message(tmp_path, long_run):
+    program = SENDS_ON_ROUTES.format(routes=[(0, 1), (0, 1)])
+    why = explain(config_of(tmp_path, program, network=Network(loss=1.0)), DEADLOCK)
+    assert "are lost (in transit), starting with Note(number=0)." in story(why)
+
+
+def test_the_end_stays_the_last_step_without_code(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            while not self.medium.receive():
+                self.medium.wait_for_next_round()
+    """
+    why = explain(config_of(tmp_path, text), DEADLOCK).without_code()
+    assert why.steps[-1].text.startswith("At the end")
+
+
+def test_a_flood_does_not_end_where_its_trace_does(tmp_path, monkeypatch):
+    monkeypatch.setattr("emulators.explanation.queries._MAX_FLOOD_TICKS", 2_000)
+    text = """
+    class Node(Device):
+        def run(self):
+            while True:
+                self.medium.send(Note(self.index, 1 - self.index))
+                self.medium.wait_for_message()
+    """
+    why = explain(config_of(tmp_path, text), Violation("effort", "", "", about=(about.device(0),)))
+    assert why.steps[-1].text.startswith("At this point, device 0")
+
+
 def test_the_crash_of_a_device_that_had_no_part_is_not_mentioned(tmp_path, long_run):
     network = Network(crashes=(Crash(2, "1r"),))
     config = config_of(tmp_path, ASKS_THRICE, devices=3, network=network)

@@ -279,6 +279,10 @@ def run_with(devices, has_failed, network="async", mix=()):
             "fails in async, passes in sync (2 runs tried)",
         ),
         (
+            [run_with(9, True), run_with(9, False, "sync"), run_with(4, True)],
+            "fails in 2 of 3 runs with 4 and 9 devices",
+        ),
+        (
             [*[run_with(2, True, mix=("equal_values",))] * 2, run_with(2, False)],
             "fails with equal values, passes otherwise (3 runs tried)",
         ),

@@ -126,7 +126,8 @@ def test_a_story_gives_up_where_its_run_repeats_itself(tmp_path):
     found = verdict(tmp_path, story=story)
     assert 10 <= events(found)["receive"] < 20
     assert "The case so far: 1 s has passed." in found.evidence.lines
-    assert replayed(found, tmp_path) == ["after 20 s, it is still not true that it is done"]
+    reason = "after 20 s of waiting, it is still not true that it is done"
+    assert replayed(found, tmp_path) == [reason]
 
 
 def test_a_judgement_that_cannot_judge_a_short_run_keeps_the_long_one(tmp_path):

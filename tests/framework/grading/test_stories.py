@@ -89,7 +89,7 @@ def cut_off(story):
 def test_a_failed_expectation_tells_the_story_so_far(file):
     found = verdict(file, cut_off)
     assert (found.outcome, found.expected) == (Outcome.FAILED, "Within 5 s, B is heard.")
-    assert found.happened == "after 5 s, B is missing\n[[], ['A', 'B'], ['A']]"
+    assert found.happened == "after 5 s of waiting, B is missing\n[[], ['A', 'B'], ['A']]"
     told = "\n".join(found.evidence.lines)
     assert "The case so far: A is heard; server 2 is cut off; B is said." in told
 

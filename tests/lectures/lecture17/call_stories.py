@@ -76,7 +76,8 @@ def the_first_replies_are_lost(story):
         call = start_call(story, CLIENT, *operation)
         wait_for_match(story, lost_replies, RETRY_TIME, "a reply is lost")
         start_call(story, OTHER_CLIENT, "append", "x", "q").wait()
-        story.repeat(exchange[-MESSAGES_TO_REPEAT:], "the last messages of the previous call")
+        old_messages = exchange[-MESSAGES_TO_REPEAT:]
+        story.repeat(old_messages, f"the last messages of an earlier call of device {CLIENT}")
         story.wait(0.2)
         story.heal()
         call.wait()
