@@ -2,9 +2,11 @@
 
 import pytest
 
+from emulators.events.event_text import EventDescriber
 from emulators.grading.cases.suites import collect_cases
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
+from emulators.operations import Invocation
 from emulators.scenarios.network import Network
 from lectures.lecture17_rpc.picture import PICTURE
 from tests.exercise_runs import SOLUTIONS, run
@@ -93,3 +95,9 @@ def test_a_primary_that_is_cut_off_is_still_shown_as_one():
     result = run(17, "PrimaryBackup", devices=5, solution=True, network=cut)
     roles = [PICTURE.marks(replica)["role"] for replica in result.devices[1:4]]
     assert roles == ["primary", "primary", "backup"]
+
+
+def test_a_response_says_what_the_client_got_and_not_what_the_store_holds():
+    describer = EventDescriber(declared=PICTURE.sentences)
+    describer.note(("invoke", 0, 1, Invocation("append", "z", "x")))
+    assert describer.clause(("respond", 0, 1, "a1")) == "device 1 gets a1 for its append of z to x"

@@ -152,6 +152,22 @@ def test_a_fault_that_need_not_be_survived_is_named_beside_the_violation():
     assert line.endswith("; Gossip is not meant to survive lost messages")
 
 
+def test_a_stop_after_a_failure_says_nothing_about_a_crashed_device(tmp_path):
+    source = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Gossip(Device):
+    def run(self):
+        while 1 / self.index:
+            self.medium.send(MessageStub(self.index, self.index))
+            self.medium.wait_for_next_round()
+"""
+    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
+    _, line = last("--exercises", tmp_path, *GOSSIP, "--crash", "1@1r", "--check", "none")
+    assert line.split(";")[0] == "Stopped: device 0 has failed"
+
+
 def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
     monkeypatch.setattr("emulators.runs.loaded_run.DEFAULT_CHECK_TIMEOUT", 0.0)
     status, line = last(*SOLVED, *GOSSIP)

@@ -1,10 +1,16 @@
 """A wrong answer leads to the step that last wrote the state from which it was computed."""
 
+from dataclasses import replace
+
 import pytest
 
+from emulators.events.model import Event
 from emulators.explanation import chain, slicing, timeline
+from emulators.explanation.queries import explain
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
+from emulators.runs.config import program_digest
+from emulators.runs.recorded_violation import serialize_violation
 from emulators.scenarios.faults import Crash
 from emulators.scenarios.network import Network
 from tests.framework.explanation.programs import config_of, explained, line_with, values_of
@@ -131,3 +137,23 @@ def test_the_last_write_is_the_latest_change_that_flows_into_the_answer(
     monkeypatch.setattr(chain, "find_last_write", find_last_write)
     explained(config_of(tmp_path, STEPS.format(code)), wrong_field)
     assert attributes == [attribute]
+
+
+SENDS_TWICE = """
+class Node(Device):
+    def run(self):
+        for word in ("first", "second"):
+            self.send(word)
+
+    def send(self, word):
+        self.word = word
+"""
+
+
+def test_of_two_calls_at_one_time_the_step_shows_the_violating_call(tmp_path):
+    config = config_of(tmp_path, SENDS_TWICE)
+    call = Event("call", 0, 0, ("send", "first"))
+    violation = Violation("p", "", "", (call,), about=(about.event(call),))
+    finding = serialize_violation(violation, program_digest(config))  # makes the calls events
+    why = explain(replace(config, finding=finding), violation)
+    assert "calls send('first')" in why.steps[-1].text

@@ -51,6 +51,13 @@ def test_calls_at_one_time_are_told_apart():
     assert replayed(Violation("name", "", "wrong", (first,)), first, second).events == (first,)
 
 
+def test_the_subject_of_a_call_is_stored_by_its_time_and_replayed_as_that_call():
+    first, second = (Event("call", 7, 1, ("deliver", content)) for content in "ab")
+    violation = Violation("name", "", "wrong", (first,), about=(subjects.event(first),))
+    assert serialize_violation(violation, "program").about == (("event", 1, ("'call'", "7")),)
+    assert replayed(violation, first, second).about == violation.about != (subjects.event(second),)
+
+
 def test_a_finding_without_subjects_has_the_keys_of_earlier_releases():
     stored = msgspec.to_builtins(serialize_violation(Violation("name", "", "wrong"), "program"))
     assert list(stored) == ["name", "sentence", "reason", "hint", "events", "at_end", "program"]
