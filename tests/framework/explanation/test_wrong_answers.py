@@ -153,7 +153,7 @@ class Node(Device):
 def test_of_two_calls_at_one_time_the_step_shows_the_violating_call(tmp_path):
     config = config_of(tmp_path, SENDS_TWICE)
     call = Event("call", 0, 0, ("send", "first"))
-    violation = Violation("p", "", "", (call,), about=(about.event(call),))
+    violation = Violation("p", "", "", (call,), at_end=True, about=(about.event(call),))
     finding = serialize_violation(violation, program_digest(config))  # makes the calls events
     why = explain(replace(config, finding=finding), violation)
     assert "calls send('first')" in why.steps[-1].text
