@@ -838,14 +838,17 @@ class Simulation(EmulatorStub):
         """
         if devices is None:
             devices = self.devices
+        stall_count = 0
         with self.active_run(), self.watchdog:
             for device in devices:
-                failures = [failure for failure in self.failures if failure.is_in_print_result]
-                if sum(failure.kind == "endless_loop" for failure in failures) >= 2:
-                    continue
+                if stall_count >= 2:
+                    continue  # `devices` may be a generator that has to run to its end.
+                failure_count = len(self.failures)
                 port = self.ports.get(device._id)
                 with self.scheduler.on_behalf_of(port):
                     print_device_result(device, port, self.diagnostics)
+                new_failures = self.failures[failure_count:]
+                stall_count += sum(failure.kind == "endless_loop" for failure in new_failures)
 
     def print_statistics(self) -> None:
         """Print the totals and averages of the run."""

@@ -4,11 +4,15 @@ The rows of the tables begin with a class of data/failures/demo.py; then come pa
 There, [a statement] stands for its place in the class: file, line and function.
 """
 
+import cProfile
+import pstats
 import re
 from pathlib import Path
 
 import pytest
 
+from emulators.AsyncEmulator import AsyncEmulator
+from emulators.Device import Device
 from tests.framework.command_line import FAILURES, command, write_exercise
 
 SOURCE = (FAILURES / "demo.py").read_text(encoding="utf-8").splitlines()
@@ -176,6 +180,24 @@ def test_a_failure_in_print_result_has_the_chain_of_that_method(tmp_path):
     exercise += "    def print_result(self):\n        print(1 / 0)\n"
     answer = command(*write_exercise(tmp_path, exercise), "--algorithm", "Late")
     assert re.search(r"\n +> +5  ", answer.err)
+
+
+def test_failures_in_every_print_result_take_linear_work():
+    class Late(Device):
+        def run(self):
+            pass
+
+        def print_result(self):
+            raise KeyError
+
+    def count_calls(devices):
+        emulator = AsyncEmulator(devices, Late)
+        emulator.run()
+        with cProfile.Profile() as profile:
+            emulator.print_result()
+        return pstats.Stats(profile).total_calls
+
+    assert count_calls(800) < 4.5 * count_calls(200)
 
 
 def test_a_function_may_make_the_devices():
