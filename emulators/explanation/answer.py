@@ -18,7 +18,7 @@ _MAX_WIDTH = 98
 _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
 _CODE_REFERENCE = re.compile(
-    r" in line \d+(?: of \S+\.py)?| in given code| \(line \d+\)| there(?= too\.)"
+    r" in line \d+(?: of .+?\.py\b)?| in given code| \(line \d+\)| there(?= too\.)"
 )
 """The phrases with which the text of a step points to the code."""
 

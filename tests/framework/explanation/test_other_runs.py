@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from emulators.explanation.answer import Why, WhyLine
+from emulators.explanation.answer import Why, WhyLine, WhyStep
 from tests.framework.command_line import command, in_one_process, write_exercise
 from tests.framework.explanation.programs import HEAD
 
@@ -144,3 +144,9 @@ def test_a_wait_in_another_file_names_that_file(tmp_path):
     )
     answer = command("--file", tmp_path / "ring.py", "--algorithm", "Node")
     assert re.search(r"device 0 waits in line 2 of\s+\S*waiting\.py", answer.err)
+
+
+def test_a_step_without_code_names_no_file_even_if_its_path_has_spaces():
+    step = WhyStep("Device 0 waits in line 2 of my course/waiting.py. Device 1 waits in line 5.")
+    [plain_step] = Why(steps=(step,)).without_code().steps
+    assert plain_step.text == "Device 0 waits. Device 1 waits."
