@@ -131,7 +131,8 @@ class GradedRun:
     def results(self) -> list[str]:
         """What `print_result` printed, as one string for each device.
 
-        Once a check has read this, an exception in `print_result` fails the run.
+        Once a check has read this, an exception in `print_result` fails the run. A stall always
+        does.
         """
         self.prints_matter = True
         return self.printed
