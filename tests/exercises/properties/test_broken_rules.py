@@ -45,4 +45,4 @@ def test_a_reducer_does_not_report_after_the_first_answer(tmp_path):
     settings = {**BOOKS}
     settings["RESULTS_FOLDER"] = str(tmp_path)
     violation = broken(tmp_path, *mutant, "reduce_rule", settings=settings)
-    assert "has no answer from mapper" in violation.reason
+    assert "has no answer from device 2" in violation.reason
