@@ -28,7 +28,7 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.run_network import build_network
-from emulators.simulation.watchdog import Watchdog
+from emulators.simulation import watchdog
 from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.output_capture import capture_output
 
@@ -70,7 +70,7 @@ def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list
     # If the file does not load, the test cases will report why.
     with suppress(Exception, SystemExit, Unresponsive):
         student_file = submission.file
-        with capture_output(), activate_scheduler(scheduler), Watchdog(import_monitor):
+        with capture_output(), activate_scheduler(scheduler), watchdog.Watchdog(import_monitor):
             template = _load_template(template_file, student_file.parent, config)
             snapshots = _snapshot_shared_namespaces()
             work = _load_exercise(Loader(student_file.parent), student_file, config)
@@ -169,6 +169,7 @@ def _has_side_effects(scheduler: Scheduler, snapshots: Iterable[_NamespaceSnapsh
 def _snapshot_shared_namespaces() -> list[_NamespaceSnapshot]:
     """Record the members of every imported module and its classes, which all programs share."""
     modules = [module for module in list(sys.modules.values()) if type(module) is ModuleType]
+    modules.remove(watchdog)  # It changes its own globals whenever a load takes a while.
     classes_by_id = {}
     for module in modules:
         for value in vars(module).values():

@@ -239,7 +239,10 @@ def printed_command_works(shell: Shell, result: Result) -> None:
 def text_json_and_status_agree(shell: Shell, run: Result) -> None:
     status, tone, text = run.output.status, run.data["verdict"]["tone"], run.data["verdict"]["text"]
     observation = f"status {status}, {tone}: {text}"
-    assert run.output.last_line == text, f"{observation} <> {run.output.last_line}"
+    printed = run.output.last_line
+    if tone == "good":
+        printed = printed.removesuffix(" This was one run; `grade` tries many per task.")
+    assert printed == text, f"{observation} <> {printed}"
 
     is_checked = "--check" in run.line
     if tone == "good":

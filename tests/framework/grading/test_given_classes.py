@@ -8,6 +8,7 @@ from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
+from emulators.simulation import watchdog
 
 HELPER = "def step(): return 1\n"
 TEMPLATE = """
@@ -69,6 +70,12 @@ def is_unchanged(submission):
 )
 def test_what_a_class_cannot_reach_does_not_change_it(handed_in, text):
     assert is_unchanged(handed_in(text))
+
+
+@pytest.mark.slow
+def test_a_slow_load_does_not_change_a_class(handed_in):
+    watchdog.forget_endless_loops()  # so that the watchdog soon looks for a loop
+    assert is_unchanged(handed_in(TEMPLATE + "for turn in range(5_000_000): pass"))
 
 
 @pytest.mark.slow
