@@ -74,7 +74,7 @@ class FailureKind(IntEnum):
     VIOLATION = 2
     """Something has happened that a check forbids."""
     NO_END = 3
-    """The run merely does not end, or something is still missing when its time is up."""
+    """The run merely does not end, something is missing for that reason, or a wait times out."""
     STALL = 4
     """A device has stopped using its medium, or a run has used up its time or memory."""
 

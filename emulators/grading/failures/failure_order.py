@@ -53,8 +53,7 @@ def classify_failed_case(run: GradedRun) -> FailureKind:
     if get_flood_to_blame(run):
         return FailureKind.NO_END  # A case about the flood itself says more.
     kind = classify_failed_run(run)
-    is_out_of_time = violation.is_timeout or (violation.at_end and bool(run.stopped_by))
-    if kind is FailureKind.VIOLATION and is_out_of_time:
+    if kind is FailureKind.VIOLATION and violation.is_timeout:
         return FailureKind.NO_END
     return kind
 

@@ -102,21 +102,15 @@ def test_a_story_that_times_out_ranks_below_one_that_sees_something_wrong(tmp_pa
     assert verdict.failure_kind is kind
 
 
-@pytest.mark.parametrize(
-    ("then", "kind"),
-    [
-        ("self.medium.wait_for_message(timeout=9)", FailureKind.NO_END),
-        ("pass", FailureKind.VIOLATION),
-    ],
-)
+@pytest.mark.parametrize("then", ["self.medium.wait_for_message(timeout=9)", "pass"])
 @pytest.mark.usefixtures("servers")
-def test_something_missing_ranks_as_no_progress_only_if_the_run_was_stopped(tmp_path, then, kind):
+def test_a_wrong_end_is_a_violation_even_if_a_limit_has_stopped_the_servers(tmp_path, then):
     def nothing_is_missing(run):
         """Nothing is missing."""
         return run.wrong("something is missing", at_end=True)
 
     (verdict,) = graded(tmp_path, program(then=then), checking(nothing_is_missing))
-    assert verdict.failure_kind is kind
+    assert verdict.failure_kind is FailureKind.VIOLATION
 
 
 def test_a_device_that_never_waits_is_told_that_receive_does_not(tmp_path):
