@@ -13,6 +13,7 @@ from emulators.course.declaration import Algorithm
 from emulators.scenarios.workload import ClientRequest, Workload
 from emulators.stand_ins.provided_programs import install_stand_ins
 
+_DEVICE_FUNCTIONS = ("stop", "idle", "finish", "run", "resume")
 _DEVICE_SELECTOR_FORMS = 'a tuple of class names, such as ("Server",), or a function'
 
 
@@ -29,7 +30,7 @@ def load_workload(algorithm: Algorithm) -> Workload:
 
     # These functions run inside a device, so they need the stand-ins for `time` and the like.
     actions = [request.do for request in workload.requests.values()]
-    for function in (*actions, workload.stop, workload.idle, workload.finish, workload.run):
+    for function in (*actions, *(getattr(workload, field) for field in _DEVICE_FUNCTIONS)):
         install_stand_ins(getattr(function, "func", function))  # unwraps a `functools.partial`
     return workload
 
@@ -45,7 +46,7 @@ def _find_workload_mistake(workload: object) -> str | None:
         return 'constants must be a dictionary, and waives a tuple of names, such as ("fairness",)'
     if workload.quiet_after and type(workload.quiet_after) not in (int, float):
         return "quiet_after must be a number of virtual seconds"
-    for field in ("stop", "idle", "finish", "run"):
+    for field in _DEVICE_FUNCTIONS:
         if not _accepts_arguments(getattr(workload, field), count=1):
             return f"{field} of a workload must be a function that takes a device"
     for name, request in workload.requests.items():

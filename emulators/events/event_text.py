@@ -177,7 +177,7 @@ def subject_text(kind: str, subject: Any) -> str:
     if kind == "round":
         return f"round {subject}"
     if kind == "live":
-        return "the automatic clients are off" if subject else "the run continues to its end"
+        return "the run is live" if subject else "the run continues to its end"
     if kind == "todo":
         text, *_ = subject
         return safe_str(text)

@@ -161,11 +161,13 @@ class RunConfig(ConfigOptions):
 
     @property
     def is_live(self) -> bool:
-        """Whether the user switches the automatic clients off at some point of this run.
-
-        An action of the kind "live" records that switch. The user then makes the requests by hand.
-        """
+        """Whether the user makes this run live at some point."""
         return any(action.kind == "live" for action in self.actions)
+
+    @property
+    def is_resumed(self) -> bool:
+        """Whether this run begins as an ordinary one, and keeps its finished devices once live."""
+        return any(action.resumes for action in self.actions)
 
     @property
     def user_actions(self) -> tuple[Action, ...]:

@@ -74,7 +74,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
         _attach_labels(labels, loader.modules())
     accept_former_labels(course.package_name(config.lecture))
     apply_settings(config.settings, loader.modules())
-    if config.is_live:  # the user makes the requests, so switch off the automatic clients
+    if config.is_live and not config.is_resumed:  # switch off the automatic clients
         apply_known_settings(config.workload().constants, loader.modules())
 
     device_class = getattr(module, config.algorithm, None)

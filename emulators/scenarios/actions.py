@@ -54,6 +54,7 @@ _DETAILS_BY_KIND: dict[str, tuple[str, ...]] = {
     "cue": ("method", "arguments"),
     "request": ("method", "arguments", "same_round"),
     "move": ("destination",),
+    "live": ("resumes",),
 }
 """The optional fields of `Action` that each kind accepts."""
 
@@ -90,6 +91,8 @@ class Action:
     """Whether the device completes the work of its current step before the fault strikes."""
     same_round: bool = False
     """Whether a worker that has had its turn in this round gets another one for a request."""
+    resumes: bool = False
+    """Whether ``live`` continues the run as it is, and brings back the devices that finish."""
 
     @classmethod
     def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:

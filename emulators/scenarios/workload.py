@@ -145,6 +145,11 @@ class Workload(NamedTuple):
     run. Use it to repeat an algorithm that ends, such as an election. If it never returns, it
     should call `live.make_server`.
     """
+    resume: Callable[[Any], object] | None = None
+    """A function that a device runs once its `run` has returned, if the user has made the run live
+    in the middle. It should answer messages, as in `lambda device: device.run()`. With it, a run
+    can go on live even if it has `constants` or `from_start`; those and `stop` then do not apply.
+    """
 
     @property
     def disables_automatic_work(self) -> bool:

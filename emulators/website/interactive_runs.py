@@ -43,7 +43,7 @@ _SENTENCE_BY_ACTION = {
     "crash": "You crashed device {}",
     "restart": "You restarted device {}",
     "timeout": "You made device {} time out",
-    "live": "You switched the automatic clients off",
+    "live": "You made the run live",
     "end": "You ended the live run",
 }
 

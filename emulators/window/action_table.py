@@ -165,9 +165,9 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("release", "Release the held messages", ("Ctrl+Shift+J",),
         "Release all the messages that you are holding back",
         "session.request", ("act_as_typed", "release"), only_for=PROGRAM),
-    ActionEntry("clients", "Clients by hand", ("V",),
-        "Make the run live: it has no automatic clients, and waits for you instead of ending. "
-        "If the run has to start over, you are asked first",
+    ActionEntry("clients", "Live", ("V",),
+        "Go on without automatic clients, and wait for you instead of ending. If the run has to "
+        "start over for that, you are asked first",
         "session.set_live", only_for=PROGRAM, is_switch=True),
     ActionEntry("swap", "Swap sync and async", ("E",),
         "Switch between the synchronous and the asynchronous network",

@@ -68,11 +68,11 @@ class Notices(QObject):
         self.notice_shown.emit(text)
 
     def _confirm_restart(self, is_live: bool) -> None:
-        clients = "without" if is_live else "with"
+        kind = "a live" if is_live else "an ordinary"
         box = QMessageBox(self._banner.window())
         box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        box.setWindowTitle("Clients by hand")
-        box.setText(f"Start the run over, {clients} its automatic clients?")
+        box.setWindowTitle("Live")
+        box.setText(f"Start over as {kind} run?")
         restart_button = box.addButton("Start over", QMessageBox.ButtonRole.AcceptRole)
         assert restart_button is not None
         restart_button.clicked.connect(lambda: self._session.set_live(is_live, may_restart=True))

@@ -22,6 +22,10 @@ def _can_start_alone(device: object) -> bool:
     return has_start_method and live.defines(device, "STARTER")
 
 
+def _can_repeat(device: object) -> bool:
+    return _can_start_alone(device) and hasattr(device, "handle_vote")
+
+
 def _has_reelections(device: object) -> bool:
     return bool(live.defined(device, "STARTER") == _REELECTION)
 
@@ -72,13 +76,22 @@ def _start_all_devices(device: object) -> None:
 
 def _run_elections(device: Any) -> None:
     """Run a device's program once for each election. A restarted device starts one."""
-    can_repeat = _can_start_alone(device) and hasattr(device, "handle_vote")
-    if can_repeat and live.has_crashed_before(device) and not _explain_refusal(device):
+    if _can_repeat(device) and live.has_crashed_before(device) and not _explain_refusal(device):
         live.set_constant(device, "STARTER", _REELECTION)
         _start_election(device)
     device.run()
+    _join_later_elections(device)
+
+
+def _resume(device: Any) -> None:
+    """Let a device whose election was over before the run became live take part in later ones."""
+    live.set_constant(device, "STARTER", _REELECTION)
+    _join_later_elections(device)
+
+
+def _join_later_elections(device: Any) -> None:
     # A device that ends without a leader has failed, and stays out.
-    while can_repeat and _knows_leader(device):
+    while _can_repeat(device) and _knows_leader(device):
         live.make_server(device)  # It cannot tell which election will be the last.
         _await_election(device)
         device.run()
@@ -124,4 +137,5 @@ ELECTION_WORKLOAD = Workload(
     },
     from_start=True,
     run=_run_elections,
+    resume=_resume,
 )

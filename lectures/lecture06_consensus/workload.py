@@ -103,6 +103,12 @@ def _mute_proposer(device: object) -> None:
     live.mute(attribute(device, "learner"), "done")
 
 
+def _keep_accepting(device: Any) -> None:
+    """Let a device that has decided answer the proposers that have not."""
+    _mute_proposer(device)
+    device.run()
+
+
 _START_PROPOSER = ClientRequest(
     _start_proposer,
     {"value": _suggest_values},
@@ -110,4 +116,6 @@ _START_PROPOSER = ClientRequest(
     unavailable=_explain_proposal_refusal,
     only_live=True,
 )
-PAXOS_WORKLOAD = Workload({"propose": _START_PROPOSER}, stop=_mute_proposer, from_start=True)
+PAXOS_WORKLOAD = Workload(
+    {"propose": _START_PROPOSER}, stop=_mute_proposer, from_start=True, resume=_keep_accepting
+)

@@ -72,4 +72,5 @@ WORKLOAD = Workload(
     {"append": ClientRequest(_append, {"record": "ABCDEFGH"}, to=_CLIENT_CLASSES)},
     clients=_CLIENT_CLASSES,
     finish=_finish,
+    resume=lambda server: server.run(),
 )

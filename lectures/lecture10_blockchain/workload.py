@@ -44,6 +44,13 @@ def _let_miner_rest(device: Any) -> None:
         device.may_stop = may_stop
 
 
+def _keep_mining(miner: Any) -> None:
+    """Let a miner that has stopped go on, as if no client had quit yet."""
+    if hasattr(miner, "miners_done"):
+        miner.miners_done.clear()
+    miner.run()
+
+
 def _finish_client(device: Any) -> None:
     """Let a client send nothing more, wait until its transactions are in the chain, and quit."""
     if not hasattr(device, "my_miner"):
@@ -70,4 +77,5 @@ WORKLOAD = Workload(
     clients=("BlockchainClient",),
     stop=_let_miner_rest,
     finish=_finish_client,
+    resume=_keep_mining,
 )

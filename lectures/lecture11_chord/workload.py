@@ -175,4 +175,5 @@ WORKLOAD = Workload(
     },
     clients=_CLIENT_CLASSES,
     from_start=True,
+    resume=lambda node: node.run(),
 )

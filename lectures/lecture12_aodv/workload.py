@@ -69,6 +69,11 @@ def _handle_next_message(node: Any) -> None:
         node.handle_ingoing(message)
 
 
+def _handle_messages_forever(node: Any) -> None:
+    while True:
+        _handle_next_message(node)
+
+
 def _keep_handling_messages(node: Any) -> None:
     """Keep a node of the original template working after a live run has replaced its `run`."""
     while _is_original(node):
@@ -89,5 +94,6 @@ WORKLOAD = Workload(
     idle=_handle_next_message,
     finish=_keep_handling_messages,
     stop=_suppress_own_data,
+    resume=_handle_messages_forever,
     constants={"data_messages_received": -inf},  # The count is never complete, so nobody quits.
 )

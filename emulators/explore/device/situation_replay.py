@@ -83,6 +83,8 @@ class SituationReplay:
         `variables` holds the program's shared variables as they are after loading. Returns a new
         store, whose initial values are those that the variables have in the situation.
         """
+        if self._config.is_resumed:
+            raise Unsupported("devices have come back after they finished")
         self._variables_at_start = variables
         recorder = HistoryRecorder(monitors)
         run = self._run_to_situation(recorder)

@@ -29,7 +29,7 @@ _FIELD_BY_PREPOSITION = {"from": "sender", "to": "destination"}
 _DESCRIPTION_TEMPLATES = {
     "timeout": "time out device {}",
     "move": "move device {} to the side of device {}",
-    "live": "automatic clients off",
+    "live": "go live",
     "end": "end the live run",
     "takeover": "search from here",
 }
@@ -356,8 +356,7 @@ _ALL_SYNTAXES = (
         keyword="live",
         usage="",
         description=(
-            "turn off the automatic clients, so that the run waits for your requests and does not "
-            "end"
+            "make the run live: it has no automatic clients, and waits for you instead of ending"
         ),
         example="live",
         parse=_parse_no_arguments,

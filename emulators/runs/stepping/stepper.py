@@ -360,7 +360,8 @@ class Stepper:
 
         A crash or a restart strikes right at the step's message. With `as_shown`, the device first
         does the work that the window and the terminal show for this step, and a request to enter
-        that directly follows another request is made in the same round.
+        that directly follows another request is made in the same round. A run also goes on live
+        from this step if its lecture allows that, where it would otherwise start over.
         """
         action = parse_action(line)
         if as_shown and action.kind in ("crash", "restart", "pause"):
@@ -368,6 +369,13 @@ class Stepper:
         follows_request = self.last is not None and self.last.kind == "request"
         if as_shown and follows_request and (action.kind, action.method) == ("request", "enter"):
             action = replace(action, same_round=True)
+        if as_shown and self.can_resume:
+            if action.kind == "live":
+                action = replace(action, resumes=True)
+            elif action.kind == "request" and self._would_discard_actions(action):
+                with self._rollback_on_error():
+                    self.do("live", as_shown=True)
+                    return self.do(line, as_shown=True)
         if not self.ended:
             return self.act(action.kind, action.subject, **action.details)
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
@@ -382,6 +390,25 @@ class Stepper:
             if should_be_live and can_go_live and action.kind != "live":
                 self.act("live")
             return self.act(action.kind, action.subject, **action.details)
+
+    @property
+    def can_resume(self) -> bool:
+        """Whether the run can go on live from this step, with the devices that have finished."""
+        if self.position == 0 or self.has_been_live or self.emulator.timing.is_scheduled:
+            return False
+        return self.emulator.workload().resume is not None
+
+    def _would_discard_actions(self, request: Action) -> bool:
+        """Return whether a request would start the run over, although the user has acted in it."""
+        from emulators.simulation.live.obstacles import needs_live_run
+        from emulators.simulation.live.requests import find_request
+
+        if not self._actions_so_far() or not self._needs_restart_to_go_live():
+            return False
+        port = self.emulator.port_at(request.subject)
+        workload = self.emulator.workload()
+        declared = find_request(request.method, port.device, port.index, workload)
+        return needs_live_run(port, declared, workload) and not declared.must_precede_run
 
     @contextmanager
     def _rollback_on_error(self) -> Iterator[None]:
@@ -424,11 +451,8 @@ class Stepper:
         if self._was_interrupted:
             # The run may have stopped between two steps, but a replay will act at the earlier one.
             self.go_to_branch(self.branch, self.position)
-        if kind == "live" and self._needs_restart_to_go_live():
-            if self.position > 0:
-                self.action_note = RESTART_NOTE
-            self._fork(0, [LIVE_FROM_START])
-            return self.branch.actions[0]
+        if kind == "live" and not details.get("resumes") and self._needs_restart_to_go_live():
+            return self._start_over_live()
         if self._is_at_takeover():
             return self._act_in_place_of_takeover(kind, subject, **details)
         if kind != "end" and self._is_back_at_pending_action():
@@ -449,6 +473,17 @@ class Stepper:
                 if not self.action_note:
                     self.action_note = "The automatic clients are switched off"
                 return self._apply_action(kind, subject, **details)
+
+    def _start_over_live(self) -> Action:
+        """Open a branch that is live from its start. At step 0, it keeps the actions so far."""
+        has_begun = self.position > 0
+        earlier_actions = [] if has_begun else self._actions_so_far()
+        with self._rollback_on_error():
+            self._fork(0, [LIVE_FROM_START])
+            for action in earlier_actions:
+                self.act(action.kind, action.subject, **action.details)
+        self.action_note = RESTART_NOTE if has_begun else ""
+        return LIVE_FROM_START
 
     def _is_at_takeover(self) -> bool:
         """Return whether a search takes over the branch at the current step.

@@ -75,8 +75,7 @@ class UserActions:
             raise UsageError(obstacle)
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
-        is_after_beginning = action.step > 0
-        is_too_late = is_after_beginning and run.workload().needs_restart
+        is_too_late = action.step > 0 and run.workload().needs_restart and not action.resumes
         if is_too_late and not self.clients.is_manual:
             raise UsageError("this run can only be live from its beginning")
 
@@ -85,7 +84,7 @@ class UserActions:
         if self.live_run is None:
             self.live_run = LiveRun(run, self._step_count)
             self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
-            self.clients.stop_automatic_clients()
+            self.clients.stop_automatic_clients(action.resumes)
         else:  # the user takes back `end`; the automatic clients are still off
             self.live_run.activate()
             self.clients.prevent_ending()

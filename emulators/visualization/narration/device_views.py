@@ -22,7 +22,8 @@ FLAG_CHANGES: dict[str, tuple[tuple[str, bool], ...]] = {
     "fail": (("failed", True),),
     "end": (("waiting", False), ("ended", True)),
     "pause": (("paused", True),),
-    "resume": (("paused", False),),
+    "resume": (("paused", False), ("ended", False)),
+    "request": (("ended", False),),
 }
 """For each kind of event, the flags of its device that it changes, with their new values."""
 

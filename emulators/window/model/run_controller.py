@@ -118,11 +118,12 @@ class RunController(RunNavigator):
             self.report("refused", str(error))
 
     def set_live(self, on: bool, may_restart: bool) -> None:
-        """Switch the automatic clients off or on. If the run has to start over, ask first."""
+        """Make the run live, or an ordinary one again. If the run has to start over, ask first."""
         stepper = self.stepper
         if on == stepper.has_been_live:
             return
-        needs_restart = not on or stepper.emulator.workload().needs_restart
+        can_go_on = stepper.can_resume or not stepper.emulator.workload().needs_restart
+        needs_restart = not on or not can_go_on
         if needs_restart and stepper.position > 0 and not may_restart:
             self.report("restart_needed", on)
         elif on:
@@ -153,9 +154,7 @@ class RunController(RunNavigator):
         self.report("acted", outcome.action.kind)
 
         is_visible = stepper.position != old_position or len(stepper.trace) != old_event_count
-        if outcome.action.kind == "live":
-            notes.append("The run is live: press Play, and right-click a device whenever you like")
-        elif should_confirm and not is_visible:
+        if should_confirm and not is_visible:
             notes.insert(0, outcome.format_confirmation(self._read_device_names()))
         if notes:
             self.show_note(". ".join(notes))

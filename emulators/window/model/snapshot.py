@@ -103,7 +103,8 @@ class Snapshot:
     refusals: Mapping[str, str] = field(default_factory=dict)
     """For each kind of action on the whole run, why it is not possible now."""
     has_been_live: bool = False
-    """Whether the user has switched off the automatic clients."""
+    reason_to_go_live: str | None = None
+    """Why nobody can react to what the user has repaired, unless the run goes on live."""
     is_waiting: bool = False
     """Whether the run cannot go on until the user acts."""
     has_clock: bool = False

@@ -27,7 +27,8 @@ Wordings = tuple[str, ...]
 
 # The label of each button, by the name of its action.
 _LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "moment": "Next key moment", "run": "Play"}
-_RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo"}
+_RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo", "clients": "Live", "lecture": "Lecture view"}
+_CONTINUE_LABEL = "Continue live"
 _PAUSE_LABEL = "Pause"
 _MAX_FILTER_NAME_LENGTH = 24
 _BUTTON_KEYS_HINT = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
@@ -93,6 +94,8 @@ class Footer(QWidget):
 
     def _mirror_action(self, button: FlatButton, action: QAction) -> None:
         button.setEnabled(action.isEnabled())
+        button.setCheckable(action.isCheckable())
+        button.setChecked(action.isChecked())
         button.setToolTip(action.toolTip())
         button.setAccessibleName(action.text().replace("&&", "&"))
 
@@ -119,6 +122,7 @@ class Footer(QWidget):
         self.more_button.clicked.connect(self._open_more_menu)
         self.until_field.returnPressed.connect(self.run_until)
         self.until_field.installEventFilter(self)
+        session.moved.connect(self._update_live_button)
         session.moved.connect(self._update_hint)
         session.filter_changed.connect(self._update_hint)
         session.running.connect(self._update_play_button)
@@ -140,6 +144,11 @@ class Footer(QWidget):
         for name, button in self.buttons.items():
             is_left_out = has_audience and name == "why"
             button.setVisible(self._actions[name].isVisible() and not is_left_out)
+
+    def _update_live_button(self, snapshot: Snapshot) -> None:
+        button = self.buttons["clients"]
+        button.is_primary = snapshot.reason_to_go_live is not None
+        button.setText(_CONTINUE_LABEL if button.is_primary else _RIGHT_BUTTONS["clients"])
 
     def _update_play_button(self, is_running: bool) -> None:
         self.buttons["run"].setText(_PAUSE_LABEL if is_running else _LEFT_BUTTONS["run"])
@@ -238,6 +247,8 @@ def _choose_step_hint(session: Session, snapshot: Snapshot, is_lecture_view: boo
         if is_story:
             return "Space shows the answer", "Space: answer"
         return "J or Page Down shows the answer", "J: answer"
+    if reason := snapshot.reason_to_go_live:
+        return f"{reason}. To go on, continue live", reason
     failure = None if is_story else _find_avoidable_failure(snapshot.step)
     if failure is not None:
         return f"Press W to find a run without the {failure}", f"W: a run without the {failure}"

@@ -103,7 +103,7 @@ class FlatButton(Button):
         if self.is_primary and self.isEnabled():
             background, text_color = text_color, background
             border = background
-        elif self.is_highlighted:
+        elif self.is_highlighted or self.isChecked():
             background = palette.highlight().color()
             text_color = palette.highlightedText().color()
         if self.isDown():

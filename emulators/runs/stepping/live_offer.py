@@ -1,0 +1,36 @@
+"""Notices when the user has repaired a fault, but only a live run would let anybody react."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from emulators.base.device_names import capitalize_first
+from emulators.base.phrases import devices
+from emulators.runs.stepping.stepper import Stepper
+from emulators.scenarios.actions import Action
+from emulators.simulation.live.obstacles import has_finished
+
+_REPAIRS = ("heal", "restart", "resume", "release", "move")
+
+
+def find_reason_to_go_live(stepper: Stepper) -> str | None:
+    """Return why a scene cannot go on as it is, if it could go on live from the current step."""
+    run = stepper.emulator
+    if not _has_repair(stepper.actions_leading_here()):
+        return None
+    if stepper.has_been_live or run.timing.is_scheduled:
+        return None
+    finished = [index for index, port in run.ports.items() if has_finished(run, port)]
+    if finished and stepper.can_resume:
+        verb = "has" if len(finished) == 1 else "have"
+        return f"{capitalize_first(devices(finished))} {verb} finished"
+    can_go_on = stepper.can_resume or not run.workload().needs_restart
+    if stepper.ended and run.stopped_by in ("rounds", "time") and can_go_on:
+        return "The run has reached its limit"
+    return None
+
+
+def _has_repair(actions: Sequence[Action]) -> bool:
+    cut_links = [action.subject for action in actions if action.kind == "cut"]
+    has_restored_link = len(set(cut_links)) < len(cut_links)  # A second `cut` restores the link.
+    return has_restored_link or any(action.kind in _REPAIRS for action in actions)
