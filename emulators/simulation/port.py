@@ -98,6 +98,7 @@ if TYPE_CHECKING:  # These parts import this module, so a port knows them only b
         scheduler: Scheduler
         observers: Observers
         picked_serial: int
+        after_run: Callable[[Port], object] | None
 
         @property
         def transport(self) -> _PortTransport: ...
@@ -350,6 +351,8 @@ class Port:
             run = run_device
         try:
             run(self.device)
+            if self.simulation.after_run is not None:
+                self.simulation.after_run(self)
         except SystemExit as exit_request:
             # `sys.exit` ends only this device. Python would print a text that is passed to it.
             if isinstance(exit_request.code, str):

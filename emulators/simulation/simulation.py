@@ -109,6 +109,8 @@ class Simulation(EmulatorStub):
     """Whether the events of this moment are caused by an action of the user."""
     is_live = False
     """Whether the run waits for the user when nothing happens, instead of ending."""
+    after_run: Callable[[Port], object] | None = None
+    """What a device goes on with when its `run` has returned, in place of ending."""
     awaits_start_request = False
     """Whether a live run stands still until the user makes the request that starts it."""
     requested_names: tuple[str, ...] = ()

@@ -39,13 +39,6 @@ def _disable_test_messages(router: Any) -> None:
     live.mute(router, "use_network", "may_stop")
 
 
-def _keep_routing(router: Any) -> None:
-    """Let a router that has stopped handle further tables and messages."""
-    _disable_test_messages(router)
-    while hasattr(router, "handle_ingoing"):
-        router.handle_ingoing(router.medium.wait_for_message())
-
-
 _SEND = ClientRequest(
     _send,
     {"receiver": live.others, "text": ("hello", "ping", "news", "bye")},
@@ -55,8 +48,5 @@ _SEND = ClientRequest(
 ROUTER_WORKLOAD = Workload({"send": _SEND}, stop=_disable_test_messages)
 # A router that terminates counts the messages that arrive, so further ones would confuse it.
 TERMINATING_ROUTER_WORKLOAD = Workload(
-    {"send": _SEND._replace(only_live=True)},
-    stop=_disable_test_messages,
-    from_start=True,
-    resume=_keep_routing,
+    {"send": _SEND._replace(only_live=True)}, stop=_disable_test_messages, from_start=True
 )

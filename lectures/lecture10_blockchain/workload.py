@@ -46,9 +46,9 @@ def _let_miner_rest(device: Any) -> None:
 
 def _keep_mining(miner: Any) -> None:
     """Let a miner that has stopped go on, as if no client had quit yet."""
-    if hasattr(miner, "miners_done"):
+    if hasattr(miner, "miners_done"):  # The original `run` would begin a second chain.
         miner.miners_done.clear()
-    miner.run()
+        miner.run()
 
 
 def _finish_client(device: Any) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, attribute, index_of, live
 
+_QUIT = "QuitMessage"
 _SUGGESTED_DATA = ("hello", "ping", "news", "photo", "song", "bye")
 
 
@@ -63,9 +64,10 @@ def _suppress_own_data(node: Any) -> None:
 
 
 def _handle_next_message(node: Any) -> None:
-    """Wait for a message, and let the node handle it."""
+    """Wait for a message, and let the node handle it, unless it tells the node to quit."""
     message = node.medium.wait_for_message()
-    if message is not None:
+    is_quit = live.defines(node, _QUIT) and isinstance(message, live.defined(node, _QUIT))
+    if message is not None and not is_quit:
         node.handle_ingoing(message)
 
 

@@ -360,8 +360,8 @@ class Stepper:
 
         A crash or a restart strikes right at the step's message. With `as_shown`, the device first
         does the work that the window and the terminal show for this step, and a request to enter
-        that directly follows another request is made in the same round. A run also goes on live
-        from this step if its lecture allows that, where it would otherwise start over.
+        that directly follows another request is made in the same round. And if the lecture allows
+        it, a run becomes live without starting over, and its finished devices come back.
         """
         action = parse_action(line)
         if as_shown and action.kind in ("crash", "restart", "pause"):
@@ -369,15 +369,8 @@ class Stepper:
         follows_request = self.last is not None and self.last.kind == "request"
         if as_shown and follows_request and (action.kind, action.method) == ("request", "enter"):
             action = replace(action, same_round=True)
-        if as_shown and self.can_resume:
-            if action.kind == "live":
-                action = replace(action, resumes=True)
-            elif action.kind == "request" and self._would_discard_actions(action):
-                with self._rollback_on_error():
-                    self.do("live", as_shown=True)
-                    return self.do(line, as_shown=True)
         if not self.ended:
-            return self.act(action.kind, action.subject, **action.details)
+            return self._act_in_scene(action, as_shown)
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
         with self._rollback_on_error():
             self.back()
@@ -388,8 +381,21 @@ class Stepper:
             should_be_live = self.has_been_live or request_needs_time
             can_go_live = not self.is_live and not self.emulator.timing.is_scheduled
             if should_be_live and can_go_live and action.kind != "live":
-                self.act("live")
-            return self.act(action.kind, action.subject, **action.details)
+                self._act_in_scene(parse_action("live"), as_shown)
+            return self._act_in_scene(action, as_shown)
+
+    def _act_in_scene(self, action: Action, may_resume: bool) -> Action:
+        """Carry out an action. With `may_resume`, first let the run go on live if it needs that."""
+        if may_resume and self.can_resume:
+            if action.kind == "live":
+                return self.act("live", resumes=True)
+            if self._needs_resumed_run(action):
+                with self._rollback_on_error():
+                    self.act("live", resumes=True)
+                    action = self.act(action.kind, action.subject, **action.details)
+                self.action_note = "The run goes on live"
+                return action
+        return self.act(action.kind, action.subject, **action.details)
 
     @property
     def can_resume(self) -> bool:
@@ -398,17 +404,21 @@ class Stepper:
             return False
         return self.emulator.workload().resume is not None
 
-    def _would_discard_actions(self, request: Action) -> bool:
-        """Return whether a request would start the run over, although the user has acted in it."""
-        from emulators.simulation.live.obstacles import needs_live_run
+    def _needs_resumed_run(self, action: Action) -> bool:
+        from emulators.simulation.live.obstacles import needs_live_run, would_come_back
         from emulators.simulation.live.requests import find_request
 
-        if not self._actions_so_far() or not self._needs_restart_to_go_live():
+        if action.kind not in ("request", "crash", "pause"):
             return False
-        port = self.emulator.port_at(request.subject)
+        port = self.emulator.port_at(action.subject)
         workload = self.emulator.workload()
-        declared = find_request(request.method, port.device, port.index, workload)
-        return needs_live_run(port, declared, workload) and not declared.must_precede_run
+        if action.kind == "request":
+            request = find_request(action.method, port.device, port.index, workload)
+            if needs_live_run(port, request, workload):
+                # Starting over is the cleaner scene, as long as it loses none of the actions.
+                starts_over = workload.needs_restart and not self._actions_so_far()
+                return not starts_over and not request.must_precede_run
+        return would_come_back(self.emulator, port, workload)
 
     @contextmanager
     def _rollback_on_error(self) -> Iterator[None]:

@@ -94,8 +94,6 @@ class ClientController(Observer):
         self._clients_to_stop: set[int] = set()  # switched off, but still in their own `run`
         self._restarting_devices: set[int] = set()  # not switched off again yet
         self._may_end = False  # whether the user has asked the run to end
-        self._resumes_devices = False
-        self._resumed_devices: set[int] = set()  # past their `run`, and so not resumed again
         run.observe(self)
 
     @property
@@ -237,35 +235,26 @@ class ClientController(Observer):
 
     # -- automatic clients
 
-    def stop_automatic_clients(self, resumes_devices: bool) -> None:
-        """Stop the automatic work. A client first finishes the operation that it has begun.
-
-        With `resumes_devices`, any other device goes on serving after its `run` has returned.
-        """
+    def stop_automatic_clients(self, calls_stop: bool) -> None:
+        """Stop the automatic work. A client first finishes the operation that it has begun."""
         self.is_manual = True
         self._run.critical_section.is_manual = True
-        self._resumes_devices = resumes_devices
-        # Such a workload can only stop a device that has not begun.
-        is_too_late_to_stop = resumes_devices and self._workload.needs_restart
         for port in self._run.ports.values():
             if port.main_task is not None:
-                self._switch_off(port, calls_stop=not is_too_late_to_stop)
-                self._resume_if_finished(port)
+                self._switch_off(port, calls_stop)
 
-    def _resume_if_finished(self, port: Port) -> None:
-        """Let a device whose `run` has returned go on with the workload's `resume`."""
-        if not self._resumes_devices or self._may_end or port.index in self._resumed_devices:
-            return
-        if obstacles.has_finished(self._run, port) and not self._is_client(port):
-            self._resumed_devices.add(port.index)
-            object.__setattr__(port.device, "_finished", False)
-            make_server(port.device)
-            self._run.observers.emit("resume", port.index)
-            self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
+    def keep_servers(self) -> None:
+        """Let all but the clients go on with the workload's `resume` once their `run` returns."""
+        self._run.after_run = self._resume
+        for port in self._run.ports.values():
+            if obstacles.has_finished(self._run, port) and not self._is_client(port):
+                object.__setattr__(port.device, "_finished", False)
+                self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
 
     @calls_program
     def _resume(self, port: Port) -> None:
-        if self._workload.resume is not None:
+        if self._workload.resume is not None and not self._may_end and not self._is_client(port):
+            make_server(port.device)
             self._workload.resume(port.device)
 
     def _switch_off(self, port: Port, calls_stop: bool = True) -> None:
@@ -397,19 +386,12 @@ class ClientController(Observer):
 
     on_refuse = on_respond
 
-    def on_end(self, event: RawEvent) -> None:
-        """Resume a device whose `run` returns while the run is live."""
-        _kind, _time, index, _subject = event
-        if self._resumes_devices:
-            self._run.scheduler.call_soon(partial(self._resume_if_finished, self._run.ports[index]))
-
     def on_crash(self, event: RawEvent) -> None:
         """Forget the request of a device that crashes."""
         _kind, _time, index, _subject = event
         self._jobs.pop(index, None)
         self._run.critical_section.manual_work.pop(index, None)
         self._clients_to_stop.discard(index)
-        self._resumed_devices.discard(index)
 
     def on_restart(self, event: RawEvent) -> None:
         """Switch off the automatic work of a restarted device before it runs."""

@@ -62,14 +62,19 @@ def explain_device_down(run: Simulation, port: Port, workload: Workload) -> str:
     is_client = matches_selector(port.device, workload.clients)
     if is_client and not has_failed(run, port):
         return ""  # a client that has ended normally gets a new main task for the request
-    if workload.resume and has_finished(run, port) and not run.critical_section.is_manual:
-        return f"device {port.index} has finished; make the run live first"
     return f"device {port.index} has ended; restart it first"
 
 
 def has_finished(run: Simulation, port: Port) -> bool:
     """Return whether a device's main task has returned, as opposed to crashing or failing."""
     return port.ended and port.main_task is not None and not has_failed(run, port)
+
+
+def would_come_back(run: Simulation, port: Port, workload: Workload) -> bool:
+    """Return whether a device has finished, but would serve again if the run went on live."""
+    if workload.resume is None or run.critical_section.is_manual or run.timing.is_scheduled:
+        return False
+    return has_finished(run, port) and not matches_selector(port.device, workload.clients)
 
 
 def has_failed(run: Simulation, port: Port) -> bool:

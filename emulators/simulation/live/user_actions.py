@@ -75,8 +75,8 @@ class UserActions:
             raise UsageError(obstacle)
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
-        is_too_late = action.step > 0 and run.workload().needs_restart and not action.resumes
-        if is_too_late and not self.clients.is_manual:
+        is_past_start = action.step > 0 and run.workload().needs_restart
+        if is_past_start and not action.resumes and not self.clients.is_manual:
             raise UsageError("this run can only be live from its beginning")
 
         run.timing.handle_user_action(action.step)
@@ -84,7 +84,10 @@ class UserActions:
         if self.live_run is None:
             self.live_run = LiveRun(run, self._step_count)
             self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
-            self.clients.stop_automatic_clients(action.resumes)
+            # The `stop` of a workload that needs a restart is meant for devices before they begin.
+            self.clients.stop_automatic_clients(calls_stop=not is_past_start)
+            if action.resumes:
+                self.clients.keep_servers()
         else:  # the user takes back `end`; the automatic clients are still off
             self.live_run.activate()
             self.clients.prevent_ending()

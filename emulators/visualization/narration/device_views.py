@@ -22,8 +22,7 @@ FLAG_CHANGES: dict[str, tuple[tuple[str, bool], ...]] = {
     "fail": (("failed", True),),
     "end": (("waiting", False), ("ended", True)),
     "pause": (("paused", True),),
-    "resume": (("paused", False), ("ended", False)),
-    "request": (("ended", False),),
+    "resume": (("paused", False),),
 }
 """For each kind of event, the flags of its device that it changes, with their new values."""
 

@@ -310,6 +310,8 @@ class Narrator(Observer, ProgramRewriter):
         self._controls.note_event(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note_event(kind, device)
+        elif kind == "live":  # It may bring back the devices that have finished.
+            self.scene.dirty_devices.update(run.ports)
 
         number = self.step_count
         if self._events_to_skip:

@@ -133,6 +133,8 @@ class RefusalFinder:
                     reason = "the run would start over as a live one, which cannot begin with this"
                     return Refusal(port.index, action, reason, about_values=bool(values))
                 return None
+        if obstacles.would_come_back(self._run, port, self._workload):
+            return None
 
         if reason := self._find_obstacle(port, request, uncounted_steps):
             return Refusal(port.index, action, reason)

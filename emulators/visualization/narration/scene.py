@@ -281,6 +281,7 @@ class Scene:
             flags.add("liar")
         if not self._run.ports[index].ended:
             flags.discard("failed")  # Only one of its threads has failed, if any.
+            flags.discard("ended")  # A live run has brought it back.
         return flags
 
 

@@ -60,11 +60,18 @@ class FlatButton(Button):
         self.setToolTip(tip)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
 
+    @property
+    def _label(self) -> str:
+        """The text, after a sign that shows whether a switch is on."""
+        if not self.isCheckable():
+            return self.text()
+        return f"{'●' if self.isChecked() else '○'} {self.text()}"
+
     def sizeHint(self) -> QSize:  # noqa: N802
         """Return the size of the text plus padding."""
         line_height = self.fontMetrics().height()
         text_width = max(
-            measure_text_width(self.font(), self.text(), bold=self.is_primary),
+            measure_text_width(self.font(), self._label, bold=self.is_primary),
             measure_text_width(self.font(), self.widest_text, bold=self.is_primary),
             _MIN_TEXT_WIDTH * line_height,
         )
@@ -91,7 +98,7 @@ class FlatButton(Button):
             painter.drawRoundedRect(face, _CORNER_RADIUS, _CORNER_RADIUS)
             painter.setPen(colors.text)
             painter.setFont(font)
-            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.text())
+            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self._label)
             if self.hasFocus():
                 paint_focus_mark(painter, self)
 
@@ -103,7 +110,7 @@ class FlatButton(Button):
         if self.is_primary and self.isEnabled():
             background, text_color = text_color, background
             border = background
-        elif self.is_highlighted or self.isChecked():
+        elif self.is_highlighted:
             background = palette.highlight().color()
             text_color = palette.highlightedText().color()
         if self.isDown():
