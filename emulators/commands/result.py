@@ -98,6 +98,8 @@ class CommandResult:
             status = EXIT_FAILURE if tone == BAD else EXIT_SUCCESS
         self.summary = summary
         self.tone = tone
+        self.shown_tone = tone
+        """The tone whose color the summary has. Not every run that passes is green."""
         self.hint = hint
         self.place = place
         self.status = status

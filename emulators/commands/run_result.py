@@ -76,6 +76,7 @@ class RunResult(CommandResult):
         super().__init__(
             str(verdict), verdict.tone, status=compute_exit_status(run), hint=hint, place=place
         )
+        self.shown_tone = verdict.shown_tone
 
     @property
     def verdict_line(self) -> str:

@@ -198,10 +198,7 @@ class _StressJob:
         announce = self._listener.announce
         announce(f"{config.heading}: {_describe_scope(config, device_counts, faults)}")
         if not faults and self._request.faults is None:
-            announce(
-                f"{config.algorithm} is not declared to survive any fault; choose some with "
-                "--faults"
-            )
+            announce("The checks of this exercise assume no faults; choose some with --faults")
         if not config.checks:
             announce(f"{config.algorithm} promises nothing; choose properties with --check")
 

@@ -46,7 +46,7 @@ def print_all(
     """Print the results, statistics and failures of a run, and finally its verdict."""
     run_result = RunResult(result, verdict, is_replay=bool(options.replay))
     print_report(run_result)
-    print_verdict(run_result.summary, run_result.tone)
+    print_verdict(run_result.summary, run_result.shown_tone)
     if options.json_file is not None:
         write_json(options, run_result.as_dict())
 

@@ -105,6 +105,7 @@ class _Options(msgspec.Struct):
     must_end: bool = False
     stands_for: str = ""
     operation_steps: bool = False
+    graded: bool = False
     file: str = ""
     course: str = ""
     finding: StoredViolation | msgspec.UnsetType = msgspec.UNSET

@@ -65,7 +65,7 @@ class Counterexample:
     checks: tuple[str, ...] = ()
     """The properties that a replay has to check in order to show the violation."""
     broken_assumptions: str = ""
-    """What the algorithm is not meant to survive, in the words of the run's own verdict."""
+    """What the checks assume and the run breaks, in the words of the run's own verdict."""
     delay_warning: str = ""
     """Says that a slow message is taken for a lost one, if the algorithm rules that out."""
     replay_config: RunConfig | None = None

@@ -393,7 +393,7 @@ class Explorer:
         """Add the verdict on each property, and weaken the overall one if it claims too much."""
         options = self.options
         answer.asked = [*(options.property_names or options.quiescent_checks), NoFailure.name]
-        if options.usual_delays:  # Only delays that the algorithm is meant to survive count.
+        if options.usual_delays:  # Only delays that the exercise's checks allow count.
             answer.dismiss_if_too_delayed()
         answer.weaken_if_incomplete()
         answer.weaken_if_doubtful([str(reason.error) for reason in answer.unevaluated.values()])

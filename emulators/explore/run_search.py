@@ -73,7 +73,7 @@ def run_search(
     Returns the options that were really used, and the answer. They can differ from `question` in
     two ways. If the user has named no checks, the algorithm's promised properties are checked, and
     those that a search cannot decide are left out. If a violation needs longer delays than the
-    algorithm is meant to survive, the search is repeated with a synchronous network.
+    exercise's checks assume, the search is repeated with a synchronous network.
     """
 
     def search_once(options: SearchOptions) -> ExploreAnswer:
@@ -92,7 +92,7 @@ def run_search(
         question, answer = search(question)
         delay_warning = answer.delay_warning
         if delay_warning:
-            # The algorithm is not meant to survive long delays, and rounds rule them out.
+            # The checks assume no long delays, and rounds rule them out.
             question_in_rounds = question.with_rounds()
             if question_in_rounds is not None:
                 question, answer = search(question_in_rounds)

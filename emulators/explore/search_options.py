@@ -96,7 +96,7 @@ class SearchOptions:
     victims: tuple[int, ...] = ()
     """If any devices are named here, only they may crash or restart."""
     usual_delays: bool = False
-    """Whether to dismiss a run that has longer delays than the algorithm is meant to survive."""
+    """Whether to dismiss a run that has longer delays than the exercise's checks assume."""
     situation: Situation | None = None
     """Where the search starts. By default, it starts with the construction of the devices."""
     timers: int | None = None

@@ -58,6 +58,7 @@ _STORED_STEP_FIELDS = (
     "time",
     "timers",
     "key_moment",
+    "caveat",
 )
 _STORED_DEVICE_FIELDS = (
     "index",

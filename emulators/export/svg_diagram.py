@@ -24,6 +24,7 @@ from emulators.visualization.diagram.grid import (
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT, wrap_lines
 from emulators.visualization.drawing import Shape
+from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.history import IN_TRANSIT, EventIndex
 from emulators.visualization.named_colors import DEVICES_ON_LIGHT
 from emulators.visualization.packing import unpack_description
@@ -119,8 +120,10 @@ def render_story_svg(story: Story, rows: Sequence[int], shows_success: bool = Fa
     title = f"{story.title}: {story.about}"
     panels = [_draw_heading(title, width, color="text")]
     if shows_success and end.is_end and end.tone == GOOD:
-        verdict = f"{SIGNS[GOOD]} {to_plain_text(end.sentence)}; {end.detail}"
-        panels.append(_draw_heading(verdict, width, color="good"))
+        panels.append(_draw_heading(to_plain_text(end.sentence), width, color="text"))
+        for label in list_indicator_labels(end.lights, has_ended=True, caveat=end.caveat)[:1]:
+            color = "good" if label.tone == GOOD else "text"
+            panels.append(_draw_heading(label.text, width, color))
     panels += _draw_failure(history, end, width)
     panels.append(_draw_run(history, end, rows, width))
     return _render_document(title, width, panels)

@@ -138,7 +138,7 @@ def count_verdicts(verdicts: Sequence[PropertyVerdict]) -> str:
     if total == 1:
         only_verdict = verdicts[0]
         return describe_holds(only_verdict.name) if holding_count else str(only_verdict)
-    if holding_count == total:
+    if holding_count == total and not any(verdict.exempt for verdict in verdicts):
         return describe_all_holding(total)
     if not holding_count:
         return describe_nothing_to_check(count_properties(vacuous_count))

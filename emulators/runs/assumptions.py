@@ -1,10 +1,10 @@
-"""Finds the assumptions of an algorithm that the user broke while stepping through a run.
+"""Finds the bounds on faults that the user exceeded while stepping through a run.
 
-An algorithm survives faults only within bounds, such as one crash at a time. If the user's actions
-went beyond them, the verdict says so, because a violation may then be no bug. Kinds of faults that
-the algorithm need not survive at all are the subject of `untolerated_faults`.
+An exercise is checked under faults only within bounds, such as one crash at a time. If a run fails
+beyond them, its verdict says so, because that may be no bug. Kinds of faults that are not tested at
+all are the subject of `untolerated_faults`.
 
-The `_broken_...` functions yield phrases that complete "the algorithm may assume that ...".
+The `_broken_...` functions yield phrases that complete "the checks assume that ...".
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from itertools import islice
 from emulators.base.errors import UsageError
 from emulators.base.phrases import devices
 from emulators.base.time_units import seconds, ticks
-from emulators.course.declaration import NO_LECTURE, Assumptions
+from emulators.course.declaration import Assumptions
 from emulators.events.model import Observer, Trace, is_step_event
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel, build_failure_model
@@ -36,14 +36,11 @@ class SteppedRunObserver(Observer):
         self.on_event = self.trace.on_event
 
 
-def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: bool) -> str:
-    """Return a note on the assumptions that the user's actions broke, or an empty string.
-
-    Assumptions about the order and the delay of messages are checked only if the run `has_failed`.
-    """
+def list_broken_assumptions(config: RunConfig, run: Simulation) -> list[str]:
+    """Return the bounds that the user's actions exceeded. Each continues "the checks assume"."""
     observer = find_stepped_run_observer(run)
-    if observer is None or config.lecture == NO_LECTURE:
-        return ""
+    if observer is None:
+        return []
     declared = config.declared_algorithm
     faults = frozenset(declared.survives or ())
     assumptions = declared.assumes or Assumptions()
@@ -52,21 +49,15 @@ def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: 
             config, observer.device_class, faults, requested_victims=None, assumes=assumptions
         )
     except UsageError:  # the program has other roles, so it is unknown which devices may fail
-        return ""
+        return []
 
-    broken: list[str] = []
-    if has_failed:
-        broken += _broken_message_assumptions(model, run, observer.trace)
+    broken = list(_broken_message_assumptions(model, run, observer.trace))
     injected_faults = {action.fault_name for action in config.actions}
     # Delays belong to the assumptions about messages, which are handled above.
     tolerated_faults = (injected_faults & model.faults) - {"delay"}
     if tolerated_faults:
         broken += _broken_fault_bounds(model, tolerated_faults, run, observer.trace)
-
-    if not broken:
-        return ""
-    phrases = ", and that ".join(broken)
-    return f"{config.algorithm} may assume that {phrases}, which is not true in this run"
+    return [f"that {phrase}" for phrase in broken]
 
 
 def find_stepped_run_observer(run: Simulation) -> SteppedRunObserver | None:
@@ -80,10 +71,7 @@ def find_stepped_run_observer(run: Simulation) -> SteppedRunObserver | None:
 def _broken_message_assumptions(
     model: FailureModel, run: Simulation, trace: Trace
 ) -> Iterator[str]:
-    """Yield the assumptions about message order, delays and timeouts that a run broke.
-
-    Each is a phrase that continues "the algorithm may assume that".
-    """
+    """Yield the assumptions about message order, delays and timeouts that a run broke."""
     config = model.config
     max_delay = model.longest_delay  # None if there is no bound
 
@@ -150,8 +138,7 @@ def _broken_fault_bounds(
 ) -> Iterator[str]:
     """Yield the bounds on faults that the user's actions exceeded.
 
-    `fault_names` are the kinds of faults that the user injected and that the algorithm survives.
-    Each bound is a phrase that continues "the algorithm may assume that".
+    `fault_names` are the kinds of faults that the user injected and that the checks allow.
     """
     actions = [action for action in model.config.actions if action.fault_name in fault_names]
 

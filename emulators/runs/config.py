@@ -122,6 +122,8 @@ class RunConfig(ConfigOptions):
     """
     records_checks: bool = False
     """Whether a recording of the run keeps its `checks`, so that a replay needs no `--check`."""
+    is_graded: bool = False
+    """Whether this is the recorded run of a test case, which has chosen its faults."""
 
     @property
     def declared_lecture(self) -> Lecture:
@@ -171,6 +173,12 @@ class RunConfig(ConfigOptions):
     def user_actions(self) -> tuple[Action, ...]:
         """The actions of a person, without those by which a search takes over."""
         return tuple(action for action in self.actions if action.takeover is None)
+
+    @property
+    def comes_from_case(self) -> bool:
+        """Whether a test case has set up this run. The user may have added actions to it."""
+        has_story = self.attack is not None and self.attack.stays_open
+        return self.is_graded or has_story
 
     @property
     def takeover(self) -> Takeover | None:

@@ -2,8 +2,8 @@
 
 A search has no clock, so a device may count its rounds as far as it likes while a message is in
 transit, and on request its timers may expire too. An algorithm that takes silence for a failure
-may go wrong in such a run, but it was never meant to survive one. The delay may also be incidental,
-so the notes say only that it has occurred.
+may go wrong in such a run, which the checks of its exercise rule out. The delay may also be
+incidental, so the notes say only that it has occurred.
 """
 
 from __future__ import annotations
@@ -52,35 +52,30 @@ def find_longest_count(run: Simulation) -> tuple[int, int]:
 
 
 def describe_excessive_delay(config: RunConfig, rounds: int, device: int) -> str:
-    """Return a warning if a device has counted more rounds than its algorithm allows for, or ""."""
+    """Return a warning if a device has counted more rounds than the checks allow for, or ""."""
     if rounds <= MAX_USUAL_WAIT_ROUNDS or config.lecture == NO_LECTURE:
         return ""
     if "delay" in (config.declared_algorithm.survives or ()):
         return ""
     return (
-        f"{config.algorithm} is not meant to survive delays, and in a failing run device {device} "
+        f"the checks of this exercise assume no delays, but in a failing run device {device} "
         f"counts {rounds} rounds while a message is in transit"
     )
 
 
-def describe_slow_message(config: RunConfig, run: Simulation) -> str:
-    """Return a note if a device gave up waiting although its algorithm bounds delays, or ""."""
-    if not isinstance(run.timing, UntimedTiming) or config.lecture == NO_LECTURE:
-        return ""
-    rounds, device = find_longest_count(run)
-    if warning := describe_excessive_delay(config, rounds, device):
-        return warning
+def describe_slow_message(config: RunConfig, run: Simulation) -> str | None:
+    """If a device gave up waiting although delays are bounded, continue "the checks assume"."""
+    if not isinstance(run.timing, UntimedTiming):
+        return None
     declared = config.declared_algorithm
     has_bound = declared.assumes is not None and declared.assumes.longest_delay is not None
     if "delay" in (declared.survives or ()) and not has_bound:
-        return ""
+        return None
+    rounds, device = find_longest_count(run)
     if run.timing.early_timeouts:
         action = f"device {run.timing.early_timeouts[0]} times out"
     elif rounds > MAX_USUAL_WAIT_ROUNDS:
         action = f"device {device} counts {rounds} rounds"
     else:
-        return ""
-    return (
-        f"{config.algorithm} is not meant to survive arbitrary delays, and {action} while a "
-        "message is in transit"
-    )
+        return None
+    return f"no long delays, but {action} while a message is in transit"

@@ -93,6 +93,8 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
         options["follow"] = True
     if config.finding is not None:  # a violation that a replay might not find by itself
         options["finding"] = config.finding
+    if config.is_graded:
+        options["graded"] = True
     if config.records_checks and (checks := recordable_checks(config.checks)):
         options["checks"] = checks
     return options
@@ -258,6 +260,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         old_rules=OldRules.of_recording(header.release, options),
         operation_steps=options.get("operation_steps"),
         stands_for=options.get("stands_for", ""),
+        is_graded=options.get("graded", False),
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         attack=Attack.parse(options["attack"]) if "attack" in options else None,

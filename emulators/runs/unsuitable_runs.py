@@ -33,5 +33,5 @@ def describe_missing_rounds(config: RunConfig) -> str:
     algorithms = current_course().get(config.lecture, Lecture()).algorithms
     needs_rounds = algorithms.get(config.algorithm, Algorithm()).in_rounds
     if needs_rounds and config.type in ("async", *REAL_PROCESS_TYPES):
-        return f"{config.algorithm} needs --type sync: it is correct only in a network with rounds"
+        return f"{config.algorithm} needs --type sync: the checks of this exercise assume rounds"
     return ""

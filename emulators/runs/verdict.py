@@ -30,9 +30,11 @@ from emulators.base.outcomes import (
     OPEN,
     PROGRAM_NOT_IMPLEMENTED,
     VIOLATED,
+    describe_nothing_to_check,
     format_not_implemented,
 )
 from emulators.base.phrases import devices, listed, wait_or_waits
+from emulators.course.declaration import NO_LECTURE
 from emulators.course.templates.unchanged import UNTOUCHED, open_parts
 from emulators.events.model import as_event
 from emulators.properties.describe_violations import devices_mentioned_in
@@ -47,7 +49,7 @@ from emulators.properties.property_verdict import (
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
 from emulators.runs.floods import describe_possible_flood, find_flood
-from emulators.runs.untolerated_faults import describe_untolerated_faults, is_run_of_story
+from emulators.runs.untolerated_faults import list_untolerated_faults
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
@@ -70,14 +72,14 @@ class RunVerdict:
     """A short form of how the run ended, such as "Finished", if the headline says that."""
     setback_notes: Sequence[str] = ()
     """Those of the notes that name lost messages, crashes and Byzantine devices."""
-    assumption_note: str = ""
-    """The note on the assumptions that the user's actions broke, if there is one."""
     property_notes: Sequence[str] = ()
     """Those of the notes that sum up the properties, in a run that has violated none."""
     limit_hint: str = ""
     """How to change the limit at which the run stopped, if the headline leaves that out."""
     excuse: str = ""
-    """The note on what the run did that the algorithm is not meant to survive, if there is one."""
+    """The note on what the checks assume, if the run has failed and has gone beyond that."""
+    caveat: str = ""
+    """Why a `GOOD` verdict is not shown in green, such as "device 4 is exempt"."""
     flood: Violation | None = None
     """The flood that the headline reports."""
 
@@ -91,20 +93,19 @@ class RunVerdict:
             sentence += "."
         return sentence
 
+    @property
+    def shown_tone(self) -> str:
+        """The tone whose color the verdict has."""
+        return OPEN if self.tone == GOOD and self.caveat else self.tone
+
     def as_dict(self) -> dict[str, Any]:
         """Return the tone and the sentence as a dictionary for JSON."""
         return {"tone": self.tone, "text": str(self)}
 
 
 def verdict_of(result: Result) -> RunVerdict:
-    """Return the verdict of a run that is over.
-
-    If the user acted in the run, it also names their open requests and the assumptions they broke.
-    """
-    return _with_device_names(_verdict_with_actions(result), result)
-
-
-def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
+    """Return the verdict of a run that is over."""
+    verdict = _base_verdict(result)
     name_devices = result.name_devices_in
     return replace(
         verdict,
@@ -112,31 +113,9 @@ def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
         notes=[name_devices(note) for note in verdict.notes],
         setback_notes=[name_devices(note) for note in verdict.setback_notes],
         property_notes=[name_devices(note) for note in verdict.property_notes],
-        assumption_note=name_devices(verdict.assumption_note),
         excuse=name_devices(verdict.excuse),
+        caveat=name_devices(verdict.caveat),
     )
-
-
-def _verdict_with_actions(result: Result) -> RunVerdict:
-    """Return the verdict of a run, with notes on open work and on the user's actions.
-
-    The latter name the assumptions that the actions broke. All these notes are left out if the
-    exercise is unfinished or the replay has diverged.
-    """
-    verdict = _base_verdict(result)
-    if result.todos or result.departure:
-        return verdict
-    verdict = _with_open_work(verdict, result)
-    if not result.config.user_actions:
-        return verdict
-    from emulators.runs.assumptions import describe_broken_assumptions
-
-    has_failed = verdict.tone == BAD
-    note = describe_broken_assumptions(result.config, result.emulator, has_failed=has_failed)
-    if not note:
-        return verdict
-    excuse = "; ".join(text for text in (verdict.excuse, note) if text)
-    return replace(verdict, notes=[*verdict.notes, note], assumption_note=note, excuse=excuse)
 
 
 def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
@@ -145,7 +124,7 @@ def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
     Unless the verdict already reports a worse problem, these notes come first, the tone becomes
     `OPEN`, and "Finished" becomes "Not finished".
     """
-    if _is_cut_short(result) or result.outcome == "interrupted":
+    if _is_cut_short(result):
         return verdict
     notes = []
     if verdict.tone != BAD and (clients := _find_clients_that_gave_up(result)):
@@ -194,34 +173,33 @@ def _base_verdict(result: Result) -> RunVerdict:
     if todos and (recorded is None or recorded.name == "deadlock"):
         return _unfinished_verdict(result, judgements, todos)
 
-    excuse = _describe_untolerated(result.config, result, violated)
-    fault_notes = [excuse] if excuse else []
     is_proved_deadlock = not result.failures and is_deadlock(result)
     is_violated_before_stall = _has_stalled(result) and any(
         judgement.violation and not judgement.violation.at_end for judgement in violated
     )
     if is_violated_before_stall or (recorded is not None and not is_proved_deadlock):
-        verdict = _violation_verdict(result, judgements, fault_notes)
+        verdict = _violation_verdict(result, judgements)
     elif result.failures and result.failures[0].kind != "deadlock":
-        notes = violation_notes + fault_notes
-        verdict = RunVerdict(
-            BAD, _describe_failure(result), notes, judgements, "Ended with an error"
-        )
+        headline = _describe_failure(result)
+        verdict = RunVerdict(BAD, headline, violation_notes, judgements, "Ended with an error")
     elif result.failures or is_deadlock(result):
-        verdict = _deadlock_verdict(result, judgements, violation_notes, fault_notes)
+        verdict = _deadlock_verdict(result, judgements, violation_notes)
     elif flood := find_flood(result):
         outcome = _describe_outcome(result)
         unread = f"{result.statistics.in_flight:,} messages are still unread"
-        notes = [unread, *violation_notes, *fault_notes]
+        notes = [unread, *violation_notes]
         headline = f"{outcome}; {flood.reason}"
         verdict = RunVerdict(BAD, headline, notes, judgements, outcome, flood=flood)
     elif violated:
-        verdict = _violation_verdict(result, judgements, fault_notes)
+        verdict = _violation_verdict(result, judgements)
     else:
-        # Although nothing went wrong, a user who injected a fault wants to know if it is tolerated.
-        has_user_acted = bool(result.config.user_actions)
-        return _no_violation_verdict(result, judgements, fault_notes if has_user_acted else [])
-    return replace(verdict, excuse=excuse)
+        verdict = _no_violation_verdict(result, judgements)
+
+    verdict = _with_open_work(verdict, result)
+    has_failed = verdict.tone == BAD or verdict.outcome_text.startswith(NOT_FINISHED)
+    if has_failed and (excuse := _describe_excuse(result.config, result, violated)):
+        return replace(verdict, notes=[*verdict.notes, excuse], excuse=excuse)
+    return verdict
 
 
 def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
@@ -245,33 +223,21 @@ def _unfinished_verdict(
 
 
 def _deadlock_verdict(
-    result: Result,
-    judgements: Sequence[PropertyVerdict],
-    violation_notes: Sequence[str],
-    fault_notes: Sequence[str],
+    result: Result, judgements: Sequence[PropertyVerdict], violation_notes: Sequence[str]
 ) -> RunVerdict:
-    """Return the verdict of a run that ended in a deadlock, whether or not a failure reports it.
-
-    `violation_notes` name the other violated properties, and `fault_notes` the faults that the
-    algorithm is not meant to survive.
-    """
+    """Return the verdict of a run that ended in a deadlock, whether or not a failure reports it."""
     setbacks = _describe_setbacks(result)
     if result.failures:
         headline = _describe_failure(result)
-        notes = [*setbacks, *violation_notes, *fault_notes]
+        notes = [*setbacks, *violation_notes]
     else:
         headline = f"Deadlock: {_describe_waiting_devices(result)}"
-        notes = [*setbacks, *fault_notes]
+        notes = setbacks
     return RunVerdict(BAD, headline, notes, judgements, "No device can continue", setbacks)
 
 
-def _violation_verdict(
-    result: Result, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
-) -> RunVerdict:
-    """Return the verdict of a run that violated a property, as in "Finished, but ...".
-
-    `fault_notes` name the faults of the run that the algorithm is not meant to survive.
-    """
+def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) -> RunVerdict:
+    """Return the verdict of a run that violated a property, as in "Finished, but ..."."""
     violated = _violated_properties(judgements)
     main_judgement = _recorded_violation(result, judgements) or violated[0]
     reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
@@ -294,22 +260,16 @@ def _violation_verdict(
         notes.append(f"also {VIOLATED}: {listed(other_names)}")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
-    notes += fault_notes
 
     headline = f"{_with_limit_hint(outcome, result)}{conjunction} {reason}"
     return RunVerdict(BAD, headline, notes, judgements, outcome, setbacks)
 
 
-def _no_violation_verdict(
-    result: Result, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
-) -> RunVerdict:
-    """Return the verdict of a run with neither a failure nor a violation.
-
-    `fault_notes` name the faults of the run that the algorithm is not meant to survive.
-    """
+def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) -> RunVerdict:
+    """Return the verdict of a run with neither a failure nor a violation."""
     blocked = [judgement for judgement in judgements if judgement.outcome == BLOCKED]
     if blocked:
-        return _blocked_verdict(blocked[0], judgements, fault_notes)
+        return _blocked_verdict(blocked[0], judgements)
 
     outcome = _describe_outcome(result)
     is_unfinished = _should_have_ended(result)
@@ -322,7 +282,6 @@ def _no_violation_verdict(
         notes.append(f"nothing was checked ({_explain_lack_of_checks(result.config)})")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
-    notes += fault_notes
 
     is_good = not is_unfinished and not _is_cut_short(result) and all_applicable_hold(judgements)
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
@@ -335,24 +294,31 @@ def _no_violation_verdict(
         setback_notes=setbacks,
         property_notes=property_notes,
         limit_hint="" if is_unfinished else _limit_hint(result),
+        caveat=_describe_caveat(result, judgements),
     )
 
 
-def _blocked_verdict(
-    blocked: PropertyVerdict, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
-) -> RunVerdict:
-    """Return the verdict of a run in which devices wait forever, which the algorithm allows.
+def _describe_caveat(result: Result, judgements: Sequence[PropertyVerdict]) -> str:
+    """Return what the properties have left out, or an empty string."""
+    if exempt := {device for judgement in judgements for device in judgement.exempt}:
+        verb = "is" if len(exempt) == 1 else "are"
+        return f"{devices(exempt)} {verb} exempt"
+    # Many a run never tests some property. But after a fault, the fault may be the reason.
+    statistics = result.statistics
+    vacuous_count = sum(judgement.had_nothing_to_check for judgement in judgements)
+    if vacuous_count and (statistics.lost or statistics.partitions or statistics.crashes):
+        return describe_nothing_to_check(vacuous_count)
+    return ""
 
-    `blocked` is the verdict of the property that reports this. `fault_notes` name the faults of the
-    run that the algorithm is not meant to survive.
-    """
+
+def _blocked_verdict(blocked: PropertyVerdict, judgements: Sequence[PropertyVerdict]) -> RunVerdict:
+    """Return the verdict of a run in which devices wait forever, which a property allows."""
     # Blocked properties are summarized too, or else the summary could claim that all properties
     # hold. Their own notes are then removed, because they would repeat the headline.
     blocked_notes = {str(other) for other in judgements if other.outcome == BLOCKED}
     property_notes = [note for note in summarize_verdicts(judgements) if note not in blocked_notes]
     headline = f"{BLOCKED.capitalize()}: {blocked.detail}"
-    notes = [*property_notes, *fault_notes]
-    return RunVerdict(OPEN, headline, notes, judgements, property_notes=property_notes)
+    return RunVerdict(OPEN, headline, property_notes, judgements, property_notes=property_notes)
 
 
 # -- the faults of a run
@@ -361,34 +327,35 @@ def _blocked_verdict(
 def describe_actions_beyond_model(
     result: Result, judgements: Sequence[PropertyVerdict], step: int
 ) -> str:
-    """Return a note if the user's actions up to `step` exceed what the algorithm must survive.
-
-    Otherwise return an empty string.
-    """
+    """Return a note if the user's actions up to `step` exceed what the checks assume, or ""."""
     actions = tuple(action for action in result.config.actions if action.step <= step)
     config = replace(result.config, actions=actions)
     if not config.user_actions:
         return ""
-    from emulators.runs.assumptions import describe_broken_assumptions
-
-    untolerated = _describe_untolerated(config, result, _violated_properties(judgements))
-    note = untolerated or describe_broken_assumptions(config, result.emulator, has_failed=True)
-    return result.name_devices_in(note)
+    return result.name_devices_in(
+        _describe_excuse(config, result, _violated_properties(judgements))
+    )
 
 
-def _describe_untolerated(
-    config: RunConfig, result: Result, violated: Sequence[PropertyVerdict]
-) -> str:
-    """Return a note on the untolerated faults that may have caused the run's problems, or ""."""
+def _describe_excuse(config: RunConfig, result: Result, violated: Sequence[PropertyVerdict]) -> str:
+    """Return a note on the assumptions of the checks that a failed run has broken, or ""."""
+    # A test case demands that the program copes with whatever the case itself does.
+    is_as_in_case = config.comes_from_case and all(action.ends_story for action in config.actions)
+    if config.lecture == NO_LECTURE or is_as_in_case:
+        return ""
+    run = result.emulator
     blameless = _blameless_fault_events(result, violated)
-    notes = [
-        describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
-    ]
-    if config.becomes_untimed and not is_run_of_story(config):
+    phrases = list(list_untolerated_faults(config, result.statistics, run.liars, blameless))
+    if config.user_actions:
+        from emulators.runs.assumptions import list_broken_assumptions
+
+        phrases += list_broken_assumptions(config, run)
+    if config.becomes_untimed:
         from emulators.runs.counted_rounds import describe_slow_message
 
-        notes.append(describe_slow_message(config, result.emulator))
-    return "; ".join(note for note in notes if note)
+        if slow_message := describe_slow_message(config, run):
+            phrases.append(slow_message)
+    return f"the checks of this exercise assume {', and '.join(phrases)}" if phrases else ""
 
 
 def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:

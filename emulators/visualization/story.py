@@ -177,7 +177,7 @@ def _iter_indicator_wordings(steps: Iterable[Step]) -> Iterator[list[list[Label]
     cached_indicator_lines = cache(list_indicator_lines)
     for step in steps:
         if step.failure is None:
-            yield cached_indicator_lines(step.lights, step.is_end)
+            yield cached_indicator_lines(step.lights, step.is_end, caveat=step.caveat)
         else:
             # A failure is too large for a cache key.
             yield list_indicator_lines(step.lights, step.is_end, step.failure)

@@ -18,7 +18,6 @@ from emulators.runs.device_names import read_device_names
 from emulators.runs.stepping.action_syntax import parse_action
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import Action
 from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.stand_ins.output_capture import suppress_output
@@ -34,15 +33,8 @@ class PerformedAction(NamedTuple):
     action: Action
     description: str
     """The action in the words on the screen, but with devices as in "device 2"."""
-    side_effect: str
-    """What else the action made necessary, such as restarting the run, or an empty string."""
-    warning: str
-    """A warning that the algorithm need not tolerate the action, or an empty string."""
-
-    @property
-    def notes(self) -> list[str]:
-        """The side effect and the warning, without those that are empty."""
-        return [note for note in (self.side_effect, self.warning) if note]
+    notes: list[str]
+    """What else the action made necessary, such as restarting the run."""
 
     def format_confirmation(self, device_names: Names) -> str:
         """Return the line that confirms an action for which the run itself shows no event."""
@@ -65,9 +57,9 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
             note = f"Device {action.subject} first finishes what was shown, up to step {step}"
             side_effect = with_names(note, names)
     action = stepper.do(line, as_shown=True)
-    warning = describe_untolerated_action(config, action)
     description = ShownNames(config, stepper).describe_action(action)
-    return PerformedAction(action, description, side_effect or stepper.action_note, warning)
+    note = side_effect or stepper.action_note
+    return PerformedAction(action, description, [note] if note else [])
 
 
 def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:

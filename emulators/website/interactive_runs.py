@@ -125,7 +125,7 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
 
     run = RunWithActions(handle, opening_step, stepper.trace)
     # The action's warning is left out, because the verdict has one if the run then fails.
-    notes = [performed_action.side_effect, names.warning or ""]
+    notes = [*performed_action.notes, names.warning or ""]
     if effects := run.effects:
         entry = handle.actions[-1]
         entry.first_shown_step = _find_first_shown_step(entry.action, effects, opening_step)

@@ -29,7 +29,6 @@ from emulators.runs.config import exercise_file
 from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.stepping.action_syntax import describe_action
-from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import SteppingEmulator
@@ -141,7 +140,7 @@ class RunWithActions:
                 result, emulator.is_idle, self._subtitle
             )
             verdict = _reword_for_live_run(verdict_of(result), self._story.steps[-1])
-        ending = CommandSummary(str(verdict), verdict.tone)
+        ending = CommandSummary(str(verdict), verdict.shown_tone)
         if verdict.tone == BAD or result.todos:
             hint, location = find_hint_and_location(emulator)
             ending = ending._replace(hint=hint, place=location)
@@ -195,7 +194,7 @@ class RunWithActions:
             return None if violation is None else self._explain(violation)
         result.explain = self._explain
         print_report(result)
-        print_verdict(result.summary, result.tone)
+        print_verdict(result.summary, result.shown_tone)
         return result.why
 
     def _explain(self, violation: Violation) -> Why:
@@ -242,19 +241,10 @@ def _reword_for_live_run(verdict: RunVerdict, last_step: Step) -> RunVerdict:
 def _add_assumption_hint(
     ending: CommandSummary, result: Result, verdict: RunVerdict
 ) -> CommandSummary:
-    """If a run has failed under faults that its algorithm need not tolerate, say so in the hint."""
-    config = result.config
-    has_untolerated_action = any(
-        describe_untolerated_action(config, action) for action in config.actions
-    )
-    is_assumption_violated = has_untolerated_action or bool(verdict.assumption_note)
-    if ending.tone != BAD or not is_assumption_violated:
+    """If the student's actions have led beyond what the checks assume, say so in the hint."""
+    if ending.tone != BAD or not verdict.excuse or not result.config.user_actions:
         return ending
-
-    # In a run that a search has scheduled, the fault may be the search's and not the student's.
-    is_students_fault = has_untolerated_action or config.latest_plan is None
-    cause = "your action" if is_students_fault else "this run"
-    hint = f"{cause} violated an assumption of {config.algorithm}: the program may still be correct"
+    hint = "this run goes beyond what the checks assume: the program may still be correct"
     has_exception = any(failure.kind != "deadlock" for failure in result.failures)
     if has_exception and ending.hint:
         hint += f"; {ending.hint}"

@@ -143,7 +143,7 @@ def test_raft_has_clocks_unless_rounds_are_asked_for(typed, monkeypatch):
 
 
 def test_a_partition_is_blamed_only_for_what_goes_wrong_after_it_has_begun():
-    blame = "is not meant to survive partitions"
+    blame = "the checks of this exercise assume no partitions"
     assert blame in command(*NAIVE).out
     assert blame not in command(*NAIVE, "--type", "sync").out
 

@@ -467,7 +467,7 @@ def test_a_deadlock_after_a_crash_is_in_the_replay_with_its_excuse(recording):
     for answer in command(*words.split(), "--record", recording), command("--replay", recording):
         assert answer.status == 1
         assert last_line(answer).startswith("Deadlock: device 1 waits")
-        assert last_line(answer).endswith("SuzukiKasami is not meant to survive crashes")
+        assert last_line(answer).endswith("the checks of this exercise assume no crashes")
 
 
 def test_a_run_that_stops_at_a_goal_is_blamed_for_nothing_that_it_had_no_time_for(recording):
@@ -486,7 +486,7 @@ def test_the_replay_of_a_counterexample_names_the_delay_that_the_search_has_name
     words = "explore --lecture 7 --algorithm Bully --type async"
     found = command(*words.split(), *SOLUTIONS, "--record", recording)
     _, _, excuse = last_line(found).rpartition("; ")
-    assert excuse.startswith("Bully is not meant to survive delays")
+    assert excuse.startswith("the checks of this exercise assume no long delays")
     assert last_line(command("--replay", recording)).endswith(excuse)
 
 
@@ -495,7 +495,7 @@ def test_stress_names_a_fault_that_the_algorithm_need_not_survive():
     words = "stress --lecture 4 --algorithm SuzukiKasami --faults loss --runs 30 --jobs 1"
     answer = command(*words.split())
     assert answer.status == 1
-    assert "SuzukiKasami is not meant to survive lost messages" in last_line(answer)
+    assert "the checks of this exercise assume no lost messages" in last_line(answer)
 
 
 @pytest.mark.parametrize("search", ["explore --step 9", "explore --step 0 --states 99", "stress"])
@@ -587,7 +587,7 @@ def test_the_last_message_that_a_limit_allows_is_a_step(waiting, monkeypatch):
 def test_a_search_says_that_a_client_gives_up_only_after_more_than_the_assumed_delay():
     words = "explore --lecture 11 --algorithm ChordNetwork --devices 4 --states 1"
     words += " --set number_of_puts=1 --set patience=6"
-    assert "not meant to survive arbitrary delays" in last_line(command(*words.split(), *SOLUTIONS))
+    assert "no long delays" in last_line(command(*words.split(), *SOLUTIONS))
 
 
 @pytest.mark.slow

@@ -74,7 +74,7 @@ def conclude(result: CommandResult, options: argparse.Namespace, writes_html: bo
     finally:
         options.host.on_result(result)
         if not options.json:
-            print_verdict(result.verdict_line, result.tone)
+            print_verdict(result.verdict_line, result.shown_tone)
     if options.json or options.json_file:
         write_json(options, result.as_dict())
 

@@ -143,7 +143,7 @@ def _create_page_recorder(run: GradedRun) -> RunRecorder:
 def _record_run(run: GradedRun, file: Path, recorder: RunRecorder | None) -> GradedRun:
     """Repeat a run and write it to a file. Return the repetition."""
     file.parent.mkdir(parents=True, exist_ok=True)
-    config = replace(run.config, records_checks=True)
+    config = replace(run.config, records_checks=True, is_graded=True)
     if run.violations and run.violations[0].property != NO_FAILURE_CHECK:
         # A replay does not have the suite's checks, so the recording stores what they have found.
         finding = serialize_violation(run.violations[0], program_digest(run.config))

@@ -90,7 +90,8 @@ def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> St
 def _choose_aside(step: Step, failure: Failure, rows: Sequence[EventRow]) -> Sentence:
     """Return the line above a failure's headline: whatever else its step has to say."""
     if step.is_end:
-        notes = [note for note in step.detail.split("; ") if note != failure.beyond]
+        all_notes = step.detail.split("; ")
+        notes = [note for note in all_notes if capitalize_first(note) != failure.beyond]
         if not any(notes):
             return ()
         return (Part(capitalize_first("; ".join(notes))),)

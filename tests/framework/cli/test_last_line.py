@@ -149,7 +149,7 @@ def test_judging_changes_no_recording(tmp_path):
 
 def test_a_fault_that_need_not_be_survived_is_named_beside_the_violation():
     line = last(*SOLVED, *GOSSIP, "--loss", 0.5)[1]
-    assert line.endswith("; Gossip is not meant to survive lost messages")
+    assert line.endswith("; the checks of this exercise assume no lost messages")
 
 
 def test_a_stop_after_a_failure_says_nothing_about_a_crashed_device(tmp_path):

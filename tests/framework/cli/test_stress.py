@@ -204,7 +204,7 @@ def test_a_replay_says_which_faults_of_an_adversary_are_not_to_be_survived():
     command(
         "stress", *bully, "--faults", "loss", "--devices", 2, "--jobs", 1, "--save", "run.jsonl"
     )
-    assert "not meant to survive lost messages" in last(command(*bully, "--replay", "run.jsonl"))
+    assert "assume no lost messages" in last(command(*bully, "--replay", "run.jsonl"))
 
 
 # -- a seed or a recording
@@ -263,7 +263,7 @@ def test_without_a_find_the_answer_says_what_was_tried():
 def test_without_faults_and_promises_the_answer_says_so():
     status, out, _ = command("stress", *RUN, "Ballot", "--runs", 2)
     assert status == 3
-    assert "not declared to survive any fault" in out
+    assert "The checks of this exercise assume no faults" in out
     assert "promises nothing" in out
     assert "Cannot tell: no property was checked, and no fault was tried" in out
 

@@ -29,7 +29,7 @@ from tests.framework.combinations.cases import (
 )
 from tests.framework.combinations.shell import RUNNER, Output, Shell
 
-EXCUSE = r"not meant to|may assume|meant for"
+EXCUSE = "the checks of this exercise assume "
 WRONG_ON_PURPOSE = (
     r"Hasty|Template|WithTies|NoLock|Naive|Maekawa|OnePhase|WallClocks|Attacked|NegativeCost"
 )
@@ -289,7 +289,7 @@ def solution_is_not_blamed(shell: Shell, step: Step, run: Result) -> None:
     assume(not re.search(WRONG_ON_PURPOSE, step.subject))
     assume(not re.search("--max|--topology|--live", " ".join(step.options)))
     is_blamed = tone == "bad" or text.startswith("Not finished")
-    if is_blamed and not re.search(EXCUSE, text):
+    if is_blamed and EXCUSE not in text:
         check_option = "--check all" if "--check all" in step.options else ""
         without_faults = call_for_json(shell, f"{step.subject} {check_option}")
         assert without_faults.data["verdict"]["tone"] != "good", text
@@ -368,12 +368,11 @@ def stepping_changes_nothing(shell: Shell, step: Step, run: Result, recording: s
 
 
 def list_excuses(verdict: str) -> list[str]:
-    """Return what a verdict says that the algorithm need not cope with."""
-    excuses = set(re.findall(EXCUSE, verdict))
-    labels = "|".join(fault.label for fault in FAULT_KINDS.values())
-    for faults in re.findall(rf"not meant to survive ((?:{labels}|, | and | or )+)", verdict):
-        excuses.update(re.findall(labels, faults))
-    return sorted(excuses)
+    """Return the kinds of assumptions that a verdict names: faults, rounds, and bounds."""
+    _, _, excuse = verdict.partition(EXCUSE)
+    faults = [f"no {fault.label}" for fault in FAULT_KINDS.values()]
+    kinds = [*faults, "no long delays", "rounds (--type sync)", "that "]
+    return [kind for kind in kinds if kind in excuse]
 
 
 @law

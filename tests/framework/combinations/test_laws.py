@@ -96,6 +96,7 @@ FAULTY_COMMANDS = [
 
 RECORDING = "out/0.jsonl"
 GOOD = make_result("Finished", 0, "good")
+NO_CRASHES = f"{laws.EXCUSE}no crashes"
 DEADLOCK = make_result("Deadlock")
 OFFER = make_result(f"python3 exercise_runner.py --replay {RECORDING}")
 AGREEMENT = make_result("agreement is violated", counterexample={"property": "agreement"})
@@ -134,7 +135,7 @@ WRONG_OUTPUTS = [
     (laws.counterexample_replays, [AGREEMENT, GOOD], None, "<> Finished"),
     (laws.todo_is_no_counterexample, [AGREEMENT, make_result("Not implemented")], None, "<> Not"),
     (laws.replay_names_the_same_violation, [AGREEMENT, VALIDITY], None, "agreement <> "),
-    (laws.replay_names_the_same_excuse, [DEADLOCK, make_result("may assume")], None, "<> may"),
+    (laws.replay_names_the_same_excuse, [DEADLOCK, make_result(NO_CRASHES)], None, "<> the"),
     (laws.sweep_has_the_status_of_its_rows, [make_result("", 0, rows=[{"failed": 1}])], None, "0"),
     (laws.export_is_written, [Path("out/empty.svg"), GOOD.output], None, "no element"),
     (laws.grade_adds_up, [make_grade("failed", points=1)], None, "1 of 1"),
@@ -209,9 +210,9 @@ def test_only_some_reasons_excuse_the_refusal_of_a_follow_up():
 @pytest.mark.parametrize(
     "verdicts",
     [
-        ("Deadlock; Ring is not meant to survive crashes", "Deadlock"),
-        ("Deadlock", "Deadlock; Ring may assume that at most 1 device crashes"),
-        ("not meant to survive crashes and delays", "not meant to survive crashes"),
+        (f"Deadlock; {NO_CRASHES}", "Deadlock"),
+        ("Deadlock", f"Deadlock; {laws.EXCUSE}that at most 1 device crashes"),
+        (f"{NO_CRASHES} and no delays", NO_CRASHES),
     ],
 )
 def test_an_excuse_on_one_side_only_is_a_fault(verdicts):

@@ -1,4 +1,4 @@
-"""A timeout made of counted rounds is no mistake of an algorithm that is not meant for delays."""
+"""A timeout made of counted rounds is no mistake if the exercise's checks assume no delays."""
 
 import shlex
 
@@ -11,7 +11,7 @@ from tests.framework.explore.programs import edited
 pytestmark = pytest.mark.slow
 
 BULLY = ("explore", "--lecture", 7, "--algorithm", "Bully", "--set", "PATIENCE=17", "--exercises")
-TOO_SLOW = "Bully is not meant to survive delays"
+TOO_SLOW = "the checks of this exercise assume no delays"
 
 
 def test_a_right_election_is_searched_in_rounds_and_the_answer_says_why(tmp_path):
@@ -31,7 +31,7 @@ def test_heartbeats_do_not_hide_how_long_a_message_is_in_transit():
     search = ("--duplicates", 1, "--check", "none", "--states", 1000, "--budget", 300)
     done = command("explore", *ring, *search, "--exercises", SOLUTIONS)
     verdict = done.out.splitlines()[-1]
-    assert (done.status, "is not meant to survive delays" in verdict) == (3, True)
+    assert (done.status, TOO_SLOW in verdict) == (3, True)
     assert verdict.endswith("devices 0 and 1 are in the critical section at the same time")
 
 

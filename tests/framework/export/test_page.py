@@ -15,6 +15,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
+from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.landmarks import LANDMARK_KIND_BY_EVENT
 from tests.framework.command_line import PING, ROOT, command, refusal, write_exercise
 from tests.framework.export.window_and_page_texts import RUN, story_in, words
@@ -239,8 +240,9 @@ def test_the_diagram_of_a_correct_run_has_its_verdict_in_green(tmp_path):
     command(*PING, "--record", tmp_path / "run.jsonl")
     command("export", tmp_path / "run.jsonl", "--to", tmp_path / "run.svg")
     lines = (tmp_path / "run.svg").read_text(encoding="utf-8").splitlines()
-    (verdict,) = (line for line in lines if "✓ Finished: device 0 got" in line)
-    assert "pongs; both properties hold" in verdict
+    (result,) = (line for line in lines if "Finished: device 0 got" in line)
+    (verdict,) = (line for line in lines if "✓ both properties hold" in line)
+    assert 'fill="#08694a"' not in result
     assert 'fill="#08694a"' in verdict
 
 
@@ -248,7 +250,7 @@ def test_a_property_that_had_nothing_to_check_is_counted_and_does_not_hold(tmp_p
     command(*PING, "--check", "mutual_exclusion,termination", "--html", tmp_path / "a.html")
     end = story_at(tmp_path / "a.html").steps[-1]
     assert ([light.holds for light in end.lights], end.tone) == ([None, True], "good")
-    assert end.detail == "1 property holds, and 1 had nothing to check"
+    assert list_indicator_labels(end.lights, has_ended=True)[0].text == "✓ 1 property holds"
 
 
 @pytest.mark.slow

@@ -481,6 +481,18 @@ def test_the_faults_at_the_end_of_a_story_stay_in_force(search, fault, outcome):
     assert search(story, goals=[heard(2, "!")]).outcome is outcome
 
 
+def test_a_replay_does_not_blame_the_scenario_of_a_case(tmp_path):
+    def test_it(submission):
+        """It ends."""
+        submission.runs(devices=(3,), seeds=1, network={"loss": 1}).satisfy("termination")
+
+    (tmp_path / "exercise1.py").write_text(PROGRAM)
+    (only_case,) = get_cases(case("Ends")(test_it))
+    verdict = grade_case(only_case, Submission(1, tmp_path, out=tmp_path / "out", pages=False))
+    status, out, _ = command("--replay", verdict.evidence.recording, "--exercises", tmp_path)
+    assert (status, "assume" in out) == (1, False)
+
+
 def crashed_and_held(stage):
     stage.crash(2)
     held("ab")(stage)
@@ -490,15 +502,15 @@ def crashed_and_held(stage):
 def test_a_replay_does_not_blame_the_faults_of_a_story(search, tmp_path):
     recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
     status, out, _ = command("--replay", recording, "--exercises", tmp_path, "--check", "deadlock")
-    assert (status, "not meant to survive" in out) == (1, False)
+    assert (status, "assume" in out) == (1, False)
 
 
 @pytest.mark.slow
-def test_the_faults_of_a_story_count_in_a_search_that_its_case_has_not_made(search, tmp_path):
+def test_the_faults_of_a_story_are_not_blamed_in_a_search_from_one_of_its_steps(search, tmp_path):
     recording = search(crashed_and_held, invariants=never_heard(1, "ba")).evidence.recording
     replay = ("--replay", recording, "--exercises", tmp_path, "--step", 2)
-    out = command("explore", *replay, "--check", "device[1].heard != 'ab'").out
-    assert out.rstrip().endswith("Chat is not meant to survive crashes")
+    status, out, _ = command("explore", *replay, "--check", "device[1].heard != 'ab'")
+    assert (status, "assume" in out) == (1, False)
 
 
 def running_timer(stage):
@@ -510,7 +522,7 @@ def running_timer(stage):
 def test_a_replay_does_not_blame_the_early_timeout_that_a_story_asks_for(search, tmp_path):
     grade = search(running_timer, invariants=never_heard(1, "t"), timeouts=True)
     status, out, _ = command("--replay", grade.evidence.recording, "--exercises", tmp_path)
-    assert (status, "not meant to survive" in out) == (1, False)
+    assert (status, "assume" in out) == (1, False)
 
 
 @pytest.mark.slow

@@ -14,7 +14,7 @@ from emulators.events.text_output import ConsolePrinter
 from emulators.explore.fault_model import FaultModel, Faults, fault_model_of
 from emulators.runs.config import RunConfig
 from emulators.runs.run import prepared
-from emulators.runs.untolerated_faults import describe_untolerated_faults
+from emulators.runs.untolerated_faults import list_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT, FAULT_KINDS
 from emulators.scenarios.network import FAULT_BY_TABLE, Network
 from tests.framework.command_line import ROOT, command
@@ -88,7 +88,7 @@ def test_fault_table_is_named_in_the_verdict(table):
     # Bully survives none of these. The latency is left out, since it is a delay too.
     config = replace(result.config, lecture=4, algorithm="Bully", network=network)
     kind = FAULT_BY_TABLE[table]
-    note = describe_untolerated_faults(config, result.statistics, liars=())
+    note = " ".join(list_untolerated_faults(config, result.statistics, liars=()))
     assert FAULT_KINDS[kind.counts_as or kind.name].label in note
 
 

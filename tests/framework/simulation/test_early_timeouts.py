@@ -131,13 +131,13 @@ def verdict_after_timeout(lecture, algorithm, timing, devices, device=0):
 def test_it_breaks_bully_and_the_verdict_says_that_it_is_outside_the_model():
     verdict = verdict_after_timeout(7, "Bully", "sync", 3)
     assert "thinks that the leader is 0" in verdict
-    assert verdict.endswith("Bully is not meant to survive early timeouts")
+    assert "the checks of this exercise assume no early timeouts" in verdict
 
 
 def test_it_is_inside_the_model_of_raft():
     verdict = verdict_after_timeout(18, "Election", "async", 3)
     assert verdict.startswith("Finished: ")
-    assert "not meant" not in verdict
+    assert "assume" not in verdict
 
 
 def test_it_breaks_an_assumption_of_an_algorithm_that_compares_clocks():

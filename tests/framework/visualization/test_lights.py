@@ -1,9 +1,15 @@
 """One indicator sums up all properties of a run, by the worst of their outcomes."""
 
+from contextlib import closing
+
 import pytest
 
+from emulators.runs.default_checks import with_default_checks
+from emulators.runs.run import RunConfig, in_steps
 from emulators.visualization.description import Light
 from emulators.visualization.failure.indicators import list_indicator_labels
+from emulators.visualization.lookahead import Lookahead
+from tests.framework.command_line import ROOT
 
 OPEN_SO_FAR = Light("a", "a", None, "")
 HOLDS = Light("b", "b", True, "")
@@ -40,6 +46,29 @@ def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line()
         ("✗ safety is violated, and 1 more", "bad", 7),
         ("✗ 2 violated", "bad", 7),
     ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("run", "actions", "text"),
+    [
+        ((6, "PAXOS", "sync", 5), [], "✓ all 7 properties hold"),
+        ((6, "PAXOS", "sync", 5), ["crash 4"], "○ 7 properties hold; device 4 is exempt"),
+        ((10, "BlockchainNetwork", "sync", 4), ["partition 0 1"], "○ "),
+        ((10, "BlockchainNetwork", "sync", 6), ["partition 0 1"], "○ "),
+        ((8, "GfsNetwork", "sync", 7), ["crash 0"], "○ "),
+    ],
+)
+def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, text):
+    config, stepper = in_steps(with_default_checks(RunConfig(*run, 1, ROOT / "tests/solutions")))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        for action in actions:
+            stepper.do(action)
+        stepper.finish()
+        end = lookahead.describe_step(config, stepper, stepper.position)
+    label = list_indicator_labels(end.lights, end.is_end, end.failure, end.caveat)[0]
+    assert label.text.startswith(text)
+    assert "properties hold" not in end.detail
 
 
 def test_a_run_without_properties_has_no_indicator():

@@ -98,7 +98,7 @@ def test_without_a_message_that_matters_devices_wait_for_ever_and_are_not_blamed
     assert words.startswith(
         "You lost “ping” from device 0 to device 2. At the end: Deadlock: devices 0"
     )
-    assert "your action violated an assumption of PingPong" in words
+    assert "the program may still be correct" in words
 
 
 @pytest.mark.slow

@@ -109,13 +109,20 @@ def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
 
 
 @pytest.mark.slow
-def test_a_remark_on_the_model_moves_nothing(counter):
+def test_a_notice_moves_nothing(counter):
     go_to(show_network(counter), 5)
     before = counter.network.mapTo(counter, QPoint()), counter.network.size()
-    choose(counter, 2, "Crash")
-    assert "not meant to survive" in counter.banner.text
+    counter.session.noted.emit("Done")
+    assert counter.banner.text == "Done"
     assert (counter.network.mapTo(counter, QPoint()), counter.network.size()) == before
     assert not counter.banner.geometry().intersects(QRect(*before))
+
+
+@pytest.mark.slow
+def test_a_fault_that_the_checks_rule_out_gets_no_notice(counter):
+    go_to(show_network(counter), 5)
+    choose(counter, 2, "Crash")
+    assert not counter.banner.isVisible()
 
 
 @pytest.mark.slow

@@ -88,6 +88,8 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     assert shown.headline.key_moment.text() == "Step 1: The total is 400"
     assert shown.headline.height() == height
     assert shown.headline.lead.geometry() == lead_area
+    shown.headline.show_step(replace(step, key_moment=KeyMoment(sentence, 1), is_end=True))
+    assert not shown.headline.key_moment.isVisible()  # it would distract from the result
 
 
 @pytest.mark.slow

@@ -52,7 +52,7 @@ def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_pat
     with begun(7, "Bully", 3, checks=(f"{file}:calm",)) as session:
         step = step_after(session, "live", "request 0 start", "timeout 1", 60)
         assert not step.is_end
-        assert step.failure.beyond.startswith("Bully is not meant to survive")
+        assert step.failure.beyond.startswith("The checks of this exercise assume no")
 
 
 def test_no_property_holds_so_far_of_a_program_that_lacks_a_part():

@@ -191,7 +191,7 @@ export interface Failure {
   step: number;
   devices: number[];
   focus: Focus | null;
-  /** Says what the user has done that the algorithm is not meant to survive. */
+  /** Says what the checks assume, if the user's actions have gone beyond that. */
   beyond?: string;
   /** The last output before the failure. */
   printed?: PrintedLine[];

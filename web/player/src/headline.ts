@@ -14,7 +14,8 @@ const TEXT_SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
 export function showHeadline(step: Step, mergesBroadcasts: boolean): void {
   const sentence = mergesBroadcasts && step.broadcast ? step.broadcast.sentence : step.sentence;
   getElement("#sentence").replaceChildren(...renderSentence(sentence));
-  getElement("#sentence").className = step.tone;
+  // A result has no color, since only the indicator judges it.
+  getElement("#sentence").className = step.tone === "bad" ? "bad" : "";
   getElement("#headline").classList.toggle("end", step.is_end || step.tone === "bad");
   getElement("#detail").textContent = step.detail;
   // The aside has no colors, so that only the headline stands out.
@@ -35,7 +36,7 @@ function showEarlierFailure({ failure, number, lights, detail }: Step): void {
   }
   banner.hidden = false;
   banner.append(createElement("b", "bad", formatFailureHeading(failure, lights)), ...renderSentence(failure.sentence));
-  if (failure.beyond && !detail.includes(failure.beyond)) {
+  if (failure.beyond && !detail.toLowerCase().includes(failure.beyond.toLowerCase())) {
     banner.append(" ", createElement("small", "soft", failure.beyond));
   }
 }
@@ -75,11 +76,10 @@ export function showKeyMoment(step: Step): void {
   if (banner.textContent !== text) banner.textContent = text;
 }
 
-/**
- * Return the reminder of the latest key moment. It is empty at the step of a failure, so as not to distract from it.
- */
-function formatKeyMoment({ key_moment: keyMoment, number, failure, sentence }: Step): string {
+/** Return the reminder of the latest key moment. It is empty where it would distract from a failure or a result. */
+function formatKeyMoment({ key_moment: keyMoment, number, failure, sentence, is_end: isEnd }: Step): string {
   if (!keyMoment || failure?.step === number) return "";
+  if ((isEnd || failure) && keyMoment.step < number) return "";
   const text = formatSentence(keyMoment.sentence);
   const isHeadline = keyMoment.step === number && text === formatSentence(sentence);
   return isHeadline ? "This is a key moment." : `Step ${keyMoment.step}: ${text}`;

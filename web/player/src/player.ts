@@ -5,7 +5,7 @@
 
 import { Clock, type PlaybackPosition } from "./clock";
 import { clamp, deduplicate } from "./collections";
-import { type Caption, type DeviceView, NOBODY, type Step, type Story } from "./description";
+import { type Caption, type DeviceView, type IndicatorLabel, NOBODY, type Step, type Story } from "./description";
 import { showCode, showEventTable, showState, type StateLineHandler } from "./details";
 import { getElement, setAriaState } from "./elements";
 import { Footer } from "./footer";
@@ -356,7 +356,11 @@ export class Player implements NetworkListener, WhyListener {
   }
 
   protected showIndicator(): void {
-    this.indicator.show(this.step, this.story.labels[this.stepIndex]!);
+    this.indicator.show(this.step, this.indicatorWordings);
+  }
+
+  protected get indicatorWordings(): IndicatorLabel[][] {
+    return this.story.labels[this.stepIndex]!;
   }
 
   /** The current step as its headline describes it. At the step of the failure, the failure is the headline. */

@@ -10,7 +10,7 @@ import { ActionButtons } from "./action_buttons";
 import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
 import { ChoiceList, FIRST_DELIVER_BUTTON, type ListFocus } from "./choice_list";
 import { StepChoices } from "./choices";
-import { NOBODY, type RequestView, type Step, type Story } from "./description";
+import { type IndicatorLabel, NOBODY, type RequestView, type Step, type Story } from "./description";
 import type { StateLineHandler } from "./details";
 import { createButton, createElement, getElement, isRefused, setAriaState } from "./elements";
 import { createPartitionForm, createRequestForm } from "./forms";
@@ -553,6 +553,15 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
   protected override showIndicator(): void {
     super.showIndicator();
     fitSubtitle(this.story.about);
+  }
+
+  /** The site's verdict counts the properties that hold, so at the end the indicator has a shorter wording. */
+  protected override get indicatorWordings(): IndicatorLabel[][] {
+    const { lights, is_end: isEnd, failure } = this.step;
+    const wordings = super.indicatorWordings;
+    const areAllSettled = lights.every(({ holds, outcome }) => holds || outcome === "nothing to judge");
+    const isRepeated = isEnd && !failure && areAllSettled && this.verdictText !== "";
+    return isRepeated && wordings.length > 1 ? wordings.slice(1) : wordings;
   }
 
   /**

@@ -33,7 +33,7 @@ test("a run that a search has found goes on with its own program, although that 
     .waitFor({ timeout: 300_000 });
   assert.match(
     await student.text("#said"),
-    /Deadlock: .* forever.*your action violated an assumption of PingPong/i,
+    /Deadlock: .* forever.*the program may still be correct/i,
   );
   assert.deepEqual(student.errors, []);
 });
