@@ -6,7 +6,7 @@ They check rules 4 and 5 of lecture 10. The tip of a chain is the hash of its la
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from itertools import product
 from typing import TYPE_CHECKING, Any
 
@@ -72,6 +72,17 @@ class CommonPrefix(MinerProperty):
         """By miner and tip: when that chain first arrived from each sender."""
         self._first_receipts: dict[tuple[int, str], Event] = {}
         """By miner and tip: the first message that brought that chain."""
+        self._was_partitioned = False
+        self._uninformed_miners: set[int] = set()
+
+    def on_partition(self, event: Event) -> None:
+        """Record that the network has been partitioned."""
+        self._was_partitioned = True
+
+    def exempt(self) -> Mapping[int, str]:
+        """Return the exempt miners. After a partition, these include all that were not compared."""
+        cut_off_miners = self._uninformed_miners if self._was_partitioned else set()
+        return {**dict.fromkeys(cut_off_miners, "it has missed messages"), **super().exempt()}
 
     def on_send(self, event: Event) -> None:
         """Count a message as in transit."""
@@ -134,7 +145,9 @@ class CommonPrefix(MinerProperty):
 
     def check_chains(self, run: RunView, found: dict[int, Chain]) -> None:
         """Compare `found`, the final chains of the honest miners, with the longest among them."""
-        chains = self.select_informed(run, _select_valid_chains(run, found))
+        valid_chains = _select_valid_chains(run, found)
+        chains = self.select_informed(run, valid_chains)
+        self._uninformed_miners = valid_chains.keys() - chains.keys()
         max_length = max((len(chain) for chain in chains.values()), default=0)
         # Several chains may tie for the longest. Keep one miner for each distinct chain.
         leader_by_tip = {
