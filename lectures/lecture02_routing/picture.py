@@ -70,7 +70,7 @@ PICTURE = Picture(
         "to 0:": "{device} is now {value} from device 0",
         "routes": "{device} now has routes to {value} of the others",
     },
-    results={"routes": "{devices} found {count:route}"},
+    results={"routes": "{devices} ended with a table of {count:route}"},
     key_moments=RoutingMoments,
     labels={
         "RipMessage": _label_table,
