@@ -14,7 +14,15 @@ from typing import Any, NamedTuple
 from emulators.base.outcomes import BAD, GOOD, SIGNS
 from emulators.export.event_table import NOT_RECEIVED_LABEL, OMITTED_KINDS
 from emulators.visualization.columns import position_to_column
-from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Part, Step
+from emulators.visualization.description import (
+    DeviceView,
+    EventRow,
+    Failure,
+    Focus,
+    Light,
+    Part,
+    Step,
+)
 from emulators.visualization.diagram.grid import (
     Grid,
     Viewport,
@@ -83,7 +91,7 @@ _DASH_PATTERNS = {"dashed": (4, 3), "dotted": (1, 2)}
 """The lengths of a dash and of a gap, as multiples of the line's width."""
 _ILLEGAL_IN_XML = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
 
-_CLASSES_FOR_DIAGRAM = (Story, Step, DeviceView, EventRow, Failure, Focus, Part)
+_CLASSES_FOR_DIAGRAM = (Story, Step, DeviceView, EventRow, Failure, Focus, Light, Part)
 
 
 class _Panel(NamedTuple):

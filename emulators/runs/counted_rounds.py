@@ -58,8 +58,8 @@ def describe_excessive_delay(config: RunConfig, rounds: int, device: int) -> str
     if "delay" in (config.declared_algorithm.survives or ()):
         return ""
     return (
-        f"the checks of this exercise assume no delays, but in a failing run device {device} "
-        f"counts {rounds} rounds while a message is in transit"
+        f"the checks of this exercise assume no long delays, but in a failing run "
+        f"device {device} counts {rounds} rounds while a message is in transit"
     )
 
 

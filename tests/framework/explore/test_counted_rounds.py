@@ -11,7 +11,7 @@ from tests.framework.explore.programs import edited
 pytestmark = pytest.mark.slow
 
 BULLY = ("explore", "--lecture", 7, "--algorithm", "Bully", "--set", "PATIENCE=17", "--exercises")
-TOO_SLOW = "the checks of this exercise assume no delays"
+TOO_SLOW = "the checks of this exercise assume no long delays"
 
 
 def test_a_right_election_is_searched_in_rounds_and_the_answer_says_why(tmp_path):

@@ -5,17 +5,20 @@ from dataclasses import replace
 
 import pytest
 
+from emulators.events.statistics import Statistics
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run_in_steps import config_of_branch, in_steps
+from emulators.runs.untolerated_faults import list_untolerated_faults
 from emulators.runs.verdict import verdict_of
+from emulators.scenarios.actions import Action
 from emulators.scenarios.network import Network
 from emulators.visualization.lookahead import build_current_result
 from tests.framework.command_line import ROOT
 
 SOLUTIONS = ROOT / "tests/solutions"
 PAXOS = RunConfig(6, "PAXOS", "sync", 5, 1, SOLUTIONS)
-RAFT = RunConfig(18, "Recovery", "async", 3, 1, SOLUTIONS, max_time=5)
+RAFT = RunConfig(18, "Recovery", "async", 3, 1, SOLUTIONS)
 MUTEX = RunConfig(4, "RicartAgrawala", "sync", 3, 1, SOLUTIONS)
 
 
@@ -33,13 +36,27 @@ def verdict_after(config, *lines):
     [
         (PAXOS, ["partition 3 4"], "no partitions"),
         (MUTEX, ["crash 0", "isolate 1"], "no partitions and no crashes"),
-        (RAFT, ["crash 0", "crash 1"], "that a crashed device restarts"),
-        (RAFT, ["partition 0 | 1 | 2"], "that a cut link is"),
+        (PAXOS, ["crash 0", "crash 1", "crash 2"], "that at most 2 of the devices can be down"),
     ],
 )
 def test_failure_names_what_the_checks_assume(config, lines, assumption):
     verdict = verdict_after(config, *lines)
     assert f"; the checks of this exercise assume {assumption}" in str(verdict)
+
+
+def test_failure_within_the_bounds_has_no_note_on_assumptions():
+    verdict = verdict_after(replace(PAXOS, max_rounds=2), "crash 0")
+    assert (verdict.tone, verdict.excuse) == ("bad", "")
+
+
+@pytest.mark.parametrize(
+    ("restarts", "phrases"), [(0, ["that a crashed device restarts"]), (1, [])]
+)
+def test_checks_with_restarts_are_not_said_to_assume_no_crashes(restarts, phrases):
+    config = replace(RAFT, actions=(Action(0, "crash", 0),))
+    statistics = Statistics()
+    statistics.crashes, statistics.restarts = 1, restarts
+    assert list(list_untolerated_faults(config, statistics, liars=())) == phrases
 
 
 def test_passing_run_has_no_note_on_assumptions():

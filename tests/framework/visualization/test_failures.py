@@ -208,10 +208,7 @@ def test_a_wrong_answer_names_who_has_given_it_and_not_who_has_passed_it_on(rela
 def test_the_end_leaves_to_the_lights_what_they_say():
     config = RunConfig(0, "PingPong", "async", 2, 1, ROOT / "exercises", checks=("termination",))
     end = story_in(page_of(config)).steps[-1]
-    assert (words(end.sentence), end.detail) == (
-        "Finished: device 0 got 1 of 1 pongs",
-        "termination holds",
-    )
+    assert (words(end.sentence), end.detail) == ("Finished: device 0 got 1 of 1 pongs", "")
 
 
 @pytest.mark.slow
