@@ -82,7 +82,7 @@ class CommonPrefix(MinerProperty):
     def exempt(self) -> Mapping[int, str]:
         """Return the exempt miners. After a partition, these include all that were not compared."""
         cut_off_miners = self._uninformed_miners if self._was_partitioned else set()
-        return {**dict.fromkeys(cut_off_miners, "it has missed messages"), **super().exempt()}
+        return {**dict.fromkeys(cut_off_miners, "missed messages"), **super().exempt()}
 
     def on_send(self, event: Event) -> None:
         """Count a message as in transit."""

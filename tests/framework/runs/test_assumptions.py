@@ -54,7 +54,7 @@ def test_failure_within_the_bounds_has_no_note_on_assumptions():
 )
 def test_checks_with_restarts_are_not_said_to_assume_no_crashes(restarts, phrases):
     config = replace(RAFT, actions=(Action(0, "crash", 0),))
-    statistics = Statistics()
+    statistics = Statistics(3)
     statistics.crashes, statistics.restarts = 1, restarts
     assert list(list_untolerated_faults(config, statistics, liars=())) == phrases
 
