@@ -371,7 +371,7 @@ def list_excuses(verdict: str) -> list[str]:
     """Return the kinds of assumptions that a verdict names: faults, rounds, and bounds."""
     _, _, excuse = verdict.partition(EXCUSE)
     faults = [f"no {fault.label}" for fault in FAULT_KINDS.values()]
-    kinds = [*faults, "no long delays", "rounds (--type sync)", "that "]
+    kinds = [*faults, "no cut links", "no long delays", "rounds (--type sync)", "that "]
     return [kind for kind in kinds if kind in excuse]
 
 

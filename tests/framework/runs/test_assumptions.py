@@ -35,6 +35,7 @@ def verdict_after(config, *lines):
     ("config", "lines", "assumption"),
     [
         (PAXOS, ["partition 3 4"], "no partitions"),
+        (MUTEX, ["cut 0 1"], "no cut links"),
         (MUTEX, ["crash 0", "isolate 1"], "no partitions and no crashes"),
         (PAXOS, ["crash 0", "crash 1", "crash 2"], "that at most 2 of the devices can be down"),
     ],
