@@ -15,7 +15,6 @@ from emulators.runs.device_results import print_results
 from emulators.runs.run import Result, RunConfig
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.runs.stepping.undo_history import UndoHistory
-from emulators.runs.verdict import verdict_of
 from emulators.visualization.description import Failure, Step
 from emulators.visualization.lookahead import Lookahead, build_current_result
 from emulators.window.model.captured_output import CapturedOutput
@@ -134,7 +133,7 @@ class WindowRunState:
         self._has_printed_results = False
 
     def _print_results_if_ended(self) -> None:
-        """Add the results, the statistics and the verdict to the output of a run that is over."""
+        """Add the results and the statistics to the output of a run that is over."""
         if self._has_printed_results or not self.stepper.ended:
             return
         self._has_printed_results = True
@@ -145,5 +144,4 @@ class WindowRunState:
             print_results(emulator)
             print("Statistics")
             emulator.print_statistics()
-            print(verdict_of(self.build_result()))
         self.output.default_steps = 0
