@@ -38,9 +38,7 @@ def render_page() -> str:
         "# Keys and stepping commands",
         _INTRODUCTION,
         "## Window keys",
-        _render_window_keys(is_listed=True),
-        "These keys are in no menu:",
-        _render_window_keys(is_listed=False),
+        _render_window_keys(),
         _WINDOW_KEY_NOTES,
         "## Start window keys",
         _render_start_keys(),
@@ -54,12 +52,11 @@ def render_page() -> str:
     return join_blocks(blocks)
 
 
-def _render_window_keys(is_listed: bool) -> str:
-    rows = []
-    for action in ACTIONS:
-        if action.is_listed == is_listed:
-            keys = _format_keys(action.keys)
-            rows.append((keys, format_prose(action.text), format_prose(action.tip)))
+def _render_window_keys() -> str:
+    rows = [
+        (_format_keys(action.keys), format_prose(action.text), format_prose(action.tip))
+        for action in ACTIONS
+    ]
     return format_table(("Key", "Action", "Effect"), rows)
 
 

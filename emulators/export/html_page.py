@@ -14,7 +14,6 @@ from emulators.scenarios.fault_kinds import NETWORK_FAULT_EVENTS
 from emulators.visualization.causes import DEVICE_ACTION_KINDS
 from emulators.visualization.diagram.events import ERROR_KINDS, KINDS_WITHOUT_MARKER, ON_ARROW_KINDS
 from emulators.visualization.failure.chain_focus import HIGHLIGHTED_FAULTS
-from emulators.visualization.landmarks import LANDMARK_KIND_BY_EVENT, UNREMARKABLE_ACTIONS
 from emulators.visualization.packing import pack_description
 from emulators.visualization.sentences import LABELED_ACTIONS
 from emulators.visualization.story import Story, illustrate_story
@@ -29,8 +28,6 @@ PLAYER_EVENT_KINDS = {
     "device_actions": sorted(DEVICE_ACTION_KINDS),
     "highlighted_faults": sorted(HIGHLIGHTED_FAULTS),
     "action_labels": {kind: wording_of(kind).label for kind in sorted(LABELED_ACTIONS)},
-    "landmarks": dict(sorted(LANDMARK_KIND_BY_EVENT.items())),
-    "unremarkable_actions": UNREMARKABLE_ACTIONS,
 }
 """The `EventKinds` of web/player/src/description.ts, so that the page keeps no list of faults."""
 

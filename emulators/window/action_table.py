@@ -1,7 +1,7 @@
 """The table of all actions of the main window, with their keys, labels and tooltips.
 
-`views.menus` arranges these actions, `action_states` says when one cannot be used, and the
-reference page of keys is generated from this table.
+`views.menus` puts some of them into menus, and `action_states` says when one cannot be used.
+"All keys" and the reference page of keys are generated from this table.
 """
 
 from __future__ import annotations
@@ -37,8 +37,6 @@ class ActionEntry:
     """Whether the switch is on only while its key is held down."""
     repeats: bool = False
     """Whether the action is repeated while its key is held down."""
-    is_listed: bool = True
-    """Whether the menus and "All keys" show the action. If not, only the manual has its key."""
 
     def is_offered(self, is_story: bool) -> bool:
         """Return whether a window has this action, depending on whether it shows a story."""
@@ -58,7 +56,6 @@ def _create_theme_entry(name: str, number: int) -> ActionEntry:
         tip=f"Switch to the “{title}” color theme",
         method="session.set_theme",
         arguments=(name,),
-        is_listed=False,
     )
 
 
@@ -81,14 +78,14 @@ ACTIONS: tuple[ActionEntry, ...] = (
         "Play or pause the run. Playback stops at breakpoints. You can still perform actions "
         "while the run is playing", "session.toggle_running"),
     ActionEntry("fast", "Fast-forward", ("F",),
-        "Fast-forward while you hold down the key. The menu item turns fast-forward on and off",
+        "Fast-forward while you hold down the key",
         "session.fast_forward", is_switch=True, needs_key_held=True),
     ActionEntry("broadcasts", "Broadcast as one step", ("K",),
         "Treat a device's broadcast to several devices as a single step",
-        "session.join_broadcasts", is_switch=True, is_listed=False),
+        "session.join_broadcasts", is_switch=True),
     ActionEntry("only", "Messages of the selected device", ("D",),
         "Stop only at messages to or from the selected device; press again to stop at all steps",
-        "session.follow_device", is_listed=False),
+        "session.follow_device"),
     ActionEntry("restart", "Restart", ("Ctrl+R",),
         "Restart with the same seed but without your actions; the old run stays in History",
         "session.request", ("restart", False), only_for=PROGRAM),
@@ -101,7 +98,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
         "key moments", "session.request", ("go_to_key_moment",)),
     ActionEntry("moment-clicker", "Next key moment, by clicker", (".",),
         "The same as Z, except in a captioned run. Many clickers send this key to blank the screen",
-        "session.request", ("go_to_key_moment",), only_for=PROGRAM, is_listed=False),
+        "session.request", ("go_to_key_moment",), only_for=PROGRAM),
     ActionEntry("change", "Next change", ("C",),
         "Go to the next key moment, or the next step that changes a device's annotations",
         "session.request", ("go_to_change", True)),
@@ -113,7 +110,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
         "session.request", ("run_to_next_round",), only_for=PROGRAM),
     ActionEntry("next", "Next message of the selected device", ("N",),
         "Go to the next message that the selected device sends or receives",
-        "session.run_to_device_event", is_listed=False),
+        "session.run_to_device_event"),
     ActionEntry("turn", "Next bookmark", ("J", "PgDown"),
         "Reveal the answer or go to the next bookmark; if there are no bookmarks, go to the "
         "next step. Clickers send Page Down", "session.turn_page", (True,), repeats=True),
@@ -247,10 +244,10 @@ ACTIONS: tuple[ActionEntry, ...] = (
         "Show no clocks, Lamport clocks or vector clocks in the diagram", "cycle_clocks"),
     ActionEntry("layout", "Next network layout", ("G",),
         "Arrange the devices in a circle, a line, a star or a grid",
-        "cycle_layout", is_listed=False),
+        "cycle_layout"),
     ActionEntry("motion", "Animate messages", ("A",),
         "Animate messages in transit during single steps and slow playback",
-        "network.animate", is_switch=True, begins_on=True, is_listed=False),
+        "network.animate", is_switch=True, begins_on=True),
     *(_create_theme_entry(name, number) for number, name in enumerate(THEME_NAMES, start=1)),
     ActionEntry("theme", "Next theme", ("T",),
         "Cycle through the light, dark and high-contrast themes", "cycle_theme"),

@@ -130,6 +130,6 @@ def format_controls_html(theme: Theme, is_story: bool = False) -> str:
         f"<td width='24%'>{escape(entry.text)}</td>"
         f"<td style='color:{theme.muted}'>{escape(entry.tip)}</td></tr>"
         for entry in ACTIONS
-        if entry.is_listed and entry.is_offered(is_story)
+        if entry.is_offered(is_story)
     )
     return f"<table width='100%' cellspacing='0' cellpadding='4'>{rows}</table>"

@@ -32,7 +32,7 @@ class HeldKey(QObject):
 
     The key cannot be looked up among the switch's shortcuts: with a Russian layout, Qt matches the
     shortcut F, but reports a Cyrillic letter. So it is the last key that was pressed before the
-    switch went on. A switch that the mouse has turned on has no key.
+    switch went on.
     """
 
     def __init__(self, switch: QAction, window: QWidget) -> None:

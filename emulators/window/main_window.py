@@ -84,7 +84,7 @@ class MainWindow(QMainWindow):
         self.actions_table = Actions(self._perform_action, self, is_story=session.story is not None)
         self.questions = WhyNavigator(session)
         self._action_states = ActionStates(session, self.questions, self.actions_table)
-        self._hidden_in_full_screen: list[QWidget] = []
+        self._had_lists_before_full_screen = False
         self._lists_before_queue: _ListsState | None = None
         self._normal_geometry: QRect | None = None
         self._clock_kind = CLOCKS[0]
@@ -166,7 +166,7 @@ class MainWindow(QMainWindow):
         assert menu_bar is not None
         menu_bar.setAccessibleName("Menus")
         self.menus = add_menus(menu_bar, self.session, self.actions_table)
-        # The keys also have to work in full screen, where the menu bar is hidden.
+        # The keys of the actions that are in no menu have to work too.
         self.addActions(action for _, action in self.actions_table)
         for entry, action in self.actions_table:
             if entry.needs_key_held:
@@ -254,15 +254,11 @@ class MainWindow(QMainWindow):
             view.show_lecture_view(on)
 
     def set_full_screen(self, on: bool) -> None:
-        """Enter or leave full screen, which has large type and hides the menu bar and the lists."""
+        """Enter or leave full screen, which has large type and hides the lists."""
         if on:
-            self._hidden_in_full_screen = [
-                widget
-                for widget in (self.menuBar(), self.lists)
-                if widget and not widget.isHidden()
-            ]
-        for widget in self._hidden_in_full_screen:
-            widget.setVisible(not on)
+            self._had_lists_before_full_screen = not self.lists.isHidden()
+        if self._had_lists_before_full_screen:
+            self.lists.setVisible(not on)
         self.questions.set_quiet(on)
         self.area.make_room()
         self.session.set_presentation(on)

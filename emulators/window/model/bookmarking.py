@@ -2,22 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from emulators.export.saved_run import bookmarks_to_captions
 from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
-from emulators.visualization.landmarks import Landmark, add_action_landmarks, find_landmarks
-from emulators.visualization.sentences import collect_device_names
 from emulators.window.model.run_controller import RunController
 from emulators.window.model.snapshot import Snapshot
-
-
-@dataclass
-class _LandmarkCache:
-    """The landmarks among the first `row_count` events of one run."""
-
-    row_count: int = 0
-    landmarks: tuple[Landmark, ...] = ()
 
 
 class BookmarkController:
@@ -32,7 +22,6 @@ class BookmarkController:
         """The bookmark whose answer is revealed."""
         self._visible_bookmarks: set[Bookmark] = set()
         """The bookmarks on the branch of the previous snapshot."""
-        self._landmark_caches: dict[object, _LandmarkCache] = {}
 
     def put_bookmark(self, bookmark: Bookmark, text: str, answer: str) -> None:
         """Add a bookmark with this caption, or change the caption of an existing one."""
@@ -94,7 +83,7 @@ class BookmarkController:
             self._controller.go_to(0)
 
     def add_to_snapshot(self, snapshot: Snapshot) -> Snapshot:
-        """Return a copy of a snapshot with the bookmarks, captions and landmarks of its branch."""
+        """Return a copy of a snapshot with the bookmarks and captions of its branch."""
         stepper = self._controller.stepper
         view = BookmarksView.from_step(stepper.bookmarks, stepper.branch, snapshot.position)
         self._report_bookmarks_left_behind(view)
@@ -113,7 +102,6 @@ class BookmarkController:
             caption=caption,
             is_answered=is_answered,
             captions=bookmarks_to_captions(view.on_branch),
-            landmarks=self._collect_landmarks(snapshot),
             bookmarks=view,
         )
 
@@ -124,15 +112,3 @@ class BookmarkController:
             note = f"{subject} on the branch that you left: see Go > All bookmarks"
             self._controller.show_note(note)
         self._visible_bookmarks = set(view.on_branch)
-
-    def _collect_landmarks(self, snapshot: Snapshot) -> tuple[Landmark, ...]:
-        """Return the landmarks of the current branch, as far as its events are known."""
-        branch = self._controller.stepper.branch
-        rows = self._controller.lookahead.rows
-        run_key = (branch, *branch.actions)  # An action at its end extends a branch in place.
-        cache = self._landmark_caches.setdefault(run_key, _LandmarkCache())
-        if len(rows) > cache.row_count:
-            device_names = collect_device_names(snapshot.devices)
-            cache.landmarks += tuple(find_landmarks(rows[cache.row_count :], device_names))
-            cache.row_count = len(rows)
-        return add_action_landmarks(cache.landmarks, branch.actions, rows)

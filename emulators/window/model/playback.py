@@ -27,29 +27,18 @@ class PlaySpeed(NamedTuple):
     """Whether `value` is in simulated seconds."""
 
     @property
-    def text(self) -> str:
-        """The short form, for a button."""
-        if self.follows_clock:
-            return f"{self.value:g}×"
-        return f"{self.value:g}/s" if self.value else "max"
-
-    @property
     def description(self) -> str:
-        """The long form, for a menu."""
+        """The text of its item in the menu."""
         if self.follows_clock:
-            return f"{self.text} simulated time"
+            return f"{self.value:g}× simulated time"
         if self.value == 0:
             return "As fast as possible"
         unit = "step" if self.value == 1 else "steps"
         return f"{self.value:g} {unit} per second"
 
 
-CLOCK_SPEEDS = tuple(
-    PlaySpeed(value, follows_clock=True) for value in (0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0)
-)
-STEP_SPEEDS = tuple(
-    PlaySpeed(value) for value in (0.5, 1.0, 2.0, 4.0, 8.0, 15.0, 30.0, 100.0, 300.0, 0.0)
-)
+CLOCK_SPEEDS = tuple(PlaySpeed(value, follows_clock=True) for value in (0.02, 0.1, 1.0))
+STEP_SPEEDS = tuple(PlaySpeed(value) for value in (1.0, 4.0, 15.0, 0.0))
 _DEFAULT_STEP_SPEED = PlaySpeed(4.0)
 _MIN_DEFAULT_CLOCK_SPEED = 0.1
 _FRAME_INTERVAL_MS = 20

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from emulators.checklists.program_version import ProgramVersion
 from emulators.runs.stepping.bookmarks import BookmarksView
 from emulators.visualization.description import DeviceView, EventRow, Light, Step
-from emulators.visualization.landmarks import Landmark
 from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Caption
 
@@ -92,8 +91,6 @@ class Snapshot:
     """The position at which the branch ends, if that is known."""
     captions: tuple[Caption, ...] = ()
     """The captions of the whole branch."""
-    landmarks: tuple[Landmark, ...] = ()
-    """The landmarks of the whole branch."""
     bookmarks: BookmarksView | None = None
     """The bookmarks, or None for a story, in which they cannot be edited."""
     undo_description: str = ""

@@ -17,7 +17,6 @@ from emulators.export.formats import FORMATS, SLIDE_FORMATS, check_path
 from emulators.visualization.annotation_search import NO_FURTHER_KEY_MOMENT
 from emulators.visualization.description import NO_ROW, Step, is_step_row
 from emulators.visualization.history import EventIndex
-from emulators.visualization.landmarks import find_landmarks
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Caption, Story
@@ -82,8 +81,6 @@ class StoryPlayer(QObject):
         self._first_step = min(self._steps)
         self._last_step = max(self._steps)
         self._caption_pages = _list_caption_pages(story)
-        device_names = collect_device_names(story.steps[-1].devices)
-        self._landmarks = tuple(find_landmarks(story.rows, device_names))
 
         self._position = StoryPosition(story.start)
         self._step_filter = StepFilter()
@@ -354,7 +351,6 @@ class StoryPlayer(QObject):
             caption=None if page is None else page.caption,
             is_answered=page is not None and page.is_answered,
             captions=story.captions,
-            landmarks=self._landmarks,
         )
         self.reported.emit("snapshot", snapshot)
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from PyQt6.QtCore import QEvent, QObject, QPoint, Qt
+from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtGui import QAction, QPalette, QResizeEvent
-from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QVBoxLayout, QWidget
+from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.visualization.description import NOBODY, Step
 from emulators.visualization.failure.failures import DEADLOCK
@@ -15,7 +15,6 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.condition_field import ConditionField
-from emulators.window.views.menus import add_menus
 from emulators.window.views.open_questions import has_open_question, list_later_captions
 from emulators.window.views.timeline import TimelineRow
 from emulators.window.widgets.buttons import FlatButton
@@ -39,7 +38,7 @@ _BOTTOM_MARGIN = 8
 
 
 class Footer(QWidget):
-    """The timeline, and below it the buttons. The button "More" has all the menus of the window.
+    """The timeline, and below it the buttons.
 
     While the user types a condition for "Run until", its field replaces the hint.
     """
@@ -56,11 +55,6 @@ class Footer(QWidget):
         self.slider = self.timeline.slider
         self.label = self.timeline.label
         self.buttons = self._create_action_buttons()
-        self.more_button = FlatButton("More ▾", "All other actions", self)
-        self.more_button.setAccessibleName("More")
-        self.more_menu = QMenu("More", self)
-        self.more_menu.setAttribute(Qt.WidgetAttribute.WA_WindowPropagation)  # Inherit the font.
-        add_menus(self.more_menu, session, actions)
         self.hint = Hint(self)
         self.until_field = ConditionField("Run until", session)
 
@@ -106,7 +100,6 @@ class Footer(QWidget):
         button_row.addWidget(self.remote_indicator)
         for name in _RIGHT_BUTTONS:
             button_row.addWidget(self.buttons[name])
-        button_row.addWidget(self.more_button)
 
         layout = QVBoxLayout(self)
         layout.setContentsMargins(MARGIN, 0, MARGIN, _BOTTOM_MARGIN)
@@ -116,7 +109,6 @@ class Footer(QWidget):
 
     def _connect_signals(self) -> None:
         session = self.session
-        self.more_button.clicked.connect(self._open_more_menu)
         self.until_field.returnPressed.connect(self.run_until)
         self.until_field.installEventFilter(self)
         session.moved.connect(self._update_hint)
@@ -143,12 +135,6 @@ class Footer(QWidget):
 
     def _update_play_button(self, is_running: bool) -> None:
         self.buttons["run"].setText(_PAUSE_LABEL if is_running else _LEFT_BUTTONS["run"])
-
-    def _open_more_menu(self) -> None:
-        """Open the menu above its button and flush with its right edge, within the window."""
-        menu_size = self.more_menu.sizeHint()
-        top_left = QPoint(self.more_button.width() - menu_size.width(), -menu_size.height())
-        self.more_menu.popup(self.more_button.mapToGlobal(top_left))
 
     # -- "Run until"
 

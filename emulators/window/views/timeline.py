@@ -1,37 +1,26 @@
 """The timeline of the window: the slider over the run, and the number of the current step.
 
 `TimelineRow` keeps the slider in step with the run. `Timeline` is the slider, which paints itself
-and takes the mouse. `timeline_pins` decides what is marked on it.
+and takes the mouse.
 """
 
 from __future__ import annotations
 
 from PyQt6.QtCore import QEvent, QPointF, QRectF, QSignalBlocker, Qt
-from PyQt6.QtGui import (
-    QColor,
-    QFontMetricsF,
-    QHelpEvent,
-    QMouseEvent,
-    QPainter,
-    QPaintEvent,
-    QPalette,
-)
+from PyQt6.QtGui import QHelpEvent, QMouseEvent, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
-from emulators.visualization.slider_labels import SliderLabel, place_slider_labels
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import get_clock_text
-from emulators.window.views.open_questions import has_pending_question
-from emulators.window.views.timeline_pins import (
-    TimelinePin,
-    list_bookmark_pins,
-    list_landmark_pins,
-    rank_label_candidates,
+from emulators.window.views.open_questions import (
+    has_open_question,
+    has_pending_question,
+    list_later_captions,
 )
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import draw_cross, make_color, make_pen
-from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
+from emulators.window.widgets.qt_helpers import describe_widget
 
 _STEPS_PER_PAGE = 10
 # While the end of the run is unknown, the track goes on for some steps after the known ones.
@@ -46,13 +35,8 @@ _TRACK_WIDTH = 5
 _TRACK_INSET = _KNOB_RADIUS + 1
 _VERTICAL_PADDING = 2
 _TICK_WIDTH = 3
-_LONG_TICK_REACH = 7
-_SHORT_TICK_REACH = 2.5
+_TICK_REACH = 7
 _SNAP_DISTANCE = 4
-
-# These are in line heights.
-_LABEL_PADDING = 0.8
-_MAX_LABEL_SHIFT = 11
 
 
 class TimelineRow(QWidget):
@@ -71,9 +55,9 @@ class TimelineRow(QWidget):
         layout.setContentsMargins(0, 0, 0, 0)
         layout.addWidget(self.slider, stretch=1)
         for label in (self.clock, self.label):
-            label.setAlignment(Qt.AlignmentFlag.AlignRight)
+            label.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
             label.setForegroundRole(QPalette.ColorRole.PlaceholderText)
-            layout.addWidget(label, alignment=Qt.AlignmentFlag.AlignBottom)
+            layout.addWidget(label)
 
         self.slider.valueChanged.connect(self._on_slider_moved)
         session.moved.connect(self._on_moved)
@@ -138,10 +122,10 @@ def _find_last_known_step(snapshot: Snapshot) -> int:
 
 
 class Timeline(QSlider):
-    """The slider over the run, with its failure, bookmarks, faults and the user's actions.
+    """The slider over the run, with a tick for each bookmark and a cross at the failure.
 
     A click on one of those goes to its step. The slider hides the future from an audience, and from
-    everybody while a question is pending: of later bookmarks it then shows only the stars, and
+    everybody while a question is pending: of later bookmarks it then shows only the ticks, and
     while a question is open not even those.
     """
 
@@ -151,33 +135,22 @@ class Timeline(QSlider):
         self.is_lecture_view = False
         self.is_complete = False
         """Whether the run is known to have no steps beyond the slider's maximum."""
-        self._pins: list[TimelinePin] = []
-        self._labels: list[SliderLabel] = []
-        self._layout_key: object = None
-        """The inputs from which the pins and the labels were computed."""
         describe_widget(
             self, "Timeline", "The position in this run; drag it to move through the run"
         )
         self.setPageStep(_STEPS_PER_PAGE)
         self.setMaximum(0)
         self.setMouseTracking(True)
-        self._update_height()
-
-    def _update_height(self) -> None:
-        label_height = self.fontMetrics().height()
-        self.setFixedHeight(label_height + 2 * (_KNOB_RADIUS + _VERTICAL_PADDING))
+        self.setFixedHeight(2 * (_KNOB_RADIUS + _VERTICAL_PADDING))
 
     # -- what is shown
-
-    @property
-    def _has_audience(self) -> bool:
-        return self.is_lecture_view or self._session.is_presented
 
     @property
     def _last_revealed_step(self) -> int:
         """The last step about which the slider may say what happens."""
         snapshot = self._session.snapshot
-        if snapshot is not None and (self._has_audience or has_pending_question(snapshot)):
+        has_audience = self.is_lecture_view or self._session.is_presented
+        if snapshot is not None and (has_audience or has_pending_question(snapshot)):
             return snapshot.position
         return self.maximum()
 
@@ -190,67 +163,21 @@ class Timeline(QSlider):
         step = snapshot.failure_step
         return step if self.minimum() <= step <= self._last_revealed_step else None
 
-    def get_tick_colors(self) -> dict[int, str]:
-        """Return the name of the tick's color for each step that has one."""
-        self._update_pins()
-        colors = {pin.step: pin.color_name for pin in self._pins if not pin.is_bookmark}
-        for pin in self._pins:
-            if pin.is_bookmark:  # A bookmark covers a landmark at the same step.
-                colors[pin.step] = pin.color_name
-        return colors
-
-    def get_labels(self) -> list[SliderLabel]:
-        """Return the labels above the track, from left to right."""
-        self._update_pins()
-        return self._labels
-
-    def _update_pins(self) -> None:
-        """Compute the pins and place their labels, unless nothing that affects them has changed."""
+    @property
+    def ticks(self) -> dict[int, str]:
+        """The caption of each step that has a tick. It is empty if it may not be revealed yet."""
         snapshot = self._session.snapshot
         if snapshot is None:
-            return
-        last_step = self._last_revealed_step
-        layout_key = self._compute_layout_key(snapshot, last_step)
-        if layout_key == self._layout_key:
-            return
-        self._layout_key = layout_key
-        self._pins = list_bookmark_pins(snapshot, shows_future=last_step > snapshot.position)
-        self._pins += list_landmark_pins(snapshot, last_step, self._session.names)
-        self._labels = self._place_labels()
-
-    def _compute_layout_key(self, snapshot: Snapshot, last_step: int) -> object:
-        """Return everything about the run and the view that affects the pins and their labels."""
-        run_key = (snapshot.captions, snapshot.caption, snapshot.is_answered, snapshot.landmarks)
-        past_count = sum(landmark.step <= snapshot.position for landmark in snapshot.landmarks)
-        view_key = (
-            last_step,
-            past_count,
-            self._has_audience,
-            self._track_steps,
-            self.width(),
-            self.font(),
-        )
-        return run_key, view_key
-
-    def _place_labels(self) -> list[SliderLabel]:
-        """Choose and position the labels of the pins. If not all fit, the important ones win."""
-        # An audience reads each caption in the headline instead.
-        candidates = rank_label_candidates(self._pins, shows_captions=not self._has_audience)
-        requests = []
-        for pin_index, text in candidates:
-            pin = self._pins[pin_index]
-            if pin.step == self.failure and not (text or pin.is_bookmark):
-                continue  # The cross on the track says as much.
-            label_text = f"{pin.symbol} {text}".strip()
-            requests.append(SliderLabel(pin_index, self.step_to_x(pin.step), label_text))
-
-        metrics = QFontMetricsF(self.font())
-
-        def measure_label(text: str) -> float:
-            return metrics.horizontalAdvance(text) + _LABEL_PADDING * metrics.height()
-
-        max_shift = _MAX_LABEL_SHIFT * metrics.height()
-        return place_slider_labels(requests, measure_label, self.width(), max_shift)
+            return {}
+        shows_future = self._last_revealed_step > snapshot.position
+        hidden_captions = () if shows_future else list_later_captions(snapshot)
+        ticks: dict[int, str] = {}
+        for caption in snapshot.captions:
+            if caption not in hidden_captions:
+                ticks.setdefault(caption.step, caption.text)
+            elif not has_open_question(snapshot):
+                ticks.setdefault(caption.step, "")
+        return ticks
 
     # -- geometry
 
@@ -260,7 +187,7 @@ class Timeline(QSlider):
 
     @property
     def _track_y(self) -> float:
-        return self.height() - _KNOB_RADIUS - _VERTICAL_PADDING
+        return self.height() / 2
 
     @property
     def _track_steps(self) -> float:
@@ -279,53 +206,28 @@ class Timeline(QSlider):
         fraction = (x - _TRACK_INSET) / max(1, self._track_length)
         return self.minimum() + round(fraction * self._track_steps)
 
-    def _is_in_label_row(self, position: QPointF) -> bool:
-        return position.y() < self.fontMetrics().height()
+    def _find_marked_step(self, x: float) -> int | None:
+        """Return the step of the cross or of the nearest tick, if that is close to an x."""
 
-    def _find_pin(self, position: QPointF) -> TimelinePin | None:
-        """Return the pin whose label is at a position, or else one whose tick is close to it."""
-        self._update_pins()
-        x = position.x()
-        if self._is_in_label_row(position):
-            for label in self._labels:
-                if label.left <= x <= label.left + label.width:
-                    return self._pins[label.number]
+        def measure_distance(step: int) -> float:
+            return abs(self.step_to_x(step) - x)
 
-        def measure_distance(pin: TimelinePin) -> float:
-            return abs(self.step_to_x(pin.step) - x)
-
-        close_pins = [pin for pin in self._pins if measure_distance(pin) <= _SNAP_DISTANCE]
-        return min(close_pins, key=measure_distance, default=None)
+        if self.failure is not None and measure_distance(self.failure) <= _KNOB_RADIUS:
+            return self.failure
+        close_steps = [step for step in self.ticks if measure_distance(step) <= _SNAP_DISTANCE]
+        return min(close_steps, key=measure_distance, default=None)
 
     # -- painting
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the labels, the track with its ticks, the knob, and the cross of a failure."""
+        """Paint the track with its ticks, the knob, and the cross of a failure."""
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            for label in self.get_labels():
-                self._paint_label(painter, label)
             self._paint_track(painter)
             self._paint_ticks(painter)
             self._paint_knob(painter)
             if self.failure is not None:
                 self._paint_cross(painter, self.failure)
-
-    def _get_theme_color(self, color_name: str) -> QColor:
-        return make_color(getattr(self._session.theme, color_name))
-
-    def _paint_label(self, painter: QPainter, label: SliderLabel) -> None:
-        """Paint a label, and a line from it to its tick, which need not be directly below."""
-        pin = self._pins[label.number]
-        area = QRectF(label.left, 0, label.width, self.fontMetrics().height())
-        painter.setPen(make_pen(self._get_theme_color(pin.color_name)))
-        painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label.text)
-
-        # The line starts as close to the tick as it can, but keeps away from the label's ends.
-        inset = min(area.height(), area.width() / 2)
-        start_x = min(max(label.x, area.left() + inset), area.right() - inset)
-        tick_top = QPointF(label.x, self._track_y - _LONG_TICK_REACH)
-        painter.drawLine(QPointF(start_x, area.bottom() - 1), tick_top)
 
     def _paint_track(self, painter: QPainter) -> None:
         """Paint the track: dark up to the knob, light for the other known steps, and then thin."""
@@ -340,19 +242,11 @@ class Timeline(QSlider):
         painter.drawLine(start, QPointF(self.step_to_x(self.sliderPosition()), y))
 
     def _paint_ticks(self, painter: QPainter) -> None:
-        """Paint a long tick for each pin that can have a label, over short ticks for the others."""
-        labeled_steps = {pin.step for pin in self._pins if pin.symbol}
-        # In a long run many steps share a pixel, so collect the ticks by their x.
-        short_ticks: dict[int, str] = {}
-        long_ticks: dict[int, str] = {}
-        for step, color_name in self.get_tick_colors().items():
-            ticks = long_ticks if step in labeled_steps else short_ticks
-            ticks[round(self.step_to_x(step))] = color_name
-
-        for ticks, reach in ((short_ticks, _SHORT_TICK_REACH), (long_ticks, _LONG_TICK_REACH)):
-            for x, color_name in sorted(ticks.items()):
-                rect = QRectF(x - _TICK_WIDTH // 2, self._track_y - reach, _TICK_WIDTH, 2 * reach)
-                painter.fillRect(rect, self._get_theme_color(color_name))
+        color = make_color(self._session.theme.text)
+        top = self._track_y - _TICK_REACH
+        for step in self.ticks:
+            left = round(self.step_to_x(step)) - _TICK_WIDTH // 2
+            painter.fillRect(QRectF(left, top, _TICK_WIDTH, 2 * _TICK_REACH), color)
 
     def _paint_knob(self, painter: QPainter) -> None:
         theme = self._session.theme
@@ -374,49 +268,36 @@ class Timeline(QSlider):
     # -- events
 
     def event(self, event: QEvent | None) -> bool:
-        """Adapt the height to the font, and show a tooltip for what is under the mouse."""
-        if affects_text_layout(event):
-            self._update_height()
+        """Show a tooltip for what is under the mouse."""
         if isinstance(event, QHelpEvent) and event.type() == QEvent.Type.ToolTip:
-            text = self._format_tooltip(QPointF(event.pos()))
+            text = self._format_tooltip(event.x())
             QToolTip.showText(event.globalPos(), to_tooltip_html(text), self)
             return True
         return super().event(event)
 
-    def _format_tooltip(self, position: QPointF) -> str:
-        pin = self._find_pin(position)
-        if pin is None:
+    def _format_tooltip(self, x: float) -> str:
+        step = self._find_marked_step(x)
+        if step is None:
             return "Drag to move through the run"
-        return f"Step {pin.step}: {pin.tooltip}" if pin.tooltip else f"Step {pin.step}"
+        caption = self.ticks.get(step)
+        return f"Step {step}: {caption}" if caption else f"Step {step}"
 
     def mousePressEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Go to the step that was clicked, snapping to the cross, a label or a tick."""
+        """Go to the step that was clicked, snapping to the cross or a tick."""
         if event is None:
             return
-        position = event.position()
-        failure_step = self.failure
-        pin = self._find_pin(position)
-        is_on_label = pin is not None and self._is_in_label_row(position)
-        # A label may be far from its step, so a press on it does not begin a drag.
-        self.setSliderDown(not is_on_label)
-        if failure_step is not None and self._is_on_cross(position, failure_step):
-            self.setValue(failure_step)
-        elif pin is not None:
-            self.setValue(pin.step)
-        else:
-            self.setValue(self._x_to_step(position.x()))
-
-    def _is_on_cross(self, position: QPointF, failure_step: int) -> bool:
-        distance = abs(self.step_to_x(failure_step) - position.x())
-        return distance <= _KNOB_RADIUS and not self._is_in_label_row(position)
+        x = event.position().x()
+        marked_step = self._find_marked_step(x)
+        self.setSliderDown(True)
+        self.setValue(self._x_to_step(x) if marked_step is None else marked_step)
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
-        """Drag the knob, or show a hand over a pin that can be clicked."""
+        """Drag the knob, or show a hand over the cross or a tick."""
         if event is None:
             return
         if self.isSliderDown():
             self.setValue(self._x_to_step(event.position().x()))
-        elif self._find_pin(event.position()) is not None:
+        elif self._find_marked_step(event.position().x()) is not None:
             self.setCursor(Qt.CursorShape.PointingHandCursor)
         else:
             self.unsetCursor()

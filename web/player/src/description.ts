@@ -322,10 +322,6 @@ export interface EventKinds {
   highlighted_faults: string[];
   /** What the user's actions are called. A request has its own text. */
   action_labels: Record<string, string>;
-  /** The events that the slider marks, whoever has caused them. */
-  landmarks: Record<string, "fault" | "repair" | "milestone">;
-  /** The actions of the user that the slider does not mark. */
-  unremarkable_actions: string[];
 }
 
 /** Return whether a device has ended, crashed or raised an exception. */

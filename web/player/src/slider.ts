@@ -1,15 +1,7 @@
-/**
- * The markers on the slider: notable events, captions, and the failure.
- * `emulators/visualization/landmarks.py` says which events are notable.
- */
+/** The markers on the slider: a tick for each caption, and a cross at the failure. */
 
-import type { EventRow } from "./description";
 import { createElement } from "./elements";
 import type { Run } from "./run";
-
-const MAX_EVENT_MARKERS = 300;
-/** If there are more harmless events than this, none of them is notable. */
-const MAX_HARMLESS_EVENTS = 60;
 
 export interface SliderMarker {
   element: HTMLElement;
@@ -18,7 +10,6 @@ export interface SliderMarker {
   isQuestion: boolean;
 }
 
-/** Create a marker for each caption, or else for the notable events, and one for the failure. */
 export function createSliderMarkers(run: Run): SliderMarker[] {
   const { steps, captions } = run.story;
   const createMarker = (stepNumber: number, className = "", symbol = ""): SliderMarker => {
@@ -27,35 +18,8 @@ export function createSliderMarkers(run: Run): SliderMarker[] {
     element.style.left = `${percentage}%`;
     return { element, stepNumber, isQuestion: false };
   };
-  const events = run.hasCaptions ? [] : selectNotableEvents(run);
-  const markers = events.map((event) => createMarker(event.step, isHarmful(run, event) ? "harm" : ""));
-  for (const { step, answer } of captions) {
-    if (answer) markers.push({ ...createMarker(step, "sign", "?"), isQuestion: true });
-    else markers.push(createMarker(step));
-  }
+  const markers = captions.map(({ step, answer }) => ({ ...createMarker(step), isQuestion: Boolean(answer) }));
   const { failure } = run.lastStep;
-  if (failure) markers.push(createMarker(failure.step, "sign harm", "✗"));
+  if (failure) markers.push(createMarker(failure.step, "harm", "✗"));
   return markers;
-}
-
-function isHarmful(run: Run, { kind }: EventRow): boolean {
-  return run.story.kinds.landmarks[kind] === "fault";
-}
-
-function isNotable(run: Run, event: EventRow): boolean {
-  const { kinds } = run.story;
-  if (event.by_person) return !kinds.unremarkable_actions.includes(event.kind);
-  // A partition has its own marker, so the messages that are lost during it need none.
-  if (event.kind === "lose") return run.findStep(event.step).network.splits.length === 0;
-  return event.kind in kinds.landmarks;
-}
-
-/** Return the events that get a marker. If there are too many, return an evenly spaced sample. */
-function selectNotableEvents(run: Run): EventRow[] {
-  const notableEvents = run.story.rows.filter((event) => isNotable(run, event));
-  const harmfulEvents = notableEvents.filter((event) => isHarmful(run, event));
-  const harmlessCount = notableEvents.length - harmfulEvents.length;
-  const events = harmlessCount > MAX_HARMLESS_EVENTS ? harmfulEvents : notableEvents;
-  const stride = Math.ceil(events.length / MAX_EVENT_MARKERS);
-  return events.filter((_, index) => index % stride === 0);
 }
