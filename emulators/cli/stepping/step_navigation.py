@@ -357,8 +357,7 @@ class TerminalStepper:
         lines = [devices.spell_action(offer.line) for offer in offers]
         width = max(map(len, lines))
         for line, offer in zip(lines, offers, strict=True):
-            refusal = f" (not now: {offer.refusal})" if offer.refusal else ""
-            print(f"  {line:{width}}  {offer.title}{refusal}")
+            print(f"  {line:{width}}  {offer.title}")
 
     def print_state(self, device: int | None) -> None:
         """Print the line, marks and variables of a device, or of the acting device for None."""

@@ -7,6 +7,7 @@ web/player/src/network_layout.ts does the same for a page, and a test compares t
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace
@@ -62,6 +63,8 @@ _MIN_SUMMARY_HEIGHT = 13
 
 _SELECTION_RING_DISTANCE = 0.45
 _MAX_CHANNEL_CLICK_DISTANCE = 0.6
+_NEAR_MISS_OF_DISC = 0.7
+"""A click that misses a disc by no more than this was not meant for a channel."""
 _COST_OF_MISSING_TABLE = 100
 """The value of `folded` if no table fits, which is worse than any table that does."""
 
@@ -147,6 +150,9 @@ class NetworkPicture(DevicePicture):
 
     def find_channel_at(self, point: Point) -> tuple[int, int] | None:
         """Return the two devices of the channel that is closest to a point, if it is near."""
+        reach = self.radius + _NEAR_MISS_OF_DISC
+        if any(math.dist(point, center) <= reach for center in self.centers):
+            return None
         distances = {}
         for link in self._clickable_links:
             start = self.centers[link.source]

@@ -8,13 +8,13 @@ from __future__ import annotations
 from emulators.base.time_units import NEVER
 from emulators.simulation.live.obstacles import explain_missing_clock
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.visualization.device_menu import list_offers
+from emulators.visualization.device_menu import describe_stop, list_offers
 from emulators.window.model.snapshot import Snapshot
 
 NOT_LOADED = "the run is not loaded yet"
 STORY_IS_READ_ONLY = "a recording cannot be changed"
 DEVICE_ACTIONS = ("crash", "restart", "pause", "resume", "isolate", "move", "timeout")
-MESSAGE_ACTIONS = ("pick", "deliver", "drop", "duplicate", "delay", "hold")
+MESSAGE_ACTIONS = ("pick", "drop", "duplicate", "delay", "hold")
 
 
 def list_run_refusals(emulator: SteppingEmulator) -> dict[str, str]:
@@ -29,14 +29,12 @@ def list_run_refusals(emulator: SteppingEmulator) -> dict[str, str]:
 
 
 def find_device_refusal(snapshot: Snapshot, kind: str, device: int) -> str:
-    """Return why an action on a device is not possible, as its menu says it, or ""."""
+    """Return why an action on a device is not in its menu, or "" if it is."""
     if not 0 <= device < len(snapshot.devices):
         return "select a device first"
-    for offer in list_offers(snapshot.step, device):
-        if offer.kind == kind:
-            return offer.refusal
-    # The menu has only one item for Pause and Resume, and it currently shows the other one.
-    return "it is already paused" if kind == "pause" else "it is not paused"
+    if any(offer.kind == kind for offer in list_offers(snapshot.step, device)):
+        return ""
+    return describe_stop(snapshot.devices[device]) or "that would change nothing"
 
 
 def find_message_refusal(snapshot: Snapshot, kind: str, serial: int) -> str:
@@ -49,6 +47,6 @@ def find_message_refusal(snapshot: Snapshot, kind: str, serial: int) -> str:
         return "" if is_held else "it is not held back"
     if is_held and kind in ("hold", "duplicate"):
         return "it is held back"
-    if is_held and kind in ("pick", "deliver") and not snapshot.has_clock:
+    if is_held and kind == "pick" and not snapshot.has_clock:
         return "it is held back"
     return ""

@@ -20,7 +20,7 @@ from PyQt6.QtWidgets import (
 
 from emulators.base.usage_error import UsageError
 from emulators.visualization.description import RequestView
-from emulators.visualization.device_menu import build_request_offer
+from emulators.visualization.device_menu import build_request_offer, format_request_name
 from emulators.visualization.sentences import name_device
 from emulators.window.model.session import NO_SELECTION, Session
 from emulators.window.views.menu_items import escape_ampersands
@@ -122,11 +122,6 @@ class ActionForm(QDialog):
         self.problem.setText(problem)
         self.problem.show()
         self.adjustSize()
-
-
-def format_request_name(request: RequestView) -> str:
-    """Return the name of a request for a menu or a button, such as "Add item" for `add_item`."""
-    return request.name.replace("_", " ").capitalize()
 
 
 class RequestForm(ActionForm):

@@ -1,4 +1,7 @@
-"""The context menus of a device, of the whole network, and of messages in transit."""
+"""The context menus of a device, a link, messages in transit, and the whole network.
+
+They have only the items that are possible at the current step.
+"""
 
 from __future__ import annotations
 
@@ -11,13 +14,14 @@ from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 
 from emulators.base.device_names import capitalize_first
 from emulators.properties import subjects
-from emulators.visualization.description import DeviceView
-from emulators.visualization.device_menu import Offer, list_offers
+from emulators.visualization.description import NOBODY, DeviceView
+from emulators.visualization.device_menu import Offer, format_request_name, list_offers
+from emulators.visualization.partitions import Partition, are_in_different_groups
 from emulators.visualization.sentences import name_device
 from emulators.visualization.why_questions.question_parser import make_annotation_subject
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import MessageInTransit
-from emulators.window.views.action_forms import PartitionForm, RequestForm, format_request_name
+from emulators.window.views.action_forms import PartitionForm, RequestForm
 from emulators.window.views.menu_items import (
     add_item,
     add_note,
@@ -34,7 +38,6 @@ _MESSAGE_ACTION_TITLES = {
     "pick": "Deliver this message next",
     "drop": "Lose",
     "duplicate": "Duplicate",
-    "delay": "Delay",
     "hold": "Hold back",
     "release": "Release",
 }
@@ -58,8 +61,11 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
             menu.addSeparator()
         _add_why_menu(menu, session, view)
 
-    device_filter = session.step_filter._replace(device=view.index)
-    add_item(menu, "Stop only at its messages", partial(session.set_filter, device_filter))
+    if session.step_filter.device == view.index:
+        title, device = "Stop at all devices again", NOBODY
+    else:
+        title, device = "Stop only at its messages", view.index
+    add_item(menu, title, partial(session.set_filter, session.step_filter._replace(device=device)))
     return menu
 
 
@@ -79,16 +85,12 @@ def _add_heading(menu: QMenu, text: str, color: str) -> None:
 
 def _add_offer(menu: QMenu, session: Session, offer: Offer, form_parent: QWidget) -> None:
     """Add the item for an action. A request with fields also gets one that opens its form."""
-    carry_out = partial(session.request, "act_as_typed", offer.line)
-    add_item(menu, offer.title, carry_out, offer.refusal)
+    if not offer.needs_values:
+        add_item(menu, offer.title, partial(session.request, "act_as_typed", offer.line))
     request = offer.request
     if request is not None and request.fields:
-        add_item(
-            menu,
-            f"{format_request_name(request)}…",
-            lambda: RequestForm(session, request, form_parent).open(),
-            offer.form_refusal,
-        )
+        title = f"{format_request_name(request)}…"
+        add_item(menu, title, lambda: RequestForm(session, request, form_parent).open())
 
 
 def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
@@ -98,6 +100,26 @@ def _add_why_menu(menu: QMenu, session: Session, device: DeviceView) -> None:
     for annotation in device.marks:
         annotation_subject = make_annotation_subject(device.index, annotation.name)
         add_item(why_menu, f"Why “{annotation.name}”?", partial(session.ask, annotation_subject))
+
+
+def build_link_menu(session: Session, link: tuple[int, int], parent: QWidget) -> QMenu:
+    """Return the menu that cuts or restores a link, or heals the partition that it crosses."""
+    assert session.snapshot is not None
+    first, second = sorted(link)
+    menu = create_menu(parent)
+    names = [name_device(device, session.names).text for device in (first, second)]
+    _add_heading(menu, capitalize_first(" – ".join(names)), session.theme.text)
+
+    splits = session.snapshot.step.network.splits
+    toggle_cut = partial(session.request, "act_as_typed", f"cut {first} {second}")
+    # A cut link is a partition of just its two ends.
+    if any(sorted(split) == [(first,), (second,)] for split in splits):
+        add_item(menu, "Restore the link", toggle_cut)
+    elif any(are_in_different_groups(*link, Partition(split).group_indices) for split in splits):
+        add_item(menu, "Heal the network", partial(session.request, "act_as_typed", "heal"))
+    else:
+        add_item(menu, "Cut the link", toggle_cut)
+    return menu
 
 
 def build_network_menu(session: Session, parent: QWidget) -> QMenu:
@@ -115,12 +137,11 @@ def build_network_menu(session: Session, parent: QWidget) -> QMenu:
             submenu.setTitle(submenu.title().replace(number, f"&{number}", 1))
         menu.addMenu(submenu)
 
-    if session.story is None:
-        menu.addSeparator()
-        refusal = session.find_refusal("partition")
-        add_item(menu, "Partition…", lambda: PartitionForm(session, parent).open(), refusal)
-        heal = partial(session.request, "act_as_typed", "heal")
-        add_item(menu, "Heal the network", heal, session.find_refusal("heal"))
+    menu.addSeparator()
+    if not session.find_refusal("partition"):
+        add_item(menu, "Partition…", lambda: PartitionForm(session, parent).open())
+    if not session.find_refusal("heal"):
+        add_item(menu, "Heal the network", partial(session.request, "act_as_typed", "heal"))
     return menu
 
 
@@ -148,9 +169,7 @@ def build_message_menu(
 
 def _add_message_actions(menu: QMenu, session: Session, serial: int) -> None:
     """Add an item for each thing that the user can do with the message that has this number."""
-    deliver = partial(session.request, "deliver", serial)
-    add_item(menu, "Deliver now", deliver, session.find_refusal("deliver", serial))
     for kind, title in _MESSAGE_ACTION_TITLES.items():
-        act = partial(session.request, "act", kind, serial)
-        add_item(menu, title, act, session.find_refusal(kind, serial))
+        if not session.find_refusal(kind, serial):
+            add_item(menu, title, partial(session.request, "act", kind, serial))
     add_item(menu, "Why was it sent?", partial(session.ask, subjects.message(serial)))

@@ -27,6 +27,7 @@ from emulators.window.widgets.containers import TextTabs
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
 _MAX_LISTED_MESSAGES = 200
+_MIN_RESULTS_COLUMNS = 40
 _FIRST_TAB = 0
 _SIDE_MARGIN = 4
 _CARD_PADDING = 4
@@ -47,8 +48,9 @@ class _ListedMessage(NamedTuple):
 class Inspector(QSplitter):
     """Shows the details of the selected device, or else of the one that has acted last.
 
-    At the end of the run it shows the results, until a device is selected. At an exception it
-    shows the line that has raised it. The code is above the state, unless it is hidden.
+    At the end of the run a wide pane shows the results, until a device is selected. At an
+    exception it shows the line that has raised it. The code is above the state, unless it is
+    hidden.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -142,6 +144,8 @@ class Inspector(QSplitter):
         """Return the results that an ended run has printed, unless a device is selected."""
         if not snapshot.ended or self.session.selected_device != NO_SELECTION:
             return None
+        if self.width() < self.fontMetrics().horizontalAdvance("0" * _MIN_RESULTS_COLUMNS):
+            return None  # Their lines would wrap several times. The list "Output" has them too.
         _, heading, results = snapshot.output.rpartition("Results\n")
         return results if heading else None
 

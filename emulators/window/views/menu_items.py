@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from PyQt6.QtGui import QPalette
 from PyQt6.QtWidgets import QMenu, QWidget
 
-from emulators.window.widgets.labels import shorten_label, to_tooltip_html
+from emulators.window.widgets.labels import shorten_label
 
 
 def create_menu(parent: QWidget, title: str = "") -> QMenu:
@@ -24,18 +23,9 @@ def add_submenu(menu: QMenu, title: str) -> QMenu:
     return submenu
 
 
-def add_item(menu: QMenu, text: str, callback: Callable[[], object], refusal: str = "") -> None:
-    """Add an item to a menu. With a `refusal`, the item is disabled and gives that reason."""
-    title = format_menu_text(text)
-    if refusal:
-        title += f"  ({format_menu_text(refusal)})"
-    action = menu.addAction(title, callback)
-    assert action is not None
-    if refusal:
-        action.setEnabled(False)
-        action.setToolTip(to_tooltip_html(refusal))
-        menu.setToolTipsVisible(True)
-        _make_disabled_items_legible(menu)
+def add_item(menu: QMenu, text: str, callback: Callable[[], object]) -> None:
+    """Add an item to a menu."""
+    menu.addAction(format_menu_text(text), callback)
 
 
 def add_note(menu: QMenu, text: str) -> None:
@@ -43,15 +33,6 @@ def add_note(menu: QMenu, text: str) -> None:
     action = menu.addAction(text)
     assert action is not None
     action.setEnabled(False)
-
-
-def _make_disabled_items_legible(menu: QMenu) -> None:
-    """Give disabled items more contrast than usual, because their reasons are meant to be read."""
-    palette = menu.palette()
-    legible_color = palette.placeholderText().color()
-    for role in (QPalette.ColorRole.Text, QPalette.ColorRole.WindowText):
-        palette.setColor(QPalette.ColorGroup.Disabled, role, legible_color)
-    menu.setPalette(palette)
 
 
 def format_menu_text(text: str) -> str:

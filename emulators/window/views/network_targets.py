@@ -23,10 +23,11 @@ _POINTER_SIZE = 0.3
 
 
 class NetworkTarget(NamedTuple):
-    """What a click or a menu applies to: a device, some messages in transit, or neither."""
+    """What a click or a menu applies to: a device, some messages in transit, a link, or none."""
 
     device: int = NO_SELECTION
     messages: Sequence[MessageInTransit] = ()
+    link: tuple[int, int] | None = None
 
     @property
     def is_device(self) -> bool:
@@ -64,7 +65,7 @@ class NetworkHitTest:
         return button is not None and button.contains(self._point)
 
     def find_target(self) -> NetworkTarget:
-        """Return the device or the messages in transit at the point."""
+        """Return the device, the messages in transit or the link at the point."""
         device_pieces = [piece for piece in self._pieces if piece.device != NO_SELECTION]
         # A message that passes over the disc of a device does not take that device's clicks.
         for piece in device_pieces:
@@ -79,6 +80,9 @@ class NetworkHitTest:
         # In a table, a device's whole row stands for it, except for what has its own click.
         if self._picture.find_annotation_at(self._point) is not None or self.is_on_heal_button():
             return NetworkTarget()
+        link = self._picture.find_channel_at(self._point)
+        if link is not None and self._session.story is None:  # A story is read-only.
+            return NetworkTarget(link=link)
         return NetworkTarget(self._picture.find_row_at(self._point))
 
     def _is_on_disc(self, piece: Piece) -> bool:
@@ -96,10 +100,6 @@ class NetworkHitTest:
             return NO_SELECTION
         device_index, _ = annotation
         return device_index
-
-    def find_channel(self) -> tuple[int, int] | None:
-        """Return the two devices of the channel at the point, or None if there is no channel."""
-        return self._picture.find_channel_at(self._point)
 
     def find_question(self) -> Question:
         """Return what a click at the point would ask "why" about, or None if there is nothing.

@@ -14,7 +14,6 @@ from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent
 from PyQt6.QtWidgets import QToolTip, QWidget
 
 from emulators.properties.subjects import Subject
-from emulators.scenarios.actions import LINK_BASE
 from emulators.visualization.drawing import Shape, make_box
 from emulators.visualization.network.cards import describe_card
 from emulators.visualization.network.layout_canvas import Piece
@@ -23,6 +22,7 @@ from emulators.visualization.why_questions.question_parser import format_questio
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.views.context_menus import (
     build_device_menu,
+    build_link_menu,
     build_message_menu,
     build_network_menu,
 )
@@ -91,10 +91,10 @@ class NetworkView(NetworkCanvas):
         self._name = "Network"
         describe_widget(self, self._name, _NETWORK_DESCRIPTION)
         self.setWhatsThis(
-            "Click a device to act on it, a message to deliver it, or a value to ask why. The left "
-            "and right arrow keys select a device, and up and down select a message; X opens its "
-            f"menu. Drag a line between the devices to partition them. {CONTROL_KEY_NAME} and the "
-            "mouse wheel zoom the network."
+            "Click a device or a link to act on it, a message to deliver it, or a value to ask "
+            "why. The left and right arrow keys select a device, and up and down select a message; "
+            "X opens its menu. Drag a line between the devices to partition them. "
+            f"{CONTROL_KEY_NAME} and the mouse wheel zoom the network."
         )
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMouseTracking(True)
@@ -234,7 +234,7 @@ class NetworkView(NetworkCanvas):
             return
         hit = self._hit_test(QPointF(event.pos()))
         target = hit.find_target()
-        if not target.is_device and not target.messages:
+        if target == NetworkTarget():
             target = NetworkTarget(hit.find_annotation_owner())
         self._open_target_menu(target, event.globalPos())
 
@@ -253,6 +253,8 @@ class NetworkView(NetworkCanvas):
             menu = build_message_menu(self._session, target.messages, self)
         elif device is not None:
             menu = build_device_menu(self._session, device, self)
+        elif target.link is not None:
+            menu = build_link_menu(self._session, target.link, self)
         else:
             menu = build_network_menu(self._session, self)
         open_menu(menu, screen_position)
@@ -303,12 +305,8 @@ class NetworkView(NetworkCanvas):
             return partial(session.ask, question)
         if len(target.messages) == 1:
             return partial(session.request, "deliver", target.messages[0].serial)
-        if target.messages:
+        if target.messages or target.link is not None:
             return partial(self._open_target_menu, target, screen_position)
-        if channel := hit.find_channel():
-            source, destination = channel
-            link = source * LINK_BASE + destination  # An action has a single number as subject.
-            return partial(session.request, "act", "cut", link)
         return None
 
     def _click_opens_menu(self, device: int) -> bool:

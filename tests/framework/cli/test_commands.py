@@ -44,7 +44,7 @@ undo | you have not changed this run yet
 redo | Redone: drop message 1. Now at step 2
 redo | Redone: bookmark at step 2
 redo | there is nothing to redo
-menu 1 | Heal the network (not now: there is no partition)""",
+menu 1 | Isolate""",
     "an empty line is a step, and back goes back": """
  | Send PingMessage 0 -> 1: ping
  | Send PingMessage 0 -> 2: ping

@@ -14,8 +14,7 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
-from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
-from emulators.visualization.landmarks import LANDMARK_KIND_BY_EVENT
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT, NETWORK_FAULT_EVENTS
 from tests.framework.command_line import PING, ROOT, command, refusal, write_exercise
 from tests.framework.export.window_and_page_texts import RUN, story_in, words
 
@@ -95,7 +94,7 @@ def test_typescript_has_no_list_of_faults():
 @pytest.mark.slow
 def test_a_page_carries_the_kinds_of_events(hostile):
     kinds = json.loads(hostile["html"].partition('id="kinds">')[2].partition("</script>")[0])
-    assert kinds["landmarks"] == LANDMARK_KIND_BY_EVENT
+    assert kinds["network_changes"] == sorted(NETWORK_FAULT_EVENTS)
 
 
 def test_the_player_has_less_than_150_kb():

@@ -9,7 +9,6 @@ import pytest
 from emulators.api.scripts import RunConfig, in_steps, save_run
 from emulators.export.saved_run import load_story
 from emulators.runs.run import open_recording
-from emulators.visualization.slider_labels import SliderLabel, place_slider_labels
 from tests.framework.command_line import command, refusal
 
 PROGRAM = """
@@ -142,11 +141,3 @@ def test_the_terminal_sets_bookmarks_and_saves_them(run, tmp_path, monkeypatch):
     (caption,) = load_story(path).captions
     assert (caption.step, caption.text, caption.answer) == (2, "1 | 2?", "Yes")
     assert "Bookmark at step 3: Late" in done.err
-
-
-def test_labels_that_would_overlap_stand_side_by_side_and_the_last_wishes_go_without():
-    wishes = [SliderLabel(number, 50, "x" * 30) for number in range(4)]
-    assert [
-        round(label.left)
-        for label in place_slider_labels(wishes, len, slider_width=100, max_distance=50)
-    ] == [5, 35, 65]

@@ -177,13 +177,12 @@ def test_everything_in_a_menu_can_be_done():
     config, walked = after(RAFT, *scene)
     step = Lookahead().describe_step(config, walked, walked.position)
     menus = [list_offers(step, device) for device in (1, 2)]
-    assert [[offer.title for offer in menu if not offer.refusal][:2] for menu in menus] == [
+    assert [[offer.title for offer in menu[:2]] for menu in menus] == [
         ["Submit X", "Time out now"],
         ["Isolate", "Move to the other side"],
     ]
     for offer in (*menus[0], *menus[1]):
-        if not offer.refusal:
-            after(RAFT, *scene, offer.line)
+        after(RAFT, *scene, offer.line)
 
 
 def test_a_device_moves_to_the_other_side():

@@ -1,4 +1,4 @@
-"""A device's menu never moves, and what it leaves enabled is never refused."""
+"""What a device's menu offers is never refused."""
 
 import random
 from contextlib import closing
@@ -9,16 +9,11 @@ import pytest
 from emulators.base.usage_error import UsageError
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.actions import Action
-from emulators.visualization.device_menu import list_offers
+from emulators.visualization.device_menu import build_request_offer, list_offers
 from emulators.visualization.lookahead import Lookahead
 
 SOLUTIONS = Path(__file__).parents[2] / "solutions"
 RUNS = [(4, "SuzukiKasami", 4), (6, "PAXOS", 5), (11, "ChordNetwork", 6), (19, "TwoPhaseCommit", 4)]
-
-
-def item_of(offer):
-    """Return what identifies an item, whatever it suggests. Pause and Resume share one."""
-    return offer.request.name if offer.request else offer.kind.replace("resume", "pause")
 
 
 @pytest.mark.slow
@@ -29,36 +24,34 @@ def test_a_random_walk_through_the_menus_is_never_refused(lecture, algorithm, de
     options = {"seed": 1, "exercises": SOLUTIONS, "actions": actions}
     config = RunConfig(lecture, algorithm, "stepping", devices, **options)
     config, stepper = in_steps(config, operations=True)
-    layouts = set()
     with closing(stepper), closing(Lookahead()) as lookahead:
         for _ in range(10):
             step = lookahead.describe_step(config, stepper, stepper.position, hurried=True)
-            menus = [list_offers(step, index) for index in range(devices)]
-            layouts.add(tuple(tuple(map(item_of, menu)) for menu in menus))
-            enabled = [offer for menu in menus for offer in menu if not offer.refusal]
-            weights = [8 if offer.request else 1 for offer in enabled]
-            stepper.do(rng.choices(enabled, weights)[0].line)
+            offers = [offer for index in range(devices) for offer in list_offers(step, index)]
+            offers = [offer for offer in offers if not offer.needs_values]
+            weights = [8 if offer.request else 1 for offer in offers]
+            stepper.do(rng.choices(offers, weights)[0].line)
             stepper.follow()
             stepper.go_to(stepper.position + rng.randrange(4))
-    assert len(layouts) == 1
 
 
-def test_a_request_that_is_over_keeps_its_place_and_says_why():
+def test_a_request_that_is_over_is_left_out():
     options = {"seed": 1, "exercises": SOLUTIONS, "actions": (Action(0, "live"),)}
     config, stepper = in_steps(RunConfig(19, "TwoPhaseCommit", "stepping", 4, **options))
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.do("request 0 begin")
         stepper.follow()
-        begin = list_offers(lookahead.describe_step(config, stepper, stepper.position), 0)[0]
-    assert (begin.title, begin.refusal) == ("Begin the transaction", "the run has already started")
+        offers = list_offers(lookahead.describe_step(config, stepper, stepper.position), 0)
+    assert "Begin the transaction" not in [offer.title for offer in offers]
 
 
-def test_a_request_that_restarts_the_run_is_disabled_if_the_start_would_refuse_it():
+def test_a_request_that_restarts_the_run_needs_other_values_if_the_start_would_refuse_it():
     config = RunConfig(2, "TerminatingRip", "stepping", 4, seed=1, exercises=SOLUTIONS)
     config, stepper = in_steps(config)
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(30)
-        send = list_offers(lookahead.describe_step(config, stepper, 30, hurried=True), 0)[0]
+        step = lookahead.describe_step(config, stepper, 30, hurried=True)
+        send = list_offers(step, 0)[0]
         with pytest.raises(UsageError, match="no route"):
-            stepper.do(send.line)
-    assert "would start over" in send.refusal
+            stepper.do(build_request_offer(send.request, send.request.values).line)
+    assert (send.title, send.needs_values) == ("Send…", True)

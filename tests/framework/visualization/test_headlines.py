@@ -107,5 +107,5 @@ def test_the_newcomer_of_chord_offers_to_join_until_it_has_been_asked():
     config = RunConfig(11, "ChordNetwork", "sync", 6, 1, SOLUTIONS)
     first, *_, last = live_steps(config, "request 0 join", 5)
     offer = list_offers(first, 1)[0]
-    assert (offer.line, offer.refusal) == ("request 0 join", "")
-    assert list_offers(last, 1)[0].refusal
+    assert offer.line == "request 0 join"
+    assert offer not in list_offers(last, 1)

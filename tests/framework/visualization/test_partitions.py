@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from emulators.visualization.description import EventRow, RunningTimer
 from emulators.visualization.history import EventIndex
-from emulators.visualization.landmarks import FAULT, find_landmarks
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.partitions import combine_splits
@@ -191,7 +190,6 @@ def test_a_move_to_the_other_side_is_no_heal():
     told = story(3, *changes)
     rows = tuple(replace(row, step=min(row.step, 1), by_person=True) for row in told.rows)
     assert "you: heal" not in {shape.text for shape in drawn(replace(told, rows=rows)).shapes}
-    assert [landmark.kind for landmark in find_landmarks(rows, {})] == [FAULT, FAULT]
 
 
 @pytest.mark.parametrize(("split", "name"), [("0 | 1 2", "0 | 1"), ("0 1 | 2", "0 1 | 2")])

@@ -45,7 +45,7 @@ def test_the_request_that_starts_a_live_run_is_offered_where_it_opens(short_page
     run = do(f"{SOLVED} --lecture 19 --algorithm TwoPhaseCommit --devices 4 --live")
     step = run["run"]["step"]
     begin = playing(run).menus[step][0][0]
-    assert (begin.title, begin.refusal) == ("Begin the transaction", "")
+    assert begin.title == "Begin the transaction"
     assert said(act(run, step, begin.line))[1].startswith("You asked coordinator 0 to begin")
 
 

@@ -113,10 +113,11 @@ def test_a_click_on_a_button_leaves_the_keys_to_the_window(shown):
 
 
 @pytest.mark.slow
-def test_more_opens_from_the_keyboard(shown):
-    shown.footer.more_button.setFocus()
-    type_key(shown, Key.Key_Return, SHIFT)
-    assert QApplication.activePopupWidget() is shown.footer.more_menu
+@pytest.mark.parametrize("is_full_screen", [False, True])
+def test_the_menus_open_from_the_keyboard(shown, is_full_screen):
+    shown.actions_table["present"].setChecked(is_full_screen)
+    type_key(shown, Key.Key_V, Qt.KeyboardModifier.AltModifier)
+    assert QApplication.activePopupWidget() is shown.menus["View"]
 
 
 @pytest.mark.slow

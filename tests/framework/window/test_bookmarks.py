@@ -114,16 +114,14 @@ def test_a_bookmark_that_a_fork_leaves_behind_is_mentioned_and_listed(shown):
 
 
 @pytest.mark.slow
-def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(shown):
+def test_the_slider_has_a_tick_for_each_bookmark_and_a_click_goes_there(shown):
     go_to(shown, 10)
     request(shown, "act", "crash", 1)
-    go_to(shown, 9)  # after the question
     slider = shown.footer.slider
-    *_, question, crash = slider.get_labels()
-    assert (question.text, crash.text) == ("★ Who is next?", "✗ crash device 1")
-    QTest.mouseClick(slider, Qt.MouseButton.LeftButton, pos=QPoint(round(crash.left) + 9, 5))
+    assert slider.ticks == captions(shown)
+    QTest.mouseClick(slider, Qt.MouseButton.LeftButton, pos=QPoint(round(slider.step_to_x(8)), 5))
     settled(shown.session)
-    assert shown.session.snapshot.position == 10
+    assert shown.session.snapshot.position == 8
 
 
 @pytest.mark.slow

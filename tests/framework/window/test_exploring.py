@@ -76,9 +76,6 @@ def test_the_first_step_of_the_search_is_marked(explored):
     session = explored(FAILS)
     do(session, "go_to", 3)
     assert "a search has chosen what happens" in to_plain_text(session.snapshot.step.above)
-    assert (2, "search from here") in [
-        (mark.step, mark.label) for mark in session.snapshot.landmarks
-    ]
 
 
 @pytest.mark.slow

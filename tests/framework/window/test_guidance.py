@@ -101,7 +101,7 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     request(shown, "save", str(tmp_path / "run.jsonl"))
     shown.actions_table["present"].setChecked(True)
     go_to(shown, 2)
-    assert [label.text for label in shown.footer.slider.get_labels()] == ["★", "★"]
+    assert shown.footer.slider.ticks == {2: "It ends badly", 6: ""}
     assert "It ends badly" in shown.headline.lead.text()
     assert "seed" not in shown.header.title.text()
 

@@ -204,7 +204,7 @@ def test_fast_forward_ends_with_the_key_that_started_it(app, shown, pressed, oth
 def test_fast_forward_ends_if_a_menu_gets_the_release_or_the_window_loses_the_focus(app, shown):
     fast = shown.actions_table["fast"]
     for interrupt in (
-        lambda: QTest.keyRelease(shown.footer.more_menu, Key.Key_F),
+        lambda: QTest.keyRelease(shown.menus["Run"], Key.Key_F),
         lambda: app.sendEvent(shown, QEvent(QEvent.Type.WindowDeactivate)),
     ):
         QTest.keyPress(shown.windowHandle(), Key.Key_F)

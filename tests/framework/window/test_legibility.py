@@ -38,15 +38,6 @@ def check_text(widget):
     assert widget.window().rect().contains(area_of(widget)), widget.text()
 
 
-def check_slider(slider):
-    end = 0
-    for label in slider.get_labels():
-        assert label.left >= end - 0.01, label
-        assert slider.fontMetrics().horizontalAdvance(label.text) <= label.width, label
-        end = label.left + label.width
-    assert end <= slider.width() + 0.01
-
-
 def check_frame(shown):
     parts = (shown.header, shown.headline, shown.footer)
     widgets = [widget for part in parts for widget in part.findChildren((QLabel, QPushButton))]
@@ -55,7 +46,6 @@ def check_frame(shown):
         check_text(widget)
     for first, second in combinations([*texts, shown.footer.slider, shown.area], 2):
         assert not area_of(first).intersects(area_of(second)), (first, second)
-    check_slider(shown.footer.slider)
 
 
 def each_moment(shown):

@@ -9,6 +9,8 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QInputDialog, QMenu
 
 from emulators.scenarios.network import Network
+from emulators.visualization.description import NOBODY
+from tests.framework.window.mouse_gestures import entries, splits
 from tests.framework.window.pictures import compare, set_font
 from tests.framework.window.window_helpers import sending, settled, show_network
 
@@ -114,7 +116,11 @@ def test_hovering_tells_everything(at):
 def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
     shown = at(4, sending(*((n, (n + 2) % 4, "Hello") for n in range(4))), 4)
     session = shown.session
-    for text, kind in (("Deliver this message next", "pick"), ("Delay", "delay"), ("Lose", "lose")):
+    for text, kind in (
+        ("Deliver this message next", "pick"),
+        ("Hold back", "delay"),
+        ("Lose", "lose"),
+    ):
         choose(shown, text, message(shown, 1))
         assert (session.events[-1].kind, session.events[-1].message) == (kind, 1)
     QTest.mouseClick(shown.network, LEFT, pos=message(shown, 3))
@@ -126,6 +132,8 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
         assert (last.kind, last.device) == (kind, 3)
     choose(shown, "Stop only at its messages", device(shown, 3))
     assert session.step_filter.device == 3
+    choose(shown, "Stop at all devices again", device(shown, 3))
+    assert session.step_filter.device == NOBODY
 
 
 def test_a_partition_is_typed_and_a_menu_heals_it(at):
@@ -177,17 +185,26 @@ def test_a_device_can_be_dragged_elsewhere_and_back(at):
 
 
 @pytest.mark.slow
-def test_a_click_on_a_link_cuts_it(at):
+def test_a_link_is_cut_and_restored_in_its_menu(at):
     shown = at(1)
     middle = (device(shown, 3) + device(shown, 4)) / 2
     QTest.mouseClick(shown.network, LEFT, pos=middle)
-    settled(shown.session)
-    assert (shown.session.events[-1].kind, shown.session.snapshot.step.network.splits) == (
-        *("partition", (((3,), (4,)),)),
-    )
-    QTest.mouseClick(shown.network, LEFT, pos=QPoint(2, 2))  # where there is nothing
-    settled(shown.session)
-    assert shown.session.events[-1].kind == "partition"
+    menu = QApplication.activePopupWidget()
+    assert (list(entries(menu)), splits(shown)) == (["Cut the link"], ())
+    menu.close()
+    choose(shown, "Cut the link", middle)
+    assert splits(shown) == (((3,), (4,)),)
+    choose(shown, "Restore the link", middle)
+    assert splits(shown) == ()
+
+
+@pytest.mark.slow
+def test_a_click_next_to_a_disc_is_not_on_a_link(at):
+    picture = at(1).network.picture
+    start, end = picture.centers[3:5]
+    share = (picture.radius + 0.5) / math.dist(start, end)
+    assert picture.find_channel_at(start.interpolate(end, share)) is None
+    assert picture.find_channel_at(start.interpolate(end, 0.5)) == (3, 4)
 
 
 @pytest.mark.slow

@@ -26,11 +26,9 @@ def paxos(app):
 
 
 @pytest.mark.slow
-def test_a_request_that_would_be_refused_is_disabled_with_its_reason(paxos):
+def test_a_request_that_would_be_refused_is_not_in_the_menu(paxos):
     menu = build_device_menu(paxos.session, paxos.session.get_device(0), paxos)
-    items = [action for action in menu.actions() if action.text().startswith("Propose")]
-    assert [action.isEnabled() for action in items] == [False, False]
-    assert all("(device 0 has already proposed" in action.text() for action in items)
+    assert not any(action.text().startswith("Propose") for action in menu.actions())
 
 
 @pytest.mark.slow

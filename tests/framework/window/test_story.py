@@ -35,7 +35,7 @@ def test_space_goes_from_caption_to_caption_and_tells_an_answer_after_its_questi
     assert told(shown, Key.Key_B) == (5, question)
     assert told(shown, Key.Key_Comma)[0] == 4
     assert len(shown.session.events) == shown.session.snapshot.step.rows
-    assert list(shown.footer.slider.get_tick_colors()) == [2, 5]
+    assert list(shown.footer.slider.ticks) == [2, 5]
 
 
 def test_running_stops_at_a_caption(shown):

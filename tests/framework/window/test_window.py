@@ -44,7 +44,7 @@ def test_every_action_has_keys_of_its_own_and_shows_them(shown):
         keys = [key for entry in entries for key in entry.keys]
         assert len(keys) == len(set(keys))
     for entry, action in shown.actions_table:
-        if action.isVisible() and entry.is_listed:
+        if action.isVisible():
             names = " or ".join(QKeySequence(key).toString(NATIVE) for key in entry.keys)
             assert names in action.toolTip() or not action.isEnabled(), entry.id
             assert all(text in listed for text in (names, entry.text, entry.tip)), entry.id
@@ -318,7 +318,7 @@ def test_a_presentation_is_larger_and_has_no_panels(app, shown, session):
     assert shown.isFullScreen()
     assert all(large > 1.3 * small for large, small in zip(sizes(), before, strict=True))
     assert not shown.inspector.isVisible()
-    assert not shown.menuBar().isVisible()
+    assert shown.menuBar().isVisible()
     press(shown, Key.Key_Space)
     assert session.snapshot.position == 1
     shown.actions_table["present"].trigger()

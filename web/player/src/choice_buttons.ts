@@ -43,21 +43,20 @@ export function renderChoiceButtons({ name, options }: Choice, handler: ActionHa
  * The accessible names include the `subject`, for users who cannot see what the buttons stand beside.
  */
 function renderOption(option: ActionOption, subject: string, handler: ActionHandler): HTMLElement {
-  const { label, action, request, refusal = "", formRefusal = "" } = option;
+  const { label, action, request, refusal = "", needsValues } = option;
+  const openForm = () => handler.openRequestForm(request!, button.getBoundingClientRect());
   const button = createButton("offer", label, () => {
-    if (!refusal) handler.performAction(action);
+    if (needsValues) openForm();
+    else if (!refusal) handler.performAction(action);
   });
   button.dataset.kind = action.kind;
   setRefusal(button, refusal);
   if (refusal) button.append(" ", createElement("small", "reason", `(${refusal})`));
   button.setAttribute("aria-label", `${button.textContent}: ${subject}`);
-  if (!request || request.fields.length === 0) return button;
+  if (!request || request.fields.length === 0 || needsValues) return button;
 
-  const formButton = createButton("offer", "…", () => {
-    if (!formRefusal) handler.openRequestForm(request, button.getBoundingClientRect());
-  });
+  const formButton = createButton("offer", "…", openForm);
   formButton.title = `With a different ${request.fields.join(" or ")}`;
   formButton.setAttribute("aria-label", `${formButton.title}: ${request.name}, ${subject}`);
-  setRefusal(formButton, formRefusal);
   return createElement("div", "request", button, formButton);
 }

@@ -22,8 +22,8 @@ export interface ActionOption {
   refusal?: string;
   /** The request that the action sends, if the user may edit its values. */
   request?: RequestView | null;
-  /** Why the request is not possible with other values either. */
-  formRefusal?: string;
+  /** Whether the user has to edit them. */
+  needsValues?: boolean;
   /** Options of one group belong together. */
   group?: string;
 }
@@ -82,8 +82,8 @@ export class StepChoices {
   private getDeviceChoice(device: number): Choice {
     const view = this.step.devices[device]!;
     const menuItems = this.deviceMenus[device] ?? [];
-    const options = menuItems.map(({ title, line, refusal, request, form_refusal: formRefusal, group }) => (
-      { label: title, action: parseCommand(line), refusal, request, formRefusal, group }
+    const options = menuItems.map(({ title, line, request, needs_values: needsValues, group }) => (
+      { label: title, action: parseCommand(line), request, needsValues, group }
     ));
     return { name: [createDevicePart(view)], status: view.condition, options };
   }

@@ -17,6 +17,8 @@ import { Traffic } from "./traffic";
 const WIDE_PAGE_WIDTH = 1200;
 const MIN_FONT_SIZE_IF_WIDE = 16;
 const MIN_FONT_SIZE = 13;
+/** In em. A click that misses a disc by no more than this was not meant for a link. */
+const NEAR_MISS_OF_DISC = 0.7;
 
 /** Something that the user can act on: a device, a message in transit, or a link. */
 export type ActionTarget =
@@ -186,11 +188,20 @@ export class NetworkView {
       halo.classList.add("halo");
       element.prepend(halo);
     }
-    element.addEventListener("click", ({ clientX, clientY }) => {
+    const handleClick = (event: MouseEvent) => {
+      event.preventDefault();
+      if (target.kind !== "link") this.listener.handleClick(target, element.getBoundingClientRect());
       // A link can be long, so its menu opens at the pointer.
-      const bounds = target.kind === "link" ? new DOMRect(clientX, clientY) : element.getBoundingClientRect();
-      this.listener.handleClick(target, bounds);
-    });
+      else if (!this.isNearDisc(event)) this.listener.handleClick(target, new DOMRect(event.clientX, event.clientY));
+    };
+    element.addEventListener("click", handleClick);
+    if (target.kind !== "arrived") element.addEventListener("contextmenu", handleClick);
+  }
+
+  private isNearDisc({ clientX, clientY }: MouseEvent): boolean {
+    const { left, top } = this.svg.getBoundingClientRect();
+    const reach = this.discRadius + NEAR_MISS_OF_DISC * this.layout.em;
+    return this.discCenters.some(([x, y]) => Math.hypot(clientX - left - x, clientY - top - y) <= reach);
   }
 
   /** Return an invisible, clickable area for each annotation of a device that is among some shapes. */

@@ -12,10 +12,8 @@ export interface DeviceMenuItem {
   /** The command, as it would be typed. That of a request has the suggested values. */
   line: string;
   request: RequestView | null;
-  /** Why the item is disabled, or empty. */
-  refusal: string;
-  /** Why a request is not possible with other values either, or empty. */
-  form_refusal: string;
+  /** Whether a request's suggested values are refused, so that the user has to give others. */
+  needs_values: boolean;
   /** Items of one group belong together. */
   group: string;
 }

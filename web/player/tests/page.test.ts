@@ -191,16 +191,6 @@ test("after the last question, the slider and the table have the rest of the run
   assert.equal(await page.locator("#marks i:visible").count(), (await readStory()).captions.length);
 });
 
-test("the slider marks a pause as a fault, and its end as harmless", { skip }, async () => {
-  const [scenario, recording, pausedPage] = ["toml", "jsonl", "html"].map((suffix) => `${tempFolder}/paused.${suffix}`);
-  writeFileSync(scenario!, "[[pause]]\ndevice = 1\nfrom = 1\nto = 3\n");
-  const example = ["--lecture", "0", "--algorithm", "PingPong", "--type", "sync", "--devices", "3", "--seed", "1"];
-  runPython("exercise_runner.py", ...example, "--network", scenario!, "--record", recording!);
-  runPython("exercise_runner.py", "export", recording!, "--to", pausedPage!);
-  await open(pausedPage!);
-  assert.deepEqual(await page.$$eval("#marks i", (marks) => marks.map((mark) => mark.className)), ["harm", ""]);
-});
-
 test("neither the search nor Page Down leads past a question", { skip }, async () => {
   const current = await openNearLastQuestion(-1);
   const lastHeadline = formatSentence((await readStory()).steps.at(-1)!.sentence);

@@ -232,20 +232,10 @@ describe("with a program that gets stuck", () => {
       await waitForNewRun();
     });
 
-  test("a crashed device has the same items in its menu, and those that would be refused say why", async () => {
-    const listMenuKinds = async (device: number) => {
-      await student.player.locator("g.device").nth(device).click();
-      return student.player
-        .locator("#menu [data-kind]")
-        .evaluateAll((items) => items.map((item) => item.dataset.kind));
-    };
-    const usual = await listMenuKinds(0);
-    await student.page.keyboard.press("Escape");
-    assert.deepEqual(await listMenuKinds(2), usual);
-    assert.match(
-      await inPlayer("#menu [data-kind=crash][aria-disabled=true]").innerText(),
-      /has crashed/,
-    );
+  test("the menu of a crashed device has only what is possible", async () => {
+    await student.player.locator("g.device").nth(2).click({ button: "right" });
+    await inPlayer("#menu [data-kind=restart]").waitFor();
+    assert.equal(await student.player.locator("#menu :is([data-kind=crash], .refused)").count(), 0);
     assert.deepEqual(await findBarriersInPlayer(), []);
     await student.page.keyboard.press("Escape");
   });
