@@ -102,7 +102,7 @@ class Footer(QWidget):
             button_row.addWidget(self.buttons[name])
 
         layout = QVBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 0, MARGIN, _BOTTOM_MARGIN)
+        layout.setContentsMargins(MARGIN, _ROW_SPACING, MARGIN, _BOTTOM_MARGIN)
         layout.setSpacing(_ROW_SPACING)
         layout.addWidget(self.timeline)
         layout.addLayout(button_row)

@@ -156,7 +156,7 @@ def test_every_control_of_the_start_window_has_an_accessible_name(app, monkeypat
 def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(shown):
     objects = {(item.role, item.name): item for item in Accessible.of(shown).descendants()}
     assert (STATIC_TEXT, shown.headline.text) in objects
-    assert {(BUTTON, "Next"), (BUTTON, "More"), (MENU_ITEM, "Run to the end")} <= set(objects)
+    assert {(BUTTON, "Next"), (MENU_ITEM, "Run to the end")} <= set(objects)
     assert objects[SLIDER, "Timeline"].value == "3"
     step = Accessible.of(shown.headline)
     assert (step.name, step.description) == ("Current step", f"Step 3: {shown.headline.text}")

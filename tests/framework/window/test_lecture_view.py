@@ -45,9 +45,9 @@ def token_run(app):
 
 
 @pytest.mark.slow
-def test_a_live_run_opens_with_six_buttons_and_f4_switches_to_the_full_view(opened):
+def test_a_live_run_opens_with_few_buttons_and_f4_switches_to_the_full_view(opened):
     shown = opened(actions=LIVE)
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Undo", "More ▾"}
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Undo"}
     press(shown, Key.Key_F4)
     assert not shown.area.is_lecture_view
     assert "Why?" in buttons(shown)
@@ -60,7 +60,7 @@ def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
 def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
     shown = window(load_captioned_run(current_course()[0]))
     assert shown.area.is_lecture_view
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "More ▾"}
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play"}
 
 
 @pytest.mark.slow
@@ -79,11 +79,16 @@ def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
     assert shown.headline.lead.geometry() == lead_area
 
 
+def count_items(menu):
+    """Count the items of a menu, with its submenus and their items."""
+    items = [item for item in menu.actions() if not item.isSeparator()]
+    return len(items) + sum(count_items(item.menu()) for item in items if item.menu())
+
+
 @pytest.mark.slow
 def test_the_menus_are_short(opened):
     shown = opened()
-    menus = shown.menuBar().findChildren(QMenu)
-    assert sum(not action.isSeparator() for menu in menus for action in menu.actions()) <= 50
+    assert sum(map(count_items, shown.menus.values())) <= 50
     for menu in shown.menus.values():
         assert sum(not action.isSeparator() for action in menu.actions()) <= 10, menu.title()
 
