@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from emulators.base.device_names import capitalize_first, list_devices
 from emulators.scenarios.actions import combine_partitions
 from emulators.visualization.description import DeviceView, RequestView, Step
+from emulators.visualization.partitions import combine_splits
 from emulators.visualization.sentences import collect_device_names
 
 
@@ -103,7 +104,7 @@ def _offer_network_changes(step: Step, device: int) -> list[Offer]:
     offers = []
     if len(step.devices) > 1 and not is_isolated:
         offers.append(Offer("Isolate", f"isolate {device}"))
-    if any(device not in group for group in groups):
+    if combine_splits(step.network.splits, len(step.devices)).groups:  # Cut links have no sides.
         offers.append(_offer_move(step, device, groups))
     if step.network.splits:
         offers.append(Offer("Heal the network", "heal"))

@@ -63,8 +63,10 @@ _MIN_SUMMARY_HEIGHT = 13
 
 _SELECTION_RING_DISTANCE = 0.45
 _MAX_CHANNEL_CLICK_DISTANCE = 0.6
-_NEAR_MISS_OF_DISC = 0.7
+_NEAR_MISS_OF_DISC = 1.0
 """A click that misses a disc by no more than this was not meant for a channel."""
+_MAX_NEAR_MISS_SHARE = 0.4
+"""The share of a channel's length that is left to each of its discs, so that its middle is free."""
 _COST_OF_MISSING_TABLE = 100
 """The value of `folded` if no table fits, which is worse than any table that does."""
 
@@ -150,15 +152,16 @@ class NetworkPicture(DevicePicture):
 
     def find_channel_at(self, point: Point) -> tuple[int, int] | None:
         """Return the two devices of the channel that is closest to a point, if it is near."""
-        reach = self.radius + _NEAR_MISS_OF_DISC
-        if any(math.dist(point, center) <= reach for center in self.centers):
-            return None
         distances = {}
         for link in self._clickable_links:
             start = self.centers[link.source]
             end = self.centers[link.destination]
             distance = distance_to_line(point, start, end)
-            if distance <= _MAX_CHANNEL_CLICK_DISTANCE:
+            if distance > _MAX_CHANNEL_CLICK_DISTANCE:
+                continue
+            length = math.dist(start, end)
+            reach = min(self.radius + _NEAR_MISS_OF_DISC, _MAX_NEAR_MISS_SHARE * length)
+            if all(math.dist(point, center) > reach for center in self.centers):
                 distances[link.source, link.destination] = distance
         return min(distances, key=lambda channel: distances[channel], default=None)
 

@@ -47,13 +47,7 @@ _MIN_DRAG_PIXELS = 6
 _DRAG_BOUNDS = Box(0.03, 0.03, 0.94, 0.94)
 """The area to which a device can be dragged, in fractions of the picture's width and height."""
 
-# A menu button is right of and below its device's center, by a share of the radius plus a gap.
-_BUTTON_OFFSET_IN_RADII = 0.75
 # These are in em.
-_BUTTON_GAP = 0.2
-_BUTTON_DIAMETER = 1.3
-_BUTTON_DOT_RADIUS = 0.11
-_BUTTON_DOT_SPACING = 0.33
 _SELECTION_CORNER_RADIUS = 0.3
 _SELECTION_LINE_WIDTH = 0.16
 
@@ -85,7 +79,6 @@ class NetworkView(NetworkCanvas):
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(session, parent)
         self._press: _MousePress | None = None
-        self._hovered_device = NO_SELECTION
         self._was_message_chosen_last = False
         """Whether the keyboard acts on the selected message, rather than the selected device."""
         self._name = "Network"
@@ -111,16 +104,10 @@ class NetworkView(NetworkCanvas):
         self.setAccessibleDescription(self._describe(self._keyboard_target) or default_description)
 
     def _draw_overlay(self, pieces: Sequence[Piece]) -> Sequence[Shape]:
-        """Return the stroke that is being drawn, or else the selection and the menu buttons."""
+        """Return the stroke that is being drawn, or else the frame of the selected message."""
         press = self._press
         if press is not None and press.is_drag and press.stroke_points:
             return self._make_stroke(press.stroke_points).draw_preview(self.frame)
-        shapes = self._draw_message_selection(pieces)
-        for button in self.locate_menu_buttons().values():
-            shapes.extend(_draw_menu_button(button.center))
-        return shapes
-
-    def _draw_message_selection(self, pieces: Sequence[Piece]) -> list[Shape]:
         selected_serial = self._session.selected_message
         if selected_serial == NO_MESSAGE:
             return []
@@ -158,28 +145,6 @@ class NetworkView(NetworkCanvas):
                 return NetworkTarget(messages=[message])
         return NetworkTarget(self._session.selected_device)
 
-    def locate_menu_buttons(self) -> dict[int, Box]:
-        """Return the box of each visible menu button, by the index of its device.
-
-        Only the selected device and the one under the mouse have a button.
-        """
-        if self.picture is None or self._session.story is not None or self.opens_menu_at_once:
-            return {}
-        offset = _BUTTON_OFFSET_IN_RADII * self.picture.radius + _BUTTON_GAP
-        buttons = {}
-        for index, device_center in enumerate(self.picture.centers):
-            if index in (self._hovered_device, self._session.selected_device):
-                center = Point(device_center.x + offset, device_center.y + offset)
-                buttons[index] = Box.around(center, _BUTTON_DIAMETER, _BUTTON_DIAMETER)
-        return buttons
-
-    def _find_menu_button(self, position: QPointF) -> int:
-        point = self._map_to_picture(position)
-        for index, button in self.locate_menu_buttons().items():
-            if button.contains(point):
-                return index
-        return NO_SELECTION
-
     # -- tooltips
 
     def event(self, event: QEvent | None) -> bool:
@@ -196,8 +161,6 @@ class NetworkView(NetworkCanvas):
         hit = self._hit_test(place)
         if hit.is_on_heal_button():
             return to_tooltip_html("End the partition")
-        if self._find_menu_button(place) != NO_SELECTION:
-            return to_tooltip_html("What this device can do; a right-click opens the same menu")
         question = hit.find_question()
         if isinstance(question, Subject):
             return to_tooltip_html(
@@ -289,9 +252,6 @@ class NetworkView(NetworkCanvas):
         screen_position = self.mapToGlobal(position.toPoint())
         if hit.is_on_heal_button():
             return partial(session.request, "act_as_typed", "heal")
-        button_owner = self._find_menu_button(position)
-        if button_owner != NO_SELECTION:
-            return partial(self._open_target_menu, NetworkTarget(button_owner), screen_position)
 
         target = hit.find_target()
         if target.is_device:
@@ -353,25 +313,14 @@ class NetworkView(NetworkCanvas):
             press.position = position
 
     def _hover(self, position: QPointF) -> None:
-        """Show the menu button of the device under the mouse, and a cursor for what can be done."""
-        device = self._find_menu_button(position)
-        if device == NO_SELECTION:
-            device = self._hit_test(position).find_target().device
-        if device != self._hovered_device:
-            self._hovered_device = device
-            self.update()
-
-        if device != NO_SELECTION or self._choose_click_action(position, with_shift=False):
+        """Show a cursor for what can be done at a position."""
+        is_on_device = self._hit_test(position).find_target().is_device
+        if is_on_device or self._choose_click_action(position, with_shift=False):
             self.setCursor(Qt.CursorShape.PointingHandCursor)
         elif self._can_draw_stroke(with_shift=False):
             self.setCursor(Qt.CursorShape.CrossCursor)
         else:
             self.unsetCursor()
-
-    def leaveEvent(self, event: QEvent | None) -> None:  # noqa: N802
-        """Hide the menu button of the device that was under the mouse."""
-        self._hovered_device = NO_SELECTION
-        self.update()
 
     def mouseReleaseEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
         """Carry out the click, or the partition that was drawn."""
@@ -430,11 +379,3 @@ class NetworkView(NetworkCanvas):
         serial = cycle_selection(serials, self._session.selected_message, direction)
         if serial is not None:
             self._session.select_message(serial)
-
-
-def _draw_menu_button(center: Point) -> list[Shape]:
-    x, y = center
-    face = Shape("disc", (x, y, _BUTTON_DIAMETER / 2), ink="surface", fill="text")
-    dot_xs = (x - _BUTTON_DOT_SPACING, x, x + _BUTTON_DOT_SPACING)
-    dots = [Shape("disc", (dot_x, y, _BUTTON_DOT_RADIUS), fill="surface") for dot_x in dot_xs]
-    return [face, *dots]

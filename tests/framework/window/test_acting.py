@@ -11,7 +11,6 @@ from emulators.visualization.network.layout import LAYOUTS
 from emulators.window.views.action_forms import PartitionForm, RequestForm
 from tests.framework.window.mouse_gestures import (
     LEFT,
-    at,
     choose,
     device,
     draw,
@@ -61,7 +60,7 @@ def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
 
 
 @pytest.mark.slow
-def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(shown):
+def test_the_menu_opens_by_a_second_click_a_key_and_in_the_diagram(shown):
     def opened_menu():
         menu = QApplication.activePopupWidget()
         menu.close()
@@ -69,9 +68,8 @@ def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(show
 
     QTest.mouseClick(shown.network, LEFT, pos=device(shown, 2))
     assert QApplication.activePopupWidget() is None
-    for place in (device(shown, 2), at(shown, *shown.network.locate_menu_buttons()[2].center)):
-        QTest.mouseClick(shown.network, LEFT, pos=place)
-        assert opened_menu() == "device 2"
+    QTest.mouseClick(shown.network, LEFT, pos=device(shown, 2))
+    assert opened_menu() == "device 2"
     shown.actions_table["device"].trigger()
     assert opened_menu() == "device 2"
     diagram = shown.spacetime

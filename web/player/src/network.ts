@@ -4,7 +4,7 @@ import type { Board } from "./board";
 import type { Clock } from "./clock";
 import type { Arrow, Step } from "./description";
 import { chooseFontSize, createSvgElement, renderShape, type Shape } from "./drawing";
-import { growBox, type Point, type Size } from "./geometry";
+import { growBox, measureDistance, type Point, type Size } from "./geometry";
 import { joinCardsIfPossible } from "./joined_card";
 import { LaneTable } from "./lane_table";
 import { NetworkPicture } from "./network_layout";
@@ -18,7 +18,9 @@ const WIDE_PAGE_WIDTH = 1200;
 const MIN_FONT_SIZE_IF_WIDE = 16;
 const MIN_FONT_SIZE = 13;
 /** In em. A click that misses a disc by no more than this was not meant for a link. */
-const NEAR_MISS_OF_DISC = 0.7;
+const NEAR_MISS_OF_DISC = 1;
+/** The share of a link's length that is left to each of its discs, so that its middle is free. */
+const MAX_NEAR_MISS_SHARE = 0.4;
 
 /** Something that the user can act on: a device, a message in transit, or a link. */
 export type ActionTarget =
@@ -190,18 +192,22 @@ export class NetworkView {
     }
     const handleClick = (event: MouseEvent) => {
       event.preventDefault();
-      if (target.kind !== "link") this.listener.handleClick(target, element.getBoundingClientRect());
+      if (target.kind === "link" && this.isNearDisc(event, target.link)) return;
       // A link can be long, so its menu opens at the pointer.
-      else if (!this.isNearDisc(event)) this.listener.handleClick(target, new DOMRect(event.clientX, event.clientY));
+      const pointer = new DOMRect(event.clientX, event.clientY);
+      const bounds = target.kind === "link" ? pointer : element.getBoundingClientRect();
+      this.listener.handleClick(target, bounds);
     };
     element.addEventListener("click", handleClick);
     if (target.kind !== "arrived") element.addEventListener("contextmenu", handleClick);
   }
 
-  private isNearDisc({ clientX, clientY }: MouseEvent): boolean {
+  private isNearDisc({ clientX, clientY }: MouseEvent, link: [number, number]): boolean {
     const { left, top } = this.svg.getBoundingClientRect();
-    const reach = this.discRadius + NEAR_MISS_OF_DISC * this.layout.em;
-    return this.discCenters.some(([x, y]) => Math.hypot(clientX - left - x, clientY - top - y) <= reach);
+    const [start, end] = link.map((device) => this.discCenters[device]!) as [Point, Point];
+    const length = measureDistance(start, end);
+    const reach = Math.min(this.discRadius + NEAR_MISS_OF_DISC * this.layout.em, MAX_NEAR_MISS_SHARE * length);
+    return this.discCenters.some((center) => measureDistance(center, [clientX - left, clientY - top]) <= reach);
   }
 
   /** Return an invisible, clickable area for each annotation of a device that is among some shapes. */

@@ -240,6 +240,13 @@ describe("with a program that gets stuck", () => {
     await student.page.keyboard.press("Escape");
   });
 
+  test("a right click on a link opens its menu", async () => {
+    await student.chooseInPlayer("#first");
+    await student.player.locator("g.link").first().dispatchEvent("contextmenu");
+    assert.equal(await inPlayer("#menu [data-kind=cut]").innerText(), "Cut");
+    await student.page.keyboard.press("Escape");
+  });
+
   test("a partition is typed, and a button heals it", async () => {
     await student.chooseInPlayer("#first");
     await inPlayer(".typing input").pressSequentially("partition 0 1 | 2");
