@@ -40,7 +40,7 @@ from emulators.runs.stepping.refusals import check_device_index
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper, check_message_class
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
-from emulators.scenarios.actions import LINK_BASE, Action
+from emulators.scenarios.actions import Action
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.story import Story
@@ -62,16 +62,9 @@ class RunController(RunNavigator):
     def act(self, kind: str, subject: int = 0) -> None:
         """Carry out an action such as "drop" or "crash", by building its typed command.
 
-        `subject` is a message's number or a device's index. For "cut", it encodes both ends of the
-        link as ``first * LINK_BASE + second``.
+        `subject` is a message's number or a device's index.
         """
-        if kind == "swap":
-            line = kind
-        elif kind == "cut":
-            first_device, second_device = divmod(subject, LINK_BASE)
-            line = f"cut {first_device} {second_device}"
-        else:
-            line = f"{kind} {subject}"
+        line = kind if kind == "swap" else f"{kind} {subject}"
         self._act(line, should_confirm=False)
 
     def deliver(self, serial: int) -> None:
