@@ -7,6 +7,7 @@ from PyQt6.QtCore import Qt
 
 from emulators.base.time_units import ROUND
 from emulators.runs.run import RunConfig
+from emulators.window.views.menus import SpeedMenu
 from tests.framework.window.mouse_gestures import choose, device, right_click
 from tests.framework.window.window_helpers import (
     SOLUTIONS,
@@ -148,3 +149,10 @@ def test_play_hurries_through_time_in_which_only_timers_run(opened):
     go_to(shown, 4)
     play(shown, 0.02).pass_time(1.6)
     wait(lambda: shown.session.snapshot.position > 4)
+
+
+@pytest.mark.slow
+def test_a_speed_is_chosen_in_its_menu(opened):
+    shown = opened()
+    shown.findChild(SpeedMenu).actions()[1].trigger()  # the first item is a separator
+    assert shown.session.playback.speed.description == "1 step per second"
