@@ -113,10 +113,11 @@ def test_a_click_on_a_button_leaves_the_keys_to_the_window(shown):
 
 
 @pytest.mark.slow
-def test_more_opens_from_the_keyboard(shown):
-    shown.footer.more_button.setFocus()
-    type_key(shown, Key.Key_Return, SHIFT)
-    assert QApplication.activePopupWidget() is shown.footer.more_menu
+@pytest.mark.parametrize("is_full_screen", [False, True])
+def test_the_menus_open_from_the_keyboard(shown, is_full_screen):
+    shown.actions_table["present"].setChecked(is_full_screen)
+    type_key(shown, Key.Key_V, Qt.KeyboardModifier.AltModifier)
+    assert QApplication.activePopupWidget() is shown.menus["View"]
 
 
 @pytest.mark.slow
@@ -155,7 +156,7 @@ def test_every_control_of_the_start_window_has_an_accessible_name(app, monkeypat
 def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(shown):
     objects = {(item.role, item.name): item for item in Accessible.of(shown).descendants()}
     assert (STATIC_TEXT, shown.headline.text) in objects
-    assert {(BUTTON, "Next"), (BUTTON, "More"), (MENU_ITEM, "Run to the end")} <= set(objects)
+    assert {(BUTTON, "Next"), (MENU_ITEM, "Run to the end")} <= set(objects)
     assert objects[SLIDER, "Timeline"].value == "3"
     step = Accessible.of(shown.headline)
     assert (step.name, step.description) == ("Current step", f"Step 3: {shown.headline.text}")
