@@ -32,7 +32,7 @@ from emulators.events.event_text import (
     subject_text,
 )
 from emulators.events.message_texts import MessageTexts
-from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
+from emulators.events.model import MESSAGE_KINDS, RawEvent, is_caused_by_user, is_step_event
 from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
@@ -97,7 +97,7 @@ class EventRowBuilder:
                 begins_step=is_step_event(event),
             )
             self.rows.append(row)
-        if _is_caused_by_user(kind, subject, is_acting):
+        if is_caused_by_user(event, is_acting):
             self.rows[-1] = replace(self.rows[-1], by_person=True)
 
     def clarify_last_row(self, run: Simulation) -> None:
@@ -245,16 +245,6 @@ class EventRowBuilder:
 
         with contextlib.suppress(Exception, Unresponsive):  # The chain is a student's object.
             self._student_calls.call(envelope[CLASS], "chain", record)
-
-
-def _is_caused_by_user(kind: str, subject: Any, is_user_acting: bool) -> bool:
-    """Return whether an event is the user's own action, rather than a consequence of one."""
-    is_triggered_timeout = kind == "timeout" and subject is None
-    if kind == "request" or is_triggered_timeout:
-        return True
-    # A loss with a reason is the consequence of a crash or a partition.
-    is_consequence = kind == "lose" and hasattr(subject, "reason")
-    return is_user_acting and not is_consequence
 
 
 def _to_device_index(destination: object) -> int | None:
