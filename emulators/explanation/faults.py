@@ -1,7 +1,8 @@
 """Chooses the faults of a run that have a part in its failure, and turns them into steps.
 
 A fault has a part if it hit a message or a device of the steps that are shown, or kept a message
-from one of those devices. A partition that cost none of them a message is left out.
+from one of those devices. A partition that cost none of them a message is left out. A fault that
+the user has caused always has a part.
 """
 
 from __future__ import annotations
@@ -68,14 +69,17 @@ def draft_fault_steps(
     devices = {step.device for step in steps}
     devices.update(criterion.subject.device for criterion in criteria)
     devices.discard(None)
-    losses = _choose_losses(history, faults, criteria, devices)
+    shown_positions = {step.position for step in steps}
+    if any(fault.by_user and locate_event(fault) in shown_positions for fault in faults):
+        losses = [fault for fault in faults if fault.kind == "lose"]  # as the diagram shows them
+    else:
+        losses = _choose_losses(history, faults, criteria, devices)
 
     # A fault matters if it is a subject itself, or has hit a message or a device of the steps.
     events = [criterion.traced_event for criterion in criteria]
     relevant_faults = [event for event in events if event is not None and event in faults]
     relevant_faults += _choose_message_faults(history, faults, criteria, steps)
     relevant_faults += _choose_device_faults(history, faults, devices, losses, steps)
-    shown_positions = {step.position for step in steps}
     faults_by_number = {
         fault.number: fault
         for fault in relevant_faults
@@ -88,7 +92,9 @@ def draft_fault_steps(
     other_losses = [
         loss
         for loss in losses
-        if loss.device not in crashed_devices and loss.number not in faults_by_number
+        if loss.device not in crashed_devices
+        and loss.number not in faults_by_number
+        and locate_event(loss) not in shown_positions
     ]
     if other_losses:
         return [*drafts[: _MAX_FAULT_STEPS - 1], _draft_loss_step(history, other_losses)]
@@ -99,6 +105,11 @@ def list_faults(history: TraceHistory, clock: int) -> list[TracedEvent]:
     """Return all faults up to `clock`."""
     events = history.traced_events
     return [event for event in events if event.kind in FAULT_BY_EVENT and event.clock <= clock]
+
+
+def list_user_faults(history: TraceHistory) -> list[TracedEvent]:
+    """Return the faults and repairs that the user has caused up to the `goal_clock`."""
+    return [fault for fault in list_faults(history, history.goal_clock) if fault.by_user]
 
 
 def _is_local_exception(criterion: SlicingCriterion, selection: Sequence[Execution]) -> bool:
@@ -247,6 +258,11 @@ def draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
     text = shorten_message(history.describer.sentence(fault.event), fault.event)
     if fault.kind == "switch" and fault.execution is not None:
         text += f" (line {fault.execution.statement.lines[0]})"
+    if fault.by_user and fault.kind in REPAIR_EVENTS:  # It may come too late for some devices.
+        ends = [event for event in history.traced_events if event.kind == "end"]
+        finished = {end.device for end in ends if end.number < fault.number}
+        if others := [other for other in history.devices if other in finished - {device}]:
+            text += f". By then, {list_devices(others, history.names)} had finished"
     draft = StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
     if names := history.erased_attributes.get(fault.number):
         draft.effect = f"lost in the restart: {', '.join(names)}"
@@ -261,7 +277,9 @@ def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> St
         text = history.describer.sentence(first_loss.event)
     else:
         class_names = {envelope[CLASS].__name__ for envelope in envelopes}
-        noun = f"{class_names.pop()} messages" if len(class_names) == 1 else "messages"
+        # A class that watches the run knows the labels of the messages, and not their classes.
+        names_class = len(class_names) == 1 and not list_user_faults(history)
+        noun = f"{class_names.pop()} messages" if names_class else "messages"
         count = f"At least {len(losses):,}" if history.gaps else f"{len(losses):,}"
         routes = _describe_routes(history, envelopes)
         text = f"{count} {noun} {routes} are lost" if routes else f"{count} {noun} are lost"

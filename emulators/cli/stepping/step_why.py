@@ -45,6 +45,8 @@ class WhyCommand:
         subject = self._find_subject(question)
         why = self._printer.inquiry.answer(subject)
         answer_lines = self._format_answer(subject, why)  # before the run leaves this step
+        if subject is not None and self._only_repeats_headline(question, subject, why):
+            answer_lines = ["  There is nothing to add to the headline."]
 
         lines = []
         if subject is None:
@@ -75,6 +77,13 @@ class WhyCommand:
         if subject is None:
             raise UsageError("no message led to this; ask about a value, as in: why 1 table[5]")
         return subject
+
+    def _only_repeats_headline(self, question: str, subject: Subject, why: Why) -> bool:
+        inquiry = self._printer.inquiry
+        if question.strip(" ?") or why.problem or self._printer.shows_code:
+            return False
+        is_about_headline = subject == inquiry.find_headline_subject()
+        return is_about_headline and not inquiry.retell_headline(subject, why).steps
 
     def _list_hints(self, why: Why, origin: int) -> list[str]:
         hints = []

@@ -38,6 +38,8 @@ class TracedEvent(NamedTuple):
     """What the event's device was handling. For a receipt, that is the received message."""
     execution: Execution | None
     """The execution that produced the event, if it was traced."""
+    by_user: bool
+    """Whether the user has caused the event."""
 
     @property
     def kind(self) -> str:

@@ -320,6 +320,8 @@ class SparseTracer(Tracer):
         traced_event = self._make_traced_event(event, receipt)
         for key in self._list_retention_keys(event):
             self._gap_events[key] = traced_event
+        if traced_event.by_user:  # No later event replaces it.
+            self._gap_events[traced_event.number] = traced_event
 
         # These two cannot wait for the end of the gap.
         if kind == "crash" and self.run is not None:

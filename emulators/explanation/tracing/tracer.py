@@ -20,7 +20,7 @@ from typing import Any
 
 from emulators.Device import Device
 from emulators.events.envelopes import SERIAL, RawEnvelope
-from emulators.events.model import Observer, RawEvent, is_step_event
+from emulators.events.model import Observer, RawEvent, is_caused_by_user, is_step_event
 from emulators.explanation.tracing.calls import TracedCall
 from emulators.explanation.tracing.engine_hooks import (
     find_firing_timer,
@@ -463,7 +463,8 @@ class Tracer(TraceHistory, Observer):
         self, event: RawEvent, cause: Cause | None = None, execution: Execution | None = None
     ) -> TracedEvent:
         clock = len(self.executions)
-        return TracedEvent(event, self._last_number, self.steps, clock, cause, execution)
+        by_user = is_caused_by_user(event, self.run is not None and self.run.is_user_acting)
+        return TracedEvent(event, self._last_number, self.steps, clock, cause, execution, by_user)
 
     def _store_event(self, traced_event: TracedEvent) -> None:
         kind, time, device, subject = traced_event.event

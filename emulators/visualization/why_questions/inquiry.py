@@ -23,6 +23,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Stepper
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.simulation.read_only import beside_run, only_reading
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
@@ -31,11 +32,13 @@ from emulators.visualization.annotations import (
     merge_annotations,
     parse_annotations,
 )
-from emulators.visualization.description import Step
+from emulators.visualization.description import NO_ROW, Step
 from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.why_questions.question_parser import (
     APPEARANCE,
     choose_message_subject,
+    make_annotation_subject,
     parse_device_index,
     parse_question,
 )
@@ -68,8 +71,8 @@ class Inquiry:
     def parse_question(self, text: str) -> Subject | None:
         """Return the subject of a typed question. Raises `UsageError` for an invalid one.
 
-        An empty question is about the message of this step. If the step shows a failure, it is
-        about that failure instead, and the result is None.
+        An empty question is about the headline of this step. If that is a failure, the result is
+        None.
         """
         if text.strip(" ?"):
             device = parse_device_index(text)
@@ -77,12 +80,35 @@ class Inquiry:
                 self._lookahead.select(self._config, device)
             return parse_question(text, self._step, self._lookahead.rows)
 
-        step = self._step
-        if step.is_focused:
+        if self._step.is_focused:
             return None
-        if step.event < 0:
-            raise UsageError("this step has no message; ask about a value, as in: why 1 table[5]")
-        return self.find_message_subject(self._lookahead.rows[step.event].message)
+        subject = self.find_headline_subject()
+        if subject is None:
+            raise UsageError("there is nothing to add; ask about a value, as in: why 1 table[5]")
+        return subject
+
+    def find_headline_subject(self) -> Subject | None:
+        """Return what the headline is about, or None if the program has no part in it.
+
+        That is the message that a device sends, or else the annotation that it changes, or else the
+        message that it receives.
+        """
+        step = self._step
+        if step.event == NO_ROW:
+            return None
+        event, *later_events = self._lookahead.rows[step.event : step.rows]
+        if any(row.by_person and row.kind in FAULT_BY_EVENT for row in later_events):
+            return None
+        if event.kind != "send" and event.device is not None:
+            for annotation in step.devices[event.device].marks:
+                if annotation.changed:
+                    return make_annotation_subject(event.device, annotation.name)
+        if not event.message:
+            return None
+        is_key_moment = step.key_moment is not None and step.key_moment.step == step.number
+        if is_key_moment and event.kind == "receive":
+            return subjects.ignored(event.message)  # This asks what the receiver has done with it.
+        return self.find_message_subject(event.message)
 
     def find_message_subject(self, serial: int) -> Subject:
         """Return the subject for a message: why it was sent, or why it has changed nothing."""
@@ -109,6 +135,20 @@ class Inquiry:
         if subject is None:
             return why.without_code()
         return Reteller(self._step, self._lookahead.rows, self._describe_step).retell(subject, why)
+
+    def retell_headline(self, subject: Subject, why: Why) -> Why:
+        """Like `retell`, but without repeating the headline. No steps means nothing to add."""
+        step = self._step
+        retelling = self.retell(subject, why)
+        if retelling.sentence == to_plain_text(step.sentence):
+            retelling = structs.replace(retelling, sentence="")
+        message = self._lookahead.rows[step.event].message
+        # The diagram already shows the arrow of the step's own message.
+        has_other_event = any(
+            entry.step < step.number and (not message or entry.message != message)
+            for entry in retelling.steps
+        )
+        return retelling if has_other_event else structs.replace(retelling, steps=())
 
 
 def explain_subject(

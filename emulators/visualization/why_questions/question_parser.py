@@ -279,8 +279,6 @@ def format_question(
     """
     kind, device, path = subject
     if kind in (subjects.MESSAGE, subjects.IGNORED):
-        if path[0] == 0:  # The step has no message.
-            return "What happens in this step?"
         texts = (row.text for row in rows if row.message == path[0])
         message = next(texts, f"message {path[0]}")
         if kind == subjects.MESSAGE:

@@ -89,7 +89,8 @@ class Reteller:
         send = self._sends[serial]
         if subject.kind == subjects.IGNORED:
             fate = self._fates[serial]
-            return to_plain_text(self._describe_fate(fate)), self._make_entries([fate, send])
+            entries = self._make_entries([fate, *self._find_inputs(why), send])
+            return to_plain_text(self._describe_fate(fate)), entries
         if send.kind == "duplicate":
             return format_event_row(send, self._names), self._make_entries([send])
 

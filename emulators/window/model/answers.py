@@ -25,6 +25,8 @@ class WhyAnswer(NamedTuple):
     why: Why
     retelling: Why
     """The same answer in the lecture's words, without code."""
+    explains_headline: bool = False
+    """Whether the user has asked about the step itself, without naming a subject."""
 
     @property
     def explains_failure(self) -> bool:
@@ -39,6 +41,9 @@ def answer_question(
     controller.rebuild_if_closed()
     stepper = controller.stepper
     inquiry = Inquiry(controller.config, stepper, controller.lookahead, position)
+    if question == "" and not controller.describe_step(position).is_focused:
+        _explain_headline(controller, inquiry, question_number, position)
+        return
     if isinstance(question, str):
         subject = inquiry.parse_question(_translate_shown_names(controller, question))
     elif isinstance(question, int):
@@ -52,6 +57,24 @@ def answer_question(
     if answer.explains_failure:
         controller.snapshot_maker.failure_explanations[stepper.branch] = why
     controller.report("answered", answer)
+
+
+def _explain_headline(
+    controller: RunController, inquiry: Inquiry, question_number: int, position: int
+) -> None:
+    """Report what has led to a step. If that would only repeat the headline, show a note."""
+    subject = inquiry.find_headline_subject()
+    if subject is not None:
+        why = inquiry.answer(subject)
+        retelling = inquiry.retell_headline(subject, why)
+        if retelling.steps or why.problem or controller.snapshot_maker.shows_code:
+            branch = controller.stepper.branch.number
+            answer = WhyAnswer(
+                question_number, branch, position, subject, why, retelling, explains_headline=True
+            )
+            controller.report("answered", answer)
+            return
+    controller.show_note("Nothing to add to the headline. Click a value or an arrow to ask why")
 
 
 def _translate_shown_names(controller: RunController, text: str) -> str:

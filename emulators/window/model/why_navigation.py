@@ -20,7 +20,8 @@ class WhyNavigator(QObject):
     """Passes questions to the run of a session, and keeps the trail of their answers.
 
     A new question supersedes one that is still unanswered. When the run stops at a failure, that is
-    explained without being asked. So is the failure of a run that opens at another step.
+    explained without being asked, unless a class is watching or the user has caused a fault. So is
+    the failure of a run that opens at another step.
     """
 
     changed = signal()
@@ -249,7 +250,8 @@ class WhyNavigator(QObject):
             self._has_explained_failure = False
             # The run opens at another step than its failure. Explain the failure anyway, and keep
             # that explanation visible at all steps.
-            if self._is_opening_at_chosen_step and snapshot.failure_step != NO_STEP:
+            has_failure = snapshot.failure_step != NO_STEP
+            if self._is_opening_at_chosen_step and has_failure and not self._is_quiet:
                 self._is_failure_pinned = True
                 self._send_question(question=None, position=snapshot.failure_step)
         self._is_opening_at_chosen_step = False
@@ -274,7 +276,10 @@ class WhyNavigator(QObject):
         snapshot = self._session.snapshot
         if snapshot is None or not snapshot.step.is_focused or self._session.is_running:
             return
-        if self._is_quiet or self._has_explained_failure or self._trail or self.is_waiting:
+        failure = snapshot.step.failure
+        if self._is_quiet or (failure is not None and failure.follows_user_fault):
+            return
+        if self._has_explained_failure or self._trail or self.is_waiting:
             return
         self._has_explained_failure = True
         self.ask(question=None)

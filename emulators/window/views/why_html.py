@@ -104,7 +104,7 @@ class WhyHtml:
     def _format_step(self, item_number: int, step: WhyStep, is_marked: bool) -> WhyRow:
         """Return the heading of a step, which links to that step and says what happened in it."""
         theme = self.theme
-        color = theme.bad if step.is_fault else theme.get_device_color(step.device)
+        color = theme.bad if step.is_fault else theme.text
         title = name_step(step.step, self.end).removeprefix("the ").capitalize()
         heading = f"<b><u>{title}</u></b>  {escape(step.text)}"
         parts = [format_link(f"{STEP_LINK}/{step.step}", heading, color)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import NamedTuple
 
 from msgspec.structs import replace
 from PyQt6.QtCore import QEvent, Qt, QUrl
@@ -11,7 +10,6 @@ from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.properties import subjects
-from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.question_parser import format_question
 from emulators.window.actions import Actions
 from emulators.window.model.answers import WhyAnswer
@@ -29,22 +27,6 @@ _WRAPPED_QUESTION_SCALE = 0.6
 """About how much of its width a question needs if it wraps once."""
 _SPACING = 6
 _LEFT_MARGIN = 4
-
-
-class _ButtonLabels(NamedTuple):
-    """The usual label of a button, and a shorter one for a narrow pane."""
-
-    long: str
-    short: str
-
-
-_FOLLOW_LABELS = _ButtonLabels("Follow the message (Y)", "Follow (Y)")
-_SHOW_CODE_LABELS = _ButtonLabels("Show the code", "Show code")
-_OTHER_END_LABELS = {
-    subjects.IGNORED: _ButtonLabels("What became of it?", "Its fate?"),
-    subjects.MESSAGE: _ButtonLabels("Why was it sent?", "Why sent?"),
-}
-"""The labels for the two kinds of question about a message: its receipt, and its sending."""
 
 
 class WhyPane(QWidget):
@@ -86,13 +68,10 @@ class WhyPane(QWidget):
 
     def _create_buttons(self, back_tooltip: str) -> None:
         self.show_code_button = FlatButton(
-            _SHOW_CODE_LABELS.long, "Show the program's code to everyone who sees the window"
+            "Show the code", "Show the program's code to everyone who sees the window"
         )
-        self.follow_button = FlatButton(_FOLLOW_LABELS.long, "Ask why that message was sent")
+        self.follow_button = FlatButton("Follow the message (Y)", "Ask why that message was sent")
         self.follow_button.is_primary = True
-        self.other_end_button = FlatButton(
-            _OTHER_END_LABELS[subjects.MESSAGE].long, "Ask about the other end of this message"
-        )
         self.back_button = FlatButton("Back", back_tooltip)
         self.enlarge_button = FlatButton(
             "Enlarge", "Show the answer in place of the diagrams, or bring them back"
@@ -101,12 +80,7 @@ class WhyPane(QWidget):
         self.close_button = FlatButton("✕", "Close (Esc)")
         self.close_button.setAccessibleName("Close the answer")
 
-        self._toolbar_buttons = (
-            self.back_button,
-            self.follow_button,
-            self.other_end_button,
-            self.show_code_button,
-        )
+        self._toolbar_buttons = (self.back_button, self.follow_button, self.show_code_button)
         self._corner_buttons = (self.enlarge_button, self.close_button)
 
     def _lay_out(self) -> None:
@@ -135,7 +109,6 @@ class WhyPane(QWidget):
     def _connect_signals(self) -> None:
         self.enlarge_button.toggled.connect(self._on_enlarge_toggled)
         self.follow_button.clicked.connect(self._follow_message)
-        self.other_end_button.clicked.connect(self._ask_about_other_end)
         self.show_code_button.clicked.connect(lambda: self._session.show_code(True))
         self.back_button.clicked.connect(self._questions.back)
         self.close_button.clicked.connect(self._questions.close)
@@ -185,6 +158,8 @@ class WhyPane(QWidget):
         self._update_fonts()
         if answer.subject is None:
             self.question.setText("Why did the run fail?")
+        elif answer.explains_headline:
+            self.question.setText(f"What has led to step {answer.position}?")
         else:
             # A class knows a message by its label, and not by its number.
             rows = self._session.events if self._lecture_view_switch.isChecked() else ()
@@ -239,34 +214,17 @@ class WhyPane(QWidget):
 
     def _update_buttons(self, answer: WhyAnswer, snapshot: Snapshot) -> None:
         hides_code = bool(answer.why.lines) and not self._session.shows_code
-        other_end = _find_other_end(answer)
         self.show_code_button.setVisible(hides_code)
         self.follow_button.setVisible(bool(answer.why.message))
-        self.other_end_button.setVisible(other_end is not None)
         self.back_button.setVisible(self._questions.can_go_back)
         if self._questions.is_away:
             self.back_button.setText(f"Back to {name_step(answer.position, snapshot.end)}")
         else:
             self.back_button.setText("Previous answer")
-        other_end_kind = subjects.MESSAGE if other_end is None else other_end.kind
-        self._fit_toolbar(_OTHER_END_LABELS[other_end_kind])
-
-    def _fit_toolbar(self, other_end_labels: _ButtonLabels) -> None:
-        """Put the toolbar beside the question or below it, and shorten its labels if need be."""
-        labels_by_button = {
-            self.follow_button: _FOLLOW_LABELS,
-            self.other_end_button: other_end_labels,
-            self.show_code_button: _SHOW_CODE_LABELS,
-        }
-        for button, labels in labels_by_button.items():
-            button.setText(labels.long)
-        toolbar_width = _measure_buttons(self._toolbar_buttons)
-        if toolbar_width > self.width():
-            for button, labels in labels_by_button.items():
-                button.setText(labels.short)
 
         # The question may wrap once before the toolbar moves out of its way.
         question_width = self.question.fontMetrics().horizontalAdvance(self.question.text())
+        toolbar_width = _measure_buttons(self._toolbar_buttons)
         corner_width = _measure_buttons(self._corner_buttons)
         row_width = question_width * _WRAPPED_QUESTION_SCALE + toolbar_width + corner_width
         self._move_toolbar(to_own_row=row_width > self.width())
@@ -306,34 +264,9 @@ class WhyPane(QWidget):
         if answer is not None:
             self._questions.follow_up(subjects.message(answer.why.message))
 
-    def _ask_about_other_end(self) -> None:
-        answer = self._questions.answer
-        if answer is None:
-            return
-        other_end = _find_other_end(answer)
-        if other_end is not None:
-            self._questions.follow_up(other_end)
-
     def _on_link_clicked(self, url: QUrl) -> None:
         self._session.request("go_to", int(url.toString().removeprefix(f"{STEP_LINK}/")))
 
 
 def _measure_buttons(buttons: Iterable[QWidget]) -> int:
     return sum(button.sizeHint().width() + _SPACING for button in buttons if not button.isHidden())
-
-
-def _find_other_end(answer: WhyAnswer) -> Subject | None:
-    """Return the question about the other end of the message that an answer is about.
-
-    "Why was it sent?" leads to "What became of it?", and the other way around. Return None if the
-    answer is not about a message, or another button already asks that question.
-    """
-    subject = answer.subject
-    if subject is None or subject.kind not in _OTHER_END_LABELS:
-        return None
-    serial = subject.path[0]
-    if subject.kind == subjects.MESSAGE:
-        return subjects.ignored(serial)
-    if answer.why.message == serial:  # The button "Follow the message" already asks this.
-        return None
-    return subjects.message(serial)

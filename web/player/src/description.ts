@@ -195,6 +195,8 @@ export interface Failure {
   beyond?: string;
   /** The last output before the failure. */
   printed?: PrintedLine[];
+  /** Whether the user has caused a fault before it. Then it is explained only on request. */
+  follows_user_fault?: boolean;
 }
 
 /** Messages of one class that a device sends in a row. */

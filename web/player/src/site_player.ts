@@ -100,7 +100,7 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     this.pictureButtons = [...getElement("#switch").querySelectorAll("button")];
     if (opening.view) this.restoreView(JSON.parse(opening.view));
     // The Why card takes the place of the diagram, so it opens by itself only for a new run that it can explain.
-    this.whyCard.isOpen = failureExplanation !== null && !isEmptyAnswer(failureExplanation) && !opening.view;
+    this.whyCard.isOpen &&= failureExplanation !== null && !isEmptyAnswer(failureExplanation) && !opening.view;
     this.hideUnavailableControls();
     this.verdictText = opening.verdictText;
     this.setShowsFailure(!opening.verdictShowsFailure);

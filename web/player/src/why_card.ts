@@ -35,7 +35,8 @@ export class WhyCard {
   constructor(private readonly run: Run, private readonly listener: WhyListener, failureExplanation: Why | null) {
     if (failureExplanation) {
       this.answers.push({ question: "Why does the run fail?", why: failureExplanation, askedAt: run.story.start });
-      this.isOpen = !isEmptyAnswer(failureExplanation) || failureExplanation.problem !== "";
+      const hasContent = !isEmptyAnswer(failureExplanation) || failureExplanation.problem !== "";
+      this.isOpen = hasContent && !run.story.steps.at(-1)?.failure?.follows_user_fault;
     }
     this.permanentAnswerCount = this.answers.length;
   }
