@@ -252,6 +252,7 @@ class MainWindow(QMainWindow):
         """Switch between the lecture view and the full view."""
         for view in (self.header, self.headline, self.area, self.footer):
             view.show_lecture_view(on)
+        self.questions.set_quiet(on or self.session.is_presented)
 
     def set_full_screen(self, on: bool) -> None:
         """Enter or leave full screen, which has large type and hides the menu bar and the lists."""
@@ -263,7 +264,7 @@ class MainWindow(QMainWindow):
             ]
         for widget in self._hidden_in_full_screen:
             widget.setVisible(not on)
-        self.questions.set_quiet(on)
+        self.questions.set_quiet(on or self.area.is_lecture_view)
         self.area.make_room()
         self.session.set_presentation(on)
         if on != self.isFullScreen():

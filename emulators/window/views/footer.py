@@ -120,6 +120,7 @@ class Footer(QWidget):
         self.until_field.returnPressed.connect(self.run_until)
         self.until_field.installEventFilter(self)
         session.moved.connect(self._update_hint)
+        session.moved.connect(self._update_visible_buttons)
         session.filter_changed.connect(self._update_hint)
         session.running.connect(self._update_play_button)
         session.remote_changed.connect(self.remote_indicator.setVisible)
@@ -135,10 +136,12 @@ class Footer(QWidget):
     # -- the buttons
 
     def _update_visible_buttons(self) -> None:
-        """Show the buttons whose actions are available. An audience sees none for debugging."""
+        """Show the buttons whose actions are available. An audience sees "Why?" at a failure."""
+        snapshot = self.session.snapshot
+        is_at_failure = snapshot is not None and snapshot.step.is_focused
         has_audience = self._is_lecture_view or self.session.is_presented
         for name, button in self.buttons.items():
-            is_left_out = has_audience and name == "why"
+            is_left_out = has_audience and name == "why" and not is_at_failure
             button.setVisible(self._actions[name].isVisible() and not is_left_out)
 
     def _update_play_button(self, is_running: bool) -> None:
