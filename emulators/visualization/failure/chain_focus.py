@@ -18,9 +18,12 @@ HIGHLIGHTED_FAULTS = (MESSAGE_FAULT_EVENTS | INTERVENTION_EVENTS) - _TIMING_KIND
 
 
 def focus_on_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
-    """Return a step whose failure also highlights the events that its explanation uses."""
+    """Return a step whose failure also highlights the events that its explanation uses.
+
+    After a fault of the user, the diagram stays on that fault, and the step is returned unchanged.
+    """
     failure = step.failure
-    if failure is None or failure.focus is None:
+    if failure is None or failure.focus is None or failure.follows_user_fault:
         return step
     fault_steps = {part.step for part in why.steps if part.is_fault}
     faults = [row for row in rows if row.step in fault_steps and row.kind in HIGHLIGHTED_FAULTS]

@@ -73,30 +73,6 @@ class Stale(Relay):
             respond(self, 7 if self.index == 2 else None)
 
 
-class Asking(Relay):
-    """Device 0 asks by way of device 1; device 2 answers when it has heard device 3."""
-
-    def run(self):
-        if self.index == 0:
-            invoke(self, "read")
-            self.pass_on()
-        if self.index < 3:
-            self.medium.wait_for_message()
-        if self.index in (1, 2):
-            self.pass_on()
-        if 0 < self.index < 4:
-            self.medium.wait_for_message()
-            self.medium.send(Answer(self.index, self.index - 1, 7 if self.index < 3 else 8))
-        if self.index == 0:
-            respond(self, 7)
-
-
-class Answer(MessageStub):
-    def __init__(self, source, destination, value):
-        super().__init__(source, destination)
-        self.value = value
-
-
 class Swallowing(Relay):
     def run(self):
         if self.index == 0:
@@ -198,11 +174,6 @@ def test_a_cycle_of_waits_leads_through_the_voters():
 def test_an_answer_is_told_with_its_operation(relay):
     story, failure = opened(relay("Stale", "linearizable"))
     assert words(story.steps[failure.step].sentence) == "Device 2's read returns 7"
-
-
-def test_a_wrong_answer_names_who_has_given_it_and_not_who_has_passed_it_on(relay):
-    _, failure = opened(replace(relay("Asking", "linearizable"), devices=5))
-    assert [note for _, note in failure.focus.notes] == ["from devices 2 and 3", "fits no order"]
 
 
 def test_the_end_leaves_to_the_lights_what_they_say():

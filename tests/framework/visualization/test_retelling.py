@@ -23,13 +23,24 @@ def retell(lecture, algorithm, step, question, action=None):
             stepper.step()
         inquiry = Inquiry(config, stepper, lookahead)
         subject = inquiry.parse_question(question)
-        return inquiry.retell(subject, inquiry.answer(subject))
+        retell_answer = inquiry.retell if question else inquiry.retell_headline
+        return retell_answer(subject, inquiry.answer(subject))
 
 
 def test_a_decision_has_its_key_moment_and_all_its_votes():
     why = retell(19, "TwoPhaseCommit", 16, "message 9")
     assert "every bank has voted yes" in why.sentence
     assert [step.message for step in why.steps] == [4, 5, 6, 9]
+
+
+def test_a_changed_annotation_in_the_headline_has_all_messages_that_added_to_it():
+    why = retell(1, "Gossip", 15, "")
+    assert why.sentence == ""
+    assert [step.step for step in why.steps if step.message] == [13, 14, 15]
+
+
+def test_a_headline_that_follows_from_its_own_message_has_nothing_to_add():
+    assert retell(4, "TokenRing", 2, "").steps == ()
 
 
 def test_a_wait_leads_to_the_request_that_has_no_answer():

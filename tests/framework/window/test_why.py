@@ -254,6 +254,39 @@ def test_a_step_of_an_answer_can_be_clicked(at):
 
 
 @pytest.mark.slow
+def test_the_lecture_view_explains_a_failure_at_a_click_on_why(at):
+    shown = at(0, FAILS)
+    shown.actions_table["lecture"].setChecked(True)
+    shown.show_lecture_view(True)
+    press(shown, Key.Key_Return)
+    assert not shown.why.isVisible()
+    assert shown.footer.buttons["why"].isVisible()
+    click(shown, shown.footer.buttons["why"])
+    assert shows(shown, 7, "30 //")
+
+
+@pytest.mark.slow
+def test_a_failure_after_a_fault_of_the_user_is_explained_only_when_asked(at):
+    shown = at(2, FAILS)
+    shown.session.request("act", "drop", 2)
+    settled(shown.session)
+    press(shown, Key.Key_Return)
+    assert not shown.why.isVisible()
+    press(shown, Key.Key_Y)
+    assert "is lost" in shown.why.steps.toPlainText()
+
+
+@pytest.mark.slow
+def test_why_only_leaves_a_note_if_the_hidden_code_is_all_it_could_add(at):
+    shown = at(1)
+    shown.session.show_code(False)
+    notes = Heard(shown.session.noted)
+    press(shown, Key.Key_Y)
+    assert not shown.why.isVisible()
+    assert "Nothing to add" in notes.values[-1]
+
+
+@pytest.mark.slow
 def test_a_presentation_explains_a_failure_only_when_asked(at):
     shown = at(0, FAILS)
     press(shown, Key.Key_F11, Key.Key_Return)

@@ -7,10 +7,10 @@ import { sortNumbers } from "./collections";
 import type { Step, Story } from "./description";
 import type { Why } from "./why";
 
-/** Return a step whose failure also highlights the events that its explanation uses. */
+/** Return a step whose failure also highlights the events that its explanation uses, unless it shows a user's fault. */
 export function focusOnChain(step: Step, { rows, kinds }: Story, why: Why | null): Step {
   const { failure } = step;
-  if (!why || !step.is_focused || !failure?.focus) return step;
+  if (!why || !step.is_focused || !failure?.focus || failure.follows_user_fault) return step;
   const faultSteps = why.steps.filter((part) => part.is_fault).map((part) => part.step);
   const faults = rows.filter((row) => faultSteps.includes(row.step) && kinds.highlighted_faults.includes(row.kind));
   const messages = new Set([
