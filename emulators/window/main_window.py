@@ -252,6 +252,7 @@ class MainWindow(QMainWindow):
         """Switch between the lecture view and the full view."""
         for view in (self.header, self.headline, self.area, self.footer):
             view.show_lecture_view(on)
+        self.questions.set_quiet(on or self.session.is_presented)
 
     def set_full_screen(self, on: bool) -> None:
         """Enter or leave full screen, which has large type and hides the lists."""
@@ -259,7 +260,7 @@ class MainWindow(QMainWindow):
             self._had_lists_before_full_screen = not self.lists.isHidden()
         if self._had_lists_before_full_screen:
             self.lists.setVisible(not on)
-        self.questions.set_quiet(on)
+        self.questions.set_quiet(on or self.area.is_lecture_view)
         self.area.make_room()
         self.session.set_presentation(on)
         if on != self.isFullScreen():
