@@ -73,16 +73,25 @@ class KeyMoments:
     otherwise say nothing.
     """
 
+    max_per_topic = 3
+    """How many sentences on one topic are key moments. Later ones are only the headlines of their
+    steps. The count begins anew with each action of the user, and with each crash, restart,
+    partition or heal. If the user makes more requests in a row, there is room for one for each.
+    """
+
     def read(self, device: Any) -> Any:
         """Return the part of a device's state that `describe` gets as `turn.before` and
         `turn.after`. Copy whatever the device may change later.
         """
         return None
 
-    def describe(self, turn: Turn) -> Iterable[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterable[tuple[Event, str] | tuple[Event, str, str]]:
         """Yield the key moments of a turn, each as one of `turn.events` and a sentence.
 
-        Write devices as in "device 2" or "devices 1 and 2". They get their names and colors.
+        If a run can have many of the same kind, add a topic such as `"rejection"` as a third item.
+        Only the first `max_per_topic` of them are then key moments.
+
+        Write devices as in "device 2" or "devices 1 and 2". They get their names.
         A sentence of up to 60 characters fits into one line in a lecture hall.
         """
         return ()

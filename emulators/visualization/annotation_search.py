@@ -31,7 +31,6 @@ _MAX_STEPS_TO_ANNOTATION = 100
 """How long after a message such as "Token" an annotation of that name may still appear."""
 _STEPS_PER_YIELD = 20
 _KEY_MOMENT = "key moment"
-NO_FURTHER_KEY_MOMENT = "There is no further key moment"
 
 
 def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
@@ -122,8 +121,8 @@ def seek_key_moment(
     """Yield None for each step that is passed, and then the number of the next key moment.
 
     Raises `NoChange` if there is none. With a `fallback`, other steps will do: a run that has no
-    earlier key moment either is searched with that, and a live run goes on to where it comes to
-    rest or ends. No step is described, so this is much faster than other searches.
+    earlier key moment either is searched with that, and any other goes on to where it ends or comes
+    to rest. No step is described, so this is much faster than other searches.
     """
     picture = config.declared_lecture.picture
     if picture.key_moments is None:
@@ -159,10 +158,12 @@ def seek_key_moment(
         yield from fallback or ()
     if not is_over:
         raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
-    if fallback is not None and stepper.has_been_live:
+    if fallback is not None:
         yield last_step
-        return
-    raise NoChange("No further key moment until you act" if copy.is_live else NO_FURTHER_KEY_MOMENT)
+    elif copy.is_live:
+        raise NoChange("No further key moment until you act")
+    else:
+        raise NoChange("There is no further key moment")
 
 
 # -- what a search word matches

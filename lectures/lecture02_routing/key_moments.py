@@ -1,4 +1,4 @@
-"""The key moments of lecture 2: a route gets shorter or longer, and a packet arrives."""
+"""The key moments of lecture 2: routes are found or change, the tables settle, a packet arrives."""
 
 from __future__ import annotations
 
@@ -23,18 +23,38 @@ class RoutingMoments(KeyMoments):
     def __init__(self) -> None:
         # For each packet in transit, by serial number: the hops it will have made on arrival.
         self._hops_by_serial: dict[int, int] = {}
+        self._were_tables_complete = False
 
     def read(self, device: Any) -> _Routes:
         """Return a device's routes, which `describe` gets as `turn.before` and `turn.after`."""
         return _parse_routes(peek.attribute(device, "routing_table"))
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield captions for the packets that arrive in a turn, and for the routes that change."""
         yield from self._describe_arrivals(turn)
         if turn.before != turn.after:
             yield from _describe_route_changes(turn)
+            yield from self._describe_tables(turn)
 
-    def _describe_arrivals(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def _describe_tables(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
+        """Yield a caption if a change to one table makes all of them complete, or final."""
+        running = [index for index in range(len(turn.devices)) if index not in turn.crashed]
+        were_complete = self._were_tables_complete
+        self._were_tables_complete = False
+        tables = {}
+        for index in running:
+            tables[index] = self.read(turn.devices[index])
+            if any(other not in tables[index] for other in running if other != index):
+                return
+        self._were_tables_complete = True
+
+        caption = f"all {len(tables)} tables are complete"
+        if all(_has_best_routes(turn.devices[index], index, tables) for index in running):
+            yield turn.last, f"{caption}, and no neighbor knows a shorter route", "final tables"
+        elif not were_complete:
+            yield turn.last, f"{caption}: device {turn.actor} has its last route", "full tables"
+
+    def _describe_arrivals(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption for each packet that reaches its destination in this turn.
 
         The caption says how many hops the packet has made. Each hop is a separate message, so a
@@ -54,7 +74,22 @@ class RoutingMoments(KeyMoments):
                 hops_by_route[route] = self._hops_by_serial.pop(envelope.serial)
                 if last == turn.actor and first != last:
                     hops = words.plural(hops_by_route[route], "hop")
-                    yield event, f"the packet from device {first} reaches device {last} in {hops}"
+                    caption = f"the packet from device {first} reaches device {last} in {hops}"
+                    yield event, caption, "packet"
+
+
+def _has_best_routes(device: object, index: int, tables: dict[int, _Routes]) -> bool:
+    """Return whether each route of a device is one hop longer than the best of its neighbors'."""
+    neighbors = peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
+    running_neighbors = [other for other in tables if other in neighbors]
+    for destination in tables.keys() - {index}:
+        offers = [
+            0 if neighbor == destination else tables[neighbor][destination].distance
+            for neighbor in running_neighbors
+        ]
+        if not offers or tables[index][destination].distance != min(offers) + 1:
+            return False
+    return True
 
 
 def _list_message_events(turn: Turn, class_name: str) -> list[Event]:
@@ -74,8 +109,8 @@ def _parse_routes(table: object) -> _Routes:
     return routes
 
 
-def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str]]:
-    """Yield a caption for each merge in a turn that changes the distance of a route.
+def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str, str]]:
+    """Yield a caption for each merge in a turn that adds a route, or changes its distance.
 
     A device may merge several tables in one turn. Its routes between two merges are visible only in
     the tables that it sends, so each sent table is compared with the routes before it.
@@ -103,8 +138,8 @@ def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str]]:
 
 def _describe_first_change(
     old_routes: _Routes, new_routes: _Routes, last_receipts: dict[int, Event]
-) -> tuple[Event, str] | None:
-    """Find the first route whose distance has changed, and return its cause with a caption.
+) -> tuple[Event, str, str] | None:
+    """Find the first route that has changed or else is new, and return its cause with a caption.
 
     The cause is the latest receipt of a table from the route's next hop, which `last_receipts` has
     for each neighbor. The route to device 0 is tried first, because the picture shows it. Returns
@@ -116,14 +151,20 @@ def _describe_first_change(
         receipt = last_receipts.get(next_hop)
         if receipt is None or destination == receipt.device:
             continue
+        device = f"device {receipt.device}"
         if distance < old_distance:
-            return receipt, (
-                f"device {receipt.device} now reaches device {destination} via device {next_hop}: "
-                f"distance {distance:g} beats {old_distance:g}"
-            )
+            route = f"{device} now reaches device {destination} via device {next_hop}"
+            caption = f"{route}: distance {distance:g} beats {old_distance:g}"
+            return receipt, caption, "shorter route"
         if distance > old_distance and next_hop == old_hop:
-            return receipt, (
-                f"device {receipt.device}'s distance to device {destination} "
-                f"rises from {old_distance:g} to {distance:g}: its next hop has bad news"
-            )
+            subject = f"{device}'s distance to device {destination}"
+            change = f"{subject} rises from {old_distance:g} to {distance:g}"
+            return receipt, f"{change}: its next hop has bad news", "longer route"
+
+    for destination in sorted(new_routes.keys() - old_routes.keys()):
+        next_hop, distance = new_routes[destination]
+        receipt = last_receipts.get(next_hop)
+        if receipt is not None and destination not in (receipt.device, next_hop):
+            action = f"device {receipt.device} learns a route to device {destination}"
+            return receipt, f"{action} from device {next_hop}: distance {distance:g}", "new route"
     return None

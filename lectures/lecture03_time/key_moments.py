@@ -28,7 +28,7 @@ class ClockMoments(KeyMoments):
         correction: float | None = peek.attribute(device, "correction", (int, float))
         return correction
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield captions for the receipts in a turn that move a clock in an instructive way."""
         if peek.has(turn.device, "stamps"):
             yield from self._stamp_narrator.describe(turn)
@@ -45,7 +45,7 @@ class _StampNarrator:
         self._past_by_device: defaultdict[int, int] = defaultdict(int)
         self._past_by_message: dict[int, int] = {}
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption for each receipt in a turn that moves the clock in a notable way.
 
         A device appends one stamp for each send and receipt. So the events of this turn correspond
@@ -60,9 +60,7 @@ class _StampNarrator:
             is_concurrent = self._add_event(event)
             if event.kind == "receive" and has_all_stamps:
                 old_stamp = stamps[position - 1] if position > 0 else None
-                caption = _describe_receipt(event, old_stamp, stamps[position], is_concurrent)
-                if caption:
-                    yield event, caption
+                yield from _describe_receipt(event, old_stamp, stamps[position], is_concurrent)
 
     def _add_event(self, event: Event) -> bool:
         """Add a send or a receipt to the causal past of its device.
@@ -83,8 +81,8 @@ class _StampNarrator:
 
 def _describe_receipt(
     event: Event, old_stamp: object, new_stamp: object, is_concurrent: bool
-) -> str:
-    """Return a caption for a receipt that moves a clock, or an empty string if it is ordinary.
+) -> Iterator[tuple[Event, str, str]]:
+    """Yield a caption for a receipt that moves a clock, unless it does so in an ordinary way.
 
     `old_stamp` is the stamp of the device's previous event, and `new_stamp` is that of the receipt.
     `is_concurrent` says whether the message is concurrent with that previous event.
@@ -97,19 +95,22 @@ def _describe_receipt(
     device = f"device {event.device}"
     message_stamp = event.envelope.field("stamp")
     if isinstance(message_stamp, (int, float)) and isinstance(new_stamp, (int, float)):
+        is_lamport_clock = isinstance(new_stamp, int)
         if new_stamp <= message_stamp:
             receipt = f"{device} stamps the receipt {written(new_stamp)}"
-            return f"{receipt}, although the send was stamped {written(message_stamp)}"
-        is_lamport_clock = isinstance(new_stamp, int)
-        if is_lamport_clock and isinstance(old_stamp, int) and old_stamp < message_stamp:
+            send = f"the send was stamped {written(message_stamp)}"
+            yield event, f"{receipt}, although {send}", "wrong order"
+        elif is_lamport_clock and isinstance(old_stamp, int) and old_stamp < message_stamp:
             jump = f"{device}'s clock jumps from {old_stamp} to {new_stamp}"
-            return f"{jump}: the message has stamp {message_stamp}"
+            yield event, f"{jump}: the message has stamp {message_stamp}", "jump"
     elif is_concurrent and old_stamp is not None and new_stamp not in (old_stamp, message_stamp):
         both_stamps = f"{written(old_stamp)} and {written(message_stamp)}"
         if _is_merge_and_tick(old_stamp, message_stamp, new_stamp, event.device):
-            return f"{device} merges the concurrent {both_stamps}, then ticks: {written(new_stamp)}"
-        return f"{both_stamps} are concurrent: {device} turns them into {written(new_stamp)}"
-    return ""
+            merge = f"{device} merges the concurrent {both_stamps}"
+            yield event, f"{merge}, then ticks: {written(new_stamp)}", "merge"
+        else:
+            outcome = f"{device} turns them into {written(new_stamp)}"
+            yield event, f"{both_stamps} are concurrent: {outcome}", "other merge"
 
 
 def _is_merge_and_tick(old_stamp: Any, message_stamp: Any, new_stamp: Any, device: int) -> bool:
@@ -132,7 +133,7 @@ class _CorrectionNarrator:
         # For each client, the round trips since its last correction.
         self._round_trips: defaultdict[int, list[float]] = defaultdict(list)
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Measure a client's round trips, and yield a caption if its correction has changed.
 
         The caption is attached to the last answer that the client has received in this turn.
@@ -150,9 +151,11 @@ class _CorrectionNarrator:
         round_trips = self._round_trips.pop(turn.actor, [])
         correction = f"device {turn.actor} corrects its clock by {turn.after:+.3f} s"
         if len(round_trips) == 1:
-            yield answers[-1], f"{correction}, after a round trip of {round_trips[0]:.3f} s"
+            caption = f"{correction}, after a round trip of {round_trips[0]:.3f} s"
+            yield answers[-1], caption, "correction"
         elif round_trips:
-            yield answers[-1], f"{correction}, after {len(round_trips)} round trips to the server"
+            caption = f"{correction}, after {len(round_trips)} round trips to the server"
+            yield answers[-1], caption, "correction"
 
 
 def _identify_exchange(event: Event) -> tuple[int, str]:

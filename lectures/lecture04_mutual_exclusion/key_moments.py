@@ -1,7 +1,7 @@
 """The key moments of lecture 4: why a device is the next to enter, and why one becomes the leader.
 
-A key moment is an event with a caption. The functions called `explain_…` return such a caption, or
-an empty string if the run does not bear it out, since a student may have changed the algorithm.
+A key moment is an event with a caption. The functions called `explain_…` return such a caption with
+its topic, or None if the run does not bear it out, since a student may have changed the algorithm.
 """
 
 from __future__ import annotations
@@ -12,8 +12,13 @@ from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
-Moments = Iterator[tuple[Event, str]]
-"""Events with their captions."""
+Moments = Iterator[tuple[Event, str, str]]
+"""Events with their captions and topics."""
+
+
+class _Caption(NamedTuple):
+    text: str
+    topic: str
 
 
 class _MutexState(NamedTuple):
@@ -87,7 +92,7 @@ class _SuzukiKasamiNarrator:
     def __init__(self) -> None:
         self._requesters: list[int] = []  # waiting for the token, in the order of their requests
         self._previous_queue: list[int] = []  # the token's queue when it was last sent
-        self._captions: dict[int, str] = {}  # by the serial number of a token in transit
+        self._captions: dict[int, _Caption | None] = {}  # by the serial of a token in transit
 
     def describe(self, turn: Turn) -> Moments:
         """Track the requests and the token in a turn, and yield a caption if the token arrives.
@@ -97,9 +102,9 @@ class _SuzukiKasamiNarrator:
         """
         entries = turn.of_kind("enter")
         for receipt in turn.received("SKToken"):
-            if caption := self._captions.pop(receipt.envelope.serial, ""):
+            if caption := self._captions.pop(receipt.envelope.serial, None):
                 event = entries[0] if entries else receipt
-                yield event, caption
+                yield event, caption.text, caption.topic
         for send in turn.sent():
             if send.envelope.is_a("SKToken"):
                 self._note_handover(turn.actor, send)
@@ -115,27 +120,31 @@ class _SuzukiKasamiNarrator:
         if receiver in self._requesters:
             self._requesters.remove(receiver)
 
-    def _explain_handover(self, sender: int, receiver: int, queue: list[int]) -> str:
-        """Say why `receiver` is the next to get the token, or return an empty string if unclear.
+    def _explain_handover(self, sender: int, receiver: int, queue: list[int]) -> _Caption | None:
+        """Say why `receiver` is the next to get the token, or return None if that is unclear.
 
         `queue` has the devices that still wait in the token's queue. The provided algorithm serves
         the queue in order, and appends new requesters in the order of their indices.
         """
         if receiver not in self._requesters:
-            return ""
+            return None
         action = f"device {receiver} gets the token"
         if self._previous_queue:
-            was_first = receiver == self._previous_queue[0]
-            return f"{action}: it was first in the token's queue" if was_first else ""
+            if receiver != self._previous_queue[0]:
+                return None
+            return _Caption(f"{action}: it was first in the token's queue", "queue")
         if not queue:
-            return f"{action}: it has asked, and device {sender} was not using it"
+            return _Caption(
+                f"{action}: it has asked, and device {sender} was not using it", "idle token"
+            )
         if receiver > min(queue):
-            return ""
+            return None
         contenders = {receiver, *queue}
         first_requester = next(device for device in self._requesters if device in contenders)
         if first_requester == receiver:
-            return f"{action}: of those waiting, its index is lowest"
-        return f"device {first_requester} asked first, but {action}: its index is lower"
+            return _Caption(f"{action}: of those waiting, its index is lowest", "lowest index")
+        overtaking = f"device {first_requester} asked first, but {action}"
+        return _Caption(f"{overtaking}: its index is lower", "overtaking")
 
 
 class _MaekawaNarrator:
@@ -192,7 +201,8 @@ class _MaekawaNarrator:
             self._has_reported_cycle = True
             # It is not called a deadlock, because a student's voters may ask for their votes back.
             holder = "the other" if len(cycle) == 2 else "another of them"
-            yield event, f"{words.devices(cycle)} each wait for a vote that went to {holder}"
+            caption = f"{words.devices(cycle)} each wait for a vote that went to {holder}"
+            yield event, caption, "cycle"
 
     def _find_cycle(self, voter: int) -> list[int]:
         """Return the sorted devices of a cycle in which each waits for a vote that another holds.
@@ -230,41 +240,41 @@ def _describe_grants(turn: Turn) -> Moments:
         receiver = grant.envelope.destination
         action = f"device {turn.actor} sends the grant to device {receiver}"
         if queue == [receiver]:
-            yield grant, f"{action}: no other was waiting"
+            yield grant, f"{action}: no other was waiting", "free grant"
         elif queue and queue[0] == receiver:
-            yield grant, f"{action}: its request arrived first"
+            yield grant, f"{action}: its request arrived first", "queued grant"
 
 
 def _describe_entries(turn: Turn) -> Moments:
     """Yield each entry into the critical section whose reason is known, with that reason."""
     for entry in turn.of_kind("enter"):
         if caption := _explain_entry(turn):
-            yield entry, caption
+            yield entry, caption.text, caption.topic
 
 
-def _explain_entry(turn: Turn) -> str:
-    """Say why a device enters the critical section, or return an empty string."""
+def _explain_entry(turn: Turn) -> _Caption | None:
+    """Say why a device enters the critical section, or return None."""
     device = turn.device
     action = f"device {turn.actor} enters"
     grant_count = peek.attribute(device, "grants", int)
     if peek.is_a(device, "TokenRing") and peek.attribute(device, "has_token", bool):
-        return f"{action}: it holds the token that goes around the ring"
+        return _Caption(f"{action}: it holds the token that goes around the ring", "entry")
     if peek.is_a(device, "Maekawa"):
         voters = peek.attribute(device, "voting_set", peek.COLLECTIONS) or ()
         if grant_count == len(voters):
-            return f"{action}: it has all {grant_count} votes of its voting set"
+            return _Caption(f"{action}: it has all {grant_count} votes of its voting set", "entry")
     if peek.is_a(device, "RicartAgrawala") and grant_count == len(turn.devices) - 1:
         if caption := _explain_stamp_order(turn):
             return caption
-        return f"{action}: all others have granted its request"
-    return ""
+        return _Caption(f"{action}: all others have granted its request", "entry")
+    return None
 
 
-def _explain_stamp_order(turn: Turn) -> str:
+def _explain_stamp_order(turn: Turn) -> _Caption | None:
     """Return a caption that says why a `RicartAgrawala` device enters before a rival.
 
-    The rival is the device with the oldest request that the entering device has deferred. The
-    caption is empty if there is no rival, or if the timestamps do not explain the order.
+    The rival is the device with the oldest request that the entering device has deferred. There
+    is no caption if there is no rival, or if the timestamps do not explain the order.
     """
     # A request that arrives after the last grant is deferred whatever its stamp is.
     rivals = set(turn.after.waiting)
@@ -277,20 +287,20 @@ def _explain_stamp_order(turn: Turn) -> str:
     for index in (turn.actor, *rivals):
         stamp = peek.attribute(turn.devices[index], "request_time", int)
         if stamp is None:
-            return ""
+            return None
         requests.append((stamp, index))
     if len(requests) < 2:
-        return ""
+        return None
 
     requests.sort()
     first_stamp, first_device = requests[0]
     second_stamp, second_device = requests[1]
     if first_device != turn.actor or first_device == second_device:
-        return ""
+        return None
     action = f"device {first_device} enters before device {second_device}"
     if first_stamp == second_stamp:
-        return f"{action}: same stamp, but a lower index"
-    return f"{action}: stamp {first_stamp} is older than {second_stamp}"
+        return _Caption(f"{action}: same stamp, but a lower index", "tie")
+    return _Caption(f"{action}: stamp {first_stamp} is older than {second_stamp}", "older stamp")
 
 
 # -- elections
@@ -306,7 +316,8 @@ def _describe_ring_election(turn: Turn) -> Moments:
         return
     for receipt in turn.received("Vote"):
         if receipt.envelope.field("vote") == turn.actor:
-            yield receipt, f"device {turn.actor} becomes the leader: its own index has come back"
+            caption = f"device {turn.actor} becomes the leader: its own index has come back"
+            yield receipt, caption, "leader"
 
 
 class _BullyNarrator:
@@ -328,7 +339,8 @@ class _BullyNarrator:
             self._outranked_devices.discard(device)
         if not _has_become_leader(turn):
             return
+        action = f"device {device} becomes the leader"
         if device == len(turn.devices) - 1:
-            yield turn.last, f"device {device} becomes the leader: it has the largest index"
+            yield turn.last, f"{action}: it has the largest index", "leader"
         elif device not in self._outranked_devices:
-            yield turn.last, f"device {device} becomes the leader: no larger device has answered"
+            yield turn.last, f"{action}: no larger device has answered", "leader"

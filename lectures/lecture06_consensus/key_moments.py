@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
-Moments = Iterator[tuple[Event, str]]
-"""Events, each with its caption."""
+Moments = Iterator[tuple[Event, str, str]]
+"""Events, each with its caption and its topic."""
 
 _COMMANDER = 0
 
@@ -50,6 +50,8 @@ def _peek_decision(device: object) -> Any:
 class ConsensusMoments(KeyMoments):
     """Finds the key moments of Paxos, and the decisions of the algorithms that work in rounds."""
 
+    max_per_topic = 1  # Every acceptor rejects the same proposals, for the same reason.
+
     def __init__(self) -> None:
         self._promises_by_number: defaultdict[int | None, list[Event]] = defaultdict(list)
         # The devices that have accepted each proposal, by its number and its value.
@@ -77,7 +79,7 @@ class ConsensusMoments(KeyMoments):
         elif turn.before.decision is None and turn.after.decision is not None:
             caption = _explain_decision(turn)
             if caption:
-                yield turn.last, caption
+                yield turn.last, caption, f"decision for {turn.after.decision}"
 
     def _record_promises(self, turn: Turn) -> None:
         for promise in turn.received("PromiseMessage"):
@@ -101,7 +103,7 @@ class ConsensusMoments(KeyMoments):
                 sender = promise.envelope.sender
                 acceptor = "it" if sender == turn.actor else f"device {sender}"
                 action = f"device {turn.actor} adopts value {value}, not its own {own_value}"
-                yield request, f"{action}: {acceptor} has accepted {value}"
+                yield request, f"{action}: {acceptor} has accepted {value}", "adoption"
                 return
 
     def _describe_choice(self, turn: Turn) -> Moments:
@@ -121,7 +123,7 @@ class ConsensusMoments(KeyMoments):
                 self._chosen_values.add(value)
                 reason = f"{len(acceptors)} of {device_count} devices have accepted it"
                 caption = f"value {value} is chosen: {reason} under #{number}"
-                yield requests.get(number, answer), caption
+                yield requests.get(number, answer), caption, f"choice of {value}"
 
 
 def _describe_rejections(turn: Turn) -> Moments:
@@ -143,7 +145,8 @@ def _describe_rejections(turn: Turn) -> Moments:
                 promised_number = max(promised_number, number)  # An answer is also a promise.
             elif number < promised_number <= final_number:
                 action = f"device {turn.actor} rejects {kind.label} #{number}"
-                yield receipt, f"{action}: it has promised #{promised_number}"
+                caption = f"{action}: it has promised #{promised_number}"
+                yield receipt, caption, f"rejected {kind.label}"
 
 
 def _explain_decision(turn: Turn) -> str:

@@ -21,7 +21,7 @@ class BullyMoments(KeyMoments):
         """Return the leader that a device knows."""
         return peek.whole(peek.attribute(device, "leader"))
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Track the votes of a turn, and yield captions for a retried election and a new leader.
 
         A vote that is `decided` announces a leader. An undecided vote is a question if it goes to a
@@ -49,11 +49,11 @@ class BullyMoments(KeyMoments):
         if election_sends:
             yield from self._start_election(turn, election_sends)
         if announcements and device not in self._leaders:
-            yield announcements[-1], self._explain_announcement(turn)
+            yield announcements[-1], self._explain_announcement(turn), "leader"
             self._leaders.add(device)
         yield from self._track_role(turn)
 
-    def _track_role(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def _track_role(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Note who is back and who no longer leads, and yield a caption if a leader gives way."""
         device = turn.actor
         if turn.of_kind("restart"):
@@ -63,9 +63,10 @@ class BullyMoments(KeyMoments):
         if turn.before == device and turn.after != device:
             self._leaders.discard(device)
             if turn.after is not None and turn.after > device:
-                yield turn.last, f"device {device} gives way: device {turn.after} is larger"
+                caption = f"device {device} gives way: device {turn.after} is larger"
+                yield turn.last, caption, "giving way"
 
-    def _start_election(self, turn: Turn, sends: list[Event]) -> Iterator[tuple[Event, str]]:
+    def _start_election(self, turn: Turn, sends: list[Event]) -> Iterator[tuple[Event, str, str]]:
         """Record whom a device asks in a new election, and yield a caption if it is a retry.
 
         It is a retry if a larger device has answered last time, but the device has then timed out
@@ -77,7 +78,7 @@ class BullyMoments(KeyMoments):
         has_timed_out = turn.before is None and not turn.received()
         if earlier_responders and has_timed_out and not self._leaders:
             reason = f"{words.devices(earlier_responders)} answered, but no leader has followed"
-            yield sends[-1], f"device {device} starts again: {reason}"
+            yield sends[-1], f"device {device} starts again: {reason}", "retry"
 
     def _explain_announcement(self, turn: Turn) -> str:
         """Return a caption that says why a device may announce itself, or why it should not."""

@@ -55,7 +55,7 @@ class GfsMoments(KeyMoments):
         servers = parse_servers(peek_first_chunk(device, "chunkservers"))
         return _ReplicaState(content, tuple(servers))
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield captions for the turn of a chunk server. For other devices, only note requests."""
         is_chunk_server = peek.has(turn.device, "localchunks")
         if not is_chunk_server:
@@ -66,7 +66,7 @@ class GfsMoments(KeyMoments):
         for answer in turn.sent("RecordAppendRspMessage"):
             record = self._pop_answered_record(answer)
             if record and answer.envelope.field("result") == "ok" and turn.after.servers:
-                yield answer, self._describe_confirmation(turn, record)
+                yield self._describe_confirmation(turn, answer, record)
 
     def _note_requests(self, turn: Turn) -> None:
         """Remember the records that a client asks to append in its turn."""
@@ -77,7 +77,7 @@ class GfsMoments(KeyMoments):
                 self._attempts[client, record] += 1
                 self._unanswered_records[client].append(record)
 
-    def _describe_duplicates(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def _describe_duplicates(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption for each retried request that makes a server store its record again."""
         for request in turn.received("RecordAppendReqMessage"):
             client = request.envelope.sender
@@ -89,7 +89,7 @@ class GfsMoments(KeyMoments):
             count_after = turn.after.content.count(record)
             if 0 < count_before < count_after:
                 action = f"device {turn.actor} stores {strip_brackets(record)} again"
-                yield request, f"{action}, because device {client} has sent it again"
+                yield request, f"{action}, because device {client} has sent it again", "duplicate"
 
     def _pop_answered_record(self, answer: Event) -> str:
         """Return the record that an answer is about, and remove it from the unanswered records.
@@ -107,7 +107,9 @@ class GfsMoments(KeyMoments):
         candidates.remove(record)
         return str(record)
 
-    def _describe_confirmation(self, turn: Turn, record: str) -> str:
+    def _describe_confirmation(
+        self, turn: Turn, answer: Event, record: str
+    ) -> tuple[Event, str, str]:
         """Return the caption for an "ok", which says whether every replica has the record."""
         replicas = [
             turn.devices[index] for index in turn.after.servers if index < len(turn.devices)
@@ -115,15 +117,17 @@ class GfsMoments(KeyMoments):
         holders = [replica for replica in replicas if record in self.read(replica).content]
         action = f"device {turn.actor} confirms {strip_brackets(record)}"
         if len(holders) == len(replicas):
-            return f"{action}, now that every replica has stored it"
-        return f"{action}, although it is on only {len(holders)} of {len(replicas)} replicas"
+            return answer, f"{action}, now that every replica has stored it", "confirmation"
+        share = f"{len(holders)} of {len(replicas)} replicas"
+        return answer, f"{action}, although it is on only {share}", "early confirmation"
 
 
-def _describe_takeover(turn: Turn) -> Iterator[tuple[Event, str]]:
+def _describe_takeover(turn: Turn) -> Iterator[tuple[Event, str, str]]:
     """Yield a caption if a chunk server replaces another one as the primary in its turn."""
     if not turn.before.servers or not turn.after.servers:
         return
     old_primary = turn.before.servers[0]
     new_primary = turn.after.servers[0]
     if new_primary == turn.actor and new_primary != old_primary:
-        yield turn.last, f"device {new_primary} takes over from device {old_primary} as the primary"
+        caption = f"device {new_primary} takes over from device {old_primary} as the primary"
+        yield turn.last, caption, "takeover"

@@ -17,7 +17,7 @@ class MapReduceMoments(KeyMoments):
         # The number of messages, by reducer and mapper.
         self._answer_counts: defaultdict[int, Counter[int]] = defaultdict(Counter)
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield captions for a reducer's report, and for a map task that backs up a slow mapper."""
         if turn.of_kind("restart"):
             self._answer_counts.pop(turn.actor, None)
@@ -32,10 +32,10 @@ class MapReduceMoments(KeyMoments):
             late_mapper = self._record_map_task(mapper, task.envelope.field("filenames"))
             if late_mapper is not None:
                 cause = f"device {late_mapper} has not reported"
-                yield task, f"{cause}, so device {mapper} gets its books too"
+                yield task, f"{cause}, so device {mapper} gets its books too", "backup"
         for report in turn.sent("ReducingDoneMessage"):
             if caption := self._describe_report(turn):
-                yield report, caption
+                yield report, caption, "report"
 
     def _close_books(self, finished_mapper: int) -> None:
         """Forget the books of a mapper that has reported."""

@@ -1,4 +1,4 @@
-"""The key moments of lecture 10: when a fork arises, and when a miner gives up its branch."""
+"""The key moments of lecture 10: a fork arises, a miner gives up its branch, or all agree."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ class ForkMoments(KeyMoments):
         """Return a miner's blocks. Hashing is slow, so `describe` hashes only those it needs."""
         return list(_peek_chain(device))
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Yield a caption if a miner drops blocks, or mines a block that competes with another."""
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
+        """Yield a caption if a miner drops blocks, starts a fork, or is the last to get a block."""
         old_chain = turn.before
         new_chain = turn.after
         if not old_chain or not new_chain:
@@ -35,6 +35,7 @@ class ForkMoments(KeyMoments):
             yield from _describe_switch(turn)
         elif len(new_chain) > len(old_chain):
             yield from _describe_fork(turn)
+            yield from _describe_agreement(turn)
 
 
 def _peek_chain(device: object) -> Sequence[Any]:
@@ -77,7 +78,7 @@ def _iter_received_chains(turn: Turn) -> Iterator[_ReceivedChain]:
             yield _ReceivedChain(receipt, blocks)
 
 
-def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str]]:
+def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str, str]]:
     """Yield a caption if a miner has just announced a new block that starts a fork.
 
     That is the case if another miner has a different block with the same parent.
@@ -94,11 +95,23 @@ def _describe_fork(turn: Turn) -> Iterator[tuple[Event, str]]:
         if _shares_block(chain, rival_chain, height - 1):
             new_block = f"device {turn.actor} mines block {_name_block(chain[height])}"
             rival_block = f"device {index} has {_name_block(rival_chain[height])}"
-            yield turn.sent()[-1], f"a fork: {new_block}, but {rival_block} in that place"
+            yield turn.sent()[-1], f"a fork: {new_block}, but {rival_block} in that place", "fork"
             return
 
 
-def _describe_switch(turn: Turn) -> Iterator[tuple[Event, str]]:
+def _describe_agreement(turn: Turn) -> Iterator[tuple[Event, str, str]]:
+    """Yield a caption if a miner's chain has just grown to equal those of all other miners."""
+    running = [device for index, device in enumerate(turn.devices) if index not in turn.crashed]
+    chains = [chain for chain in map(_peek_chain, running) if chain]
+    are_equal = all(
+        len(chain) == len(turn.after) and _is_prefix(turn.after, chain) for chain in chains
+    )
+    if len(chains) > 1 and are_equal:
+        action = f"device {turn.actor} adds block {_name_block(turn.after[-1])}"
+        yield turn.last, f"{action}: {len(chains)} miners now have the same chain", "agreement"
+
+
+def _describe_switch(turn: Turn) -> Iterator[tuple[Event, str, str]]:
     """Yield a caption if a miner has dropped blocks in order to adopt a chain that it received."""
     old_chain = turn.before
     new_chain = turn.after
@@ -112,11 +125,12 @@ def _describe_switch(turn: Turn) -> Iterator[tuple[Event, str]]:
     blocks = _describe_dropped_blocks(old_chain, adopted_chain)
     action = f"device {turn.actor} drops {blocks} for device {receipt.envelope.sender}'s"
     if len(adopted_chain) > len(old_chain):
-        yield receipt, f"{action} longer chain: {len(adopted_chain)} beats {len(old_chain)}"
+        reason = f"{len(adopted_chain)} beats {len(old_chain)}"
+        yield receipt, f"{action} longer chain: {reason}", "longer chain"
     elif len(adopted_chain) == len(old_chain):
-        yield receipt, f"{action} chain, which is equally long"
+        yield receipt, f"{action} chain, which is equally long", "equal chain"
     else:
-        yield receipt, f"{action} chain, although that is shorter"
+        yield receipt, f"{action} chain, although that is shorter", "shorter chain"
 
 
 def _describe_dropped_blocks(old_chain: Sequence[Any], new_chain: Sequence[Any]) -> str:

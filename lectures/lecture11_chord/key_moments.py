@@ -60,7 +60,7 @@ class ChordMoments(KeyMoments):
         self._hops_by_serial: dict[int, int] = {}
         """The hops of each request so far, by the serial number of its message in transit."""
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield captions for what a node does with each request, and for the end of a join."""
         node = _peek_addresses(turn.device)
         if node is None:
@@ -75,12 +75,12 @@ class ChordMoments(KeyMoments):
             if send is not None:
                 self._hops_by_serial[send.envelope.serial] = hop_count + 1
                 if caption := _explain_hop(turn, node, key, send.envelope.destination):
-                    yield send, caption
+                    yield send, caption, f"hop {hop_count + 1}"
             elif node.owns(key) and _has_served(turn, receipt, key):
-                yield receipt, _describe_arrival(turn.actor, key, hop_count)
+                yield receipt, _describe_arrival(turn.actor, key, hop_count), "arrival"
         for send in turn.sent("JoinDoneMessage"):
             key_range = f"the keys after {node.predecessor}, up to {node.address}"
-            yield send, f"device {turn.actor} has joined the ring: it now owns {key_range}"
+            yield send, f"device {turn.actor} has joined the ring: it now owns {key_range}", "join"
 
 
 def _pop_forwarding_send(receipt: Event, sends: list[Event]) -> Event | None:

@@ -7,7 +7,7 @@ from typing import Any
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 
-_Moments = Iterator[tuple[Event, str]]
+_Moments = Iterator[tuple[Event, str, str]]
 
 
 class RouteMoments(KeyMoments):
@@ -34,9 +34,11 @@ def _describe_new_replies(turn: Turn) -> _Moments:
         _, last = ends
         if last == turn.actor:
             receiver = reply.envelope.destination
-            yield reply, f"the RREQ has found device {last}, which replies to device {receiver}"
+            caption = f"the RREQ has found device {last}, which replies to device {receiver}"
+            yield reply, caption, "reply"
         elif last in turn.before:
-            yield reply, f"device {turn.actor} replies for device {last}: it has a route there"
+            caption = f"device {turn.actor} replies for device {last}: it has a route there"
+            yield reply, caption, "reply for another"
 
 
 def _describe_completed_routes(turn: Turn) -> _Moments:
@@ -53,7 +55,7 @@ def _describe_completed_routes(turn: Turn) -> _Moments:
             continue
         if route := _follow_route(turn.devices, turn.actor, last):
             route_text = " → ".join(str(device) for device in route)
-            yield reply, f"the RREP is back, so device {first} has a route: {route_text}"
+            yield reply, f"the RREP is back, so device {first} has a route: {route_text}", "route"
 
 
 def _peek_next_hops(device: object) -> dict[Any, Any]:

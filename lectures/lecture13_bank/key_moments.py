@@ -8,8 +8,8 @@ from typing import NamedTuple
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 from lectures.lecture13_bank.nodes import Node, Observer, Record
 
-Captions = Iterator[tuple[Event, str]]
-"""Key moments, each as an event and its caption."""
+Captions = Iterator[tuple[Event, str, str]]
+"""Key moments, each as an event, its caption and its topic."""
 
 
 class _RecordSummary(NamedTuple):
@@ -53,7 +53,7 @@ class SnapshotMoments(KeyMoments):
                 yield from self._describe_record(turn, snapshot, record)
         elif isinstance(turn.device, Observer):
             for snapshot in sorted(self._pending_captions.keys() & turn.device.totals.keys()):
-                yield turn.last, self._pending_captions.pop(snapshot)
+                yield turn.last, self._pending_captions.pop(snapshot), f"total {snapshot}"
 
     def _describe_opening(self, turn: Turn) -> Captions:
         """Note each node's opening balance, and yield a caption when the last node starts."""
@@ -66,7 +66,8 @@ class SnapshotMoments(KeyMoments):
                 self._started_nodes.add(turn.actor)
                 if self._started_nodes == self._opening_balances.keys():
                     money = sum(self._opening_balances.values())
-                    yield receipt, f"the bank is open, with a total of {money} in its nodes"
+                    caption = f"the bank is open, with a total of {money} in its nodes"
+                    yield receipt, caption, "opening"
 
     def _describe_record(self, turn: Turn, snapshot: int, record: object) -> Captions:
         """Yield captions for what has changed in a node's record since its previous turn.
@@ -94,7 +95,7 @@ class SnapshotMoments(KeyMoments):
             if is_live:  # The observer is about to add the records up, so show the total then.
                 self._pending_captions[snapshot] = caption
             else:
-                yield turn.last, caption
+                yield turn.last, caption, f"total {snapshot}"
 
     def _is_complete(self, snapshot: int) -> bool:
         """Return whether every node that takes part in a snapshot has a complete record."""
@@ -122,7 +123,7 @@ def _describe_cut(turn: Turn, snapshot: int, balance: int) -> Captions:
     cause = "receives its first marker" if has_marker else f"starts snapshot {snapshot}"
     for cut in turn.of_kind("cut"):
         if cut.subject == snapshot:
-            yield cut, f"device {turn.actor} {cause} and records its balance, {balance}"
+            yield cut, f"device {turn.actor} {cause} and records its balance, {balance}", cause
 
 
 def _describe_money_in_transit(
@@ -136,4 +137,4 @@ def _describe_money_in_transit(
         increase = new_record.in_transit.get(sender, 0) - old_record.in_transit.get(sender, 0)
         if isinstance(amount, int) and 0 < amount <= increase:
             action = f"device {turn.actor} records {amount} as in transit"
-            yield transfer, f"{action}: it came before device {sender}'s marker"
+            yield transfer, f"{action}: it came before device {sender}'s marker", "in transit"

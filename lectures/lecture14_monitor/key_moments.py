@@ -34,7 +34,7 @@ class MonitorMoments(KeyMoments):
         false_predicates = peek.attribute(device, "false_predicates", int) or 0
         return _MonitorSnapshot(counter, buffer, false_predicates)
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption for what a device does when it gets the token.
 
         The states after each task and in each token are stored, so that the caption for a later
@@ -52,18 +52,18 @@ class MonitorMoments(KeyMoments):
             if _is_serialization_of(event.envelope.field("state"), turn.after):
                 self._states_in_transit[event.envelope.serial] = turn.after
 
-    def _describe_token_receipt(self, turn: Turn, receipt: Event) -> Iterator[tuple[Event, str]]:
+    def _describe_token_receipt(
+        self, turn: Turn, receipt: Event
+    ) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption for the wait or the task that follows the arrival of a token."""
         token_state = self._states_in_transit.pop(receipt.envelope.serial, None)
         entries = turn.of_kind("enter")
         if _has_false_predicate(turn):
-            yield receipt, _describe_wait(turn)
+            yield receipt, _describe_wait(turn), "wait"
         elif token_state is not None and entries:
-            caption = _describe_task(turn, token_state, receipt.envelope.sender)
-            if caption:
-                yield entries[0], caption
+            yield from _describe_task(turn, entries[0], token_state, receipt.envelope.sender)
 
-    def _describe_safe_monitor(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def _describe_safe_monitor(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption for a turn in a fault-tolerant monitor, whose token may be any message.
 
         The state in such a token cannot be read. So the state after a task is compared with the
@@ -73,7 +73,7 @@ class MonitorMoments(KeyMoments):
         entries = turn.of_kind("enter")
         if not entries:
             if _has_false_predicate(turn):
-                yield turn.last, _describe_wait(turn)
+                yield turn.last, _describe_wait(turn), "wait"
             return
         if self._last_task is None:
             return
@@ -84,11 +84,10 @@ class MonitorMoments(KeyMoments):
         counter = turn.after.counter
         if counter is not None and counter == previous_state.counter:
             repetition = f"device {turn.actor} makes the count {counter} again"
-            yield entries[0], f"{repetition}: the update of device {previous_device} is lost"
+            loss = f"the update of device {previous_device} is lost"
+            yield entries[0], f"{repetition}: {loss}", "lost update"
         elif previous_state.counter is None or counter == previous_state.counter + 1:
-            caption = _describe_task(turn, previous_state, previous_device)
-            if caption:
-                yield entries[0], caption
+            yield from _describe_task(turn, entries[0], previous_state, previous_device)
 
 
 def _has_false_predicate(turn: Turn) -> bool:
@@ -128,24 +127,28 @@ def _explain_false_predicate(turn: Turn) -> str:
     return "its condition is false"
 
 
-def _describe_task(turn: Turn, old_state: _MonitorSnapshot, sender: int) -> str:
-    """Return a caption that says how a task has changed the shared state.
+def _describe_task(
+    turn: Turn, entry: Event, old_state: _MonitorSnapshot, sender: int
+) -> Iterator[tuple[Event, str, str]]:
+    """Yield a caption that says how the task that begins at `entry` has changed the shared state.
 
-    `old_state` is the state that came from device `sender`. The caption is empty unless the state
+    `old_state` is the state that came from device `sender`. There is no caption unless the state
     is a counter, or a buffer that has gained or lost one item.
     """
     device = f"device {turn.actor}"
     new_state = turn.after
     if old_state.counter is not None and new_state.counter is not None:
         arrival = f"the token brings the count {old_state.counter} from device {sender}"
-        return f"{arrival}, and {device} makes it {new_state.counter}"
+        yield entry, f"{arrival}, and {device} makes it {new_state.counter}", "count"
+        return
 
     old_buffer = old_state.buffer
     new_buffer = new_state.buffer
     if old_buffer is None or new_buffer is None:
-        return ""
+        return
     if old_buffer and new_buffer == old_buffer[1:]:
-        return f"{device} takes item {old_buffer[0]}: the buffer has come with the token"
-    if new_buffer and new_buffer[:-1] == old_buffer:
-        return f"{device} has the token, and puts item {new_buffer[-1]} into its buffer"
-    return ""
+        action = f"{device} takes item {old_buffer[0]}"
+        yield entry, f"{action}: the buffer has come with the token", "take"
+    elif new_buffer and new_buffer[:-1] == old_buffer:
+        action = f"puts item {new_buffer[-1]} into its buffer"
+        yield entry, f"{device} has the token, and {action}", "put"

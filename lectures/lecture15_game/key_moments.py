@@ -51,7 +51,7 @@ class RegisterMoments(KeyMoments):
         """Return the value that a node stores, which a `Turn` offers as `before` and `after`."""
         return peek.attribute(device, "value", int)
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield captions for a read that finds a newer value, and for a node's answers."""
         nodes = peek.attribute(turn.device, "nodes", list)
         if not nodes or turn.actor not in nodes:
@@ -63,10 +63,11 @@ class RegisterMoments(KeyMoments):
             self._note_values(receipt)
             if caption := self._describe_discovery(turn, receipt):
                 del self._current_reads[turn.actor]
-                yield receipt, caption
+                yield receipt, caption, "discovery"
         for answer in turn.sent("ClientWriteResponse", "ClientReadResponse"):
             if caption := self._close_request(turn, answer, nodes):
-                yield answer, caption
+                topic = "write" if answer.envelope.is_a("ClientWriteResponse") else "read"
+                yield answer, caption, topic
 
     def _note_request(self, turn: Turn, receipt: Event) -> None:
         """If a node receives a client's read or write, note it as an open request."""

@@ -16,19 +16,20 @@ class VoteMoments(KeyMoments):
         """Return the request that has a device's vote, or None if the vote is free."""
         return _parse_request(peek.attribute(device, "candidate"))
 
-    def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield the key events in one turn of a device, each with its caption."""
         yield from _describe_inquiry(turn)
+        yield from _describe_kept_vote(turn)
         yield from _describe_moved_vote(turn)
         yield from self._describe_entry(turn)
 
-    def _describe_entry(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+    def _describe_entry(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption if a device enters the critical section with its quorum's votes."""
         for entry in turn.of_kind("enter"):
             quorum = peek.attribute(turn.device, "coterie", list)
             if quorum and all(self._has_voted_for_actor(turn, voter) for voter in quorum):
                 voters = words.devices(quorum)
-                yield entry, f"device {turn.actor} enters: it has the votes of {voters}"
+                yield entry, f"device {turn.actor} enters: it has the votes of {voters}", "entry"
 
     def _has_voted_for_actor(self, turn: Turn, voter: object) -> bool:
         """Return whether `voter` is the index of a device that has voted for the turn's device."""
@@ -53,7 +54,7 @@ def _find_oldest_request(device: object) -> StampedRequest | None:
     return min((request for request in requests if request is not None), default=None)
 
 
-def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
+def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str, str]]:
     """Yield a caption if a voter asks for its vote back, because an older request has arrived."""
     candidate = turn.after  # the request that has this device's vote
     inquiries = turn.sent("Inquire")
@@ -66,11 +67,30 @@ def _describe_inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
     if rival is None or rival >= candidate or inquiry.envelope.destination != candidate.device:
         return
     action = f"device {turn.actor} asks device {candidate.device} for its vote back"
+    yield inquiry, f"{action}: {_describe_advantage(rival, candidate)}", "inquiry"
+
+
+def _describe_advantage(rival: StampedRequest, candidate: StampedRequest) -> str:
     advantage = "is older" if rival.timestamp < candidate.timestamp else "wins the tie"
-    yield inquiry, f"{action}: device {rival.device}'s request {advantage}"
+    return f"device {rival.device}'s request {advantage}"
 
 
-def _describe_moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
+def _describe_kept_vote(turn: Turn) -> Iterator[tuple[Event, str, str]]:
+    """Yield a caption if a voter of `Maekawa`, which never inquires, queues an older request."""
+    candidate = turn.after
+    rival = _find_oldest_request(turn.device)
+    if not peek.is_a(turn.device, "Maekawa") or turn.sent("Inquire"):
+        return
+    if candidate is None or rival is None or rival >= candidate:
+        return
+    for request in turn.received("Request"):
+        if request.envelope.sender == rival.device:
+            action = f"device {turn.actor} does not ask for its vote back"
+            advantage = _describe_advantage(rival, candidate)
+            yield request, f"{action}, although {advantage}", "kept vote"
+
+
+def _describe_moved_vote(turn: Turn) -> Iterator[tuple[Event, str, str]]:
     """Yield a caption if a voter gets its vote back, and gives it to an older request."""
     loser = turn.before  # the request that had the vote before this turn
     winner = turn.after  # the request that has the vote now
@@ -89,6 +109,6 @@ def _describe_moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
         f"device {turn.actor} moves its vote from device {loser.device} to device {winner.device}"
     )
     if winner.timestamp < loser.timestamp:
-        yield event, f"{action}: time {winner.timestamp} beats {loser.timestamp}"
+        yield event, f"{action}: time {winner.timestamp} beats {loser.timestamp}", "moved vote"
     else:
-        yield event, f"{action}: the lower index wins a tie"
+        yield event, f"{action}: the lower index wins a tie", "moved vote"

@@ -1,4 +1,4 @@
-"""The key moments of lecture 17: what a server does with a duplicate, and who becomes primary."""
+"""The key moments of lecture 17: how often a call is executed, and who becomes primary."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _REPLY_CLASSES = ("Reply", "Answer")
 _EXECUTION_PREFIX = "executes "
 """The start of the line that `StoreServer.execute` logs."""
 
-_Captions = Iterator[tuple[Event, str]]
+_Captions = Iterator[tuple[Event, str, str]]
 
 
 class PeekedView(NamedTuple):
@@ -47,7 +47,8 @@ class RpcMoments(KeyMoments):
     def __init__(self) -> None:
         self._call_counts: Counter[int] = Counter()  # by client
         self._calls_by_serial: dict[int, _CallId] = {}  # by the serial number of a request
-        self._executions: set[tuple[int, _CallId]] = set()  # pairs of a server and a call
+        self._executions: Counter[tuple[int, _CallId]] = Counter()  # by server and call
+        self._last_execution_lines: dict[int, str] = {}  # by server
         self._last_ping_times: dict[int, float] = {}  # by replica
 
     def read(self, device: object) -> int | None:
@@ -59,11 +60,15 @@ class RpcMoments(KeyMoments):
         return None if view is None else peek.whole(view.primary)
 
     def describe(self, turn: Turn) -> _Captions:
-        """Yield a caption for each duplicate request in a turn, and for a new primary."""
+        """Yield captions for duplicates, calls that return, replicated calls and a new primary."""
         for position, event in enumerate(turn.events):
             if event.kind == "receive" and event.envelope.is_a(*_REQUEST_CLASSES):
                 later_events = turn.events[position + 1 :]
                 yield from self._describe_request(event, _take_until_receipt(later_events))
+            elif event.kind == "respond":
+                yield from self._describe_return(turn, event)
+            elif _has_execution([event]):
+                yield from self._describe_replication(turn, event)
             else:
                 self._track_event(event, turn.actor)
         is_view_server = not peek.has(turn.device, "store")
@@ -97,8 +102,34 @@ class RpcMoments(KeyMoments):
             return
         if (receipt.device, call) in self._executions:
             yield from _describe_duplicate(receipt, reaction)
-        elif _has_execution(reaction):
-            self._executions.add((receipt.device, call))
+        if _has_execution(reaction):
+            self._executions[receipt.device, call] += 1
+
+    def _describe_return(self, turn: Turn, response: Event) -> _Captions:
+        """Yield a caption that says how often the server has executed a call that now returns."""
+        replies = turn.received(*_REPLY_CLASSES)
+        if not replies:
+            return
+        server = replies[-1].envelope.sender
+        count = self._executions[server, _CallId(turn.actor, self._call_counts[turn.actor])]
+        if count > 0 and peek_view(turn.devices[server]) is None:  # A replica may execute later.
+            times = "once" if count == 1 else f"{count} times"
+            caption = f"device {turn.actor}'s call returns: device {server} has executed it {times}"
+            yield response, caption, f"executed {times}"
+
+    def _describe_replication(self, turn: Turn, execution: Event) -> _Captions:
+        """Yield a caption if a primary executes the operation that its backup has executed last."""
+        line = str(execution.subject)
+        self._last_execution_lines[turn.actor] = line
+        view = peek_view(turn.device)
+        if view is None or view.primary != turn.actor:
+            return
+        backup = peek.whole(view.backup)
+        if backup is None or backup == turn.actor:
+            return
+        if self._last_execution_lines.pop(backup, None) == line:
+            action = f"device {turn.actor} executes the call"
+            yield execution, f"{action}, now that its backup, device {backup}, has", "replication"
 
     def _describe_new_primary(self, turn: Turn) -> _Captions:
         """Yield a caption if the view server replaces a silent primary in its turn."""
@@ -113,7 +144,7 @@ class RpcMoments(KeyMoments):
         silence = turn.last.seconds - self._last_ping_times.get(old_primary, 0.0)
         reason = f"no ping from device {old_primary} for {silence:.1f} s"
         action = f"device {turn.actor} makes device {new_primary} the primary"
-        yield announcements[-1], f"{action}: {reason}"
+        yield announcements[-1], f"{action}: {reason}", "new primary"
 
 
 def _describe_duplicate(receipt: Event, reaction: Sequence[Event]) -> _Captions:
@@ -127,11 +158,12 @@ def _describe_duplicate(receipt: Event, reaction: Sequence[Event]) -> _Captions:
     server = f"device {receipt.device}"
     replies = [event for event in reaction if _is_reply_send(event)]
     if _has_execution(reaction):
-        yield receipt, f"{opening}, but {server} executes it again"
+        yield receipt, f"{opening}, but {server} executes it again", "repeated execution"
     elif replies:
-        yield replies[-1], f"{opening}: {server} replies without executing it again"
+        caption = f"{opening}: {server} replies without executing it again"
+        yield replies[-1], caption, "repeated reply"
     elif not reaction:
-        yield receipt, f"{opening}: {server} does not execute it again"
+        yield receipt, f"{opening}: {server} does not execute it again", "ignored duplicate"
 
 
 def _take_until_receipt(events: Sequence[Event]) -> list[Event]:

@@ -13,7 +13,7 @@ from emulators.api.lectures import Event, KeyMoments, Turn, peek
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.messages import Entry
 
-_Captions = Iterator[tuple[Event, str]]
+_Captions = Iterator[tuple[Event, str, str]]
 
 
 class _ServerSummary(NamedTuple):
@@ -94,10 +94,10 @@ class RaftMoments(KeyMoments):
         receipts = turn.received()
         if after.is_leader:
             event = receipts[-1] if receipts else turn.events[0]
-            yield event, self._explain_victory(turn)
+            yield event, self._explain_victory(turn), "victory"
         elif receipts and after.term > before.term:
             reason = f"it led term {before.term}, and now sees term {after.term}"
-            yield receipts[-1], f"device {turn.actor} steps down: {reason}"
+            yield receipts[-1], f"device {turn.actor} steps down: {reason}", "stepping down"
 
     def _explain_victory(self, turn: Turn) -> str:
         """Return the caption for a turn in which a server has become the leader.
@@ -143,7 +143,7 @@ class RaftMoments(KeyMoments):
         server_count = len(turn.device.servers)
         if 2 * known_count > server_count:
             reason = f"it knows that {known_count} of {server_count} servers have it, a majority"
-            yield replies[-1], f"device {turn.actor} commits {entry}: {reason}"
+            yield replies[-1], f"device {turn.actor} commits {entry}: {reason}", "commit"
 
     def _describe_overwriting(self, turn: Turn) -> _Captions:
         """Yield a caption if a follower replaces an entry that no server has committed."""
@@ -159,7 +159,7 @@ class RaftMoments(KeyMoments):
                 continue
             if self._committed_terms.get(index) != old_entry.term:
                 action = f"device {turn.actor} overwrites its uncommitted {old_entry}"
-                yield receipts[-1], f"{action} with the new leader's {new_entry}"
+                yield receipts[-1], f"{action} with the new leader's {new_entry}", "overwriting"
             return  # Only the first conflict is worth a caption.
 
     def _describe_lost_entry(self, turn: Turn, loss: Event) -> _Captions:
@@ -187,7 +187,8 @@ class RaftMoments(KeyMoments):
         has_just_lost_majority = reachable_count == server_count // 2  # one short of a majority
         if has_just_lost_majority and _count_replicas(turn, index, entry) <= reachable_count:
             reason = f"it reaches only {reachable_count} of {server_count} servers"
-            yield loss, f"device {loss.envelope.sender} cannot commit {entry} for now: {reason}"
+            action = f"device {loss.envelope.sender} cannot commit {entry} for now"
+            yield loss, f"{action}: {reason}", "no majority"
 
 
 def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:
@@ -219,7 +220,8 @@ def _describe_hasty_commit(turn: Turn) -> _Captions:
     if turn.before.is_leader and turn.after.is_leader and turn.device.others:
         receipts = turn.received()
         event = receipts[-1] if receipts else turn.events[-1]
-        yield event, f"device {turn.actor} commits {entry} before any other server has it"
+        caption = f"device {turn.actor} commits {entry} before any other server has it"
+        yield event, caption, "hasty commit"
 
 
 def _describe_lost_commit(turn: Turn) -> _Captions:
@@ -231,10 +233,11 @@ def _describe_lost_commit(turn: Turn) -> _Captions:
         return
     new_entry = _peek_entry(turn.device, index)
     if new_entry is None:
-        yield receipts[-1], f"device {turn.actor} drops {old_entry}, although it had committed it"
+        action = f"device {turn.actor} drops {old_entry}"
+        yield receipts[-1], f"{action}, although it had committed it", "lost commit"
     elif new_entry.term != old_entry.term:
         action = f"device {turn.actor} replaces {old_entry} with {new_entry}"
-        yield receipts[-1], f"{action}, although it had committed {old_entry}"
+        yield receipts[-1], f"{action}, although it had committed {old_entry}", "lost commit"
 
 
 # -- reading servers

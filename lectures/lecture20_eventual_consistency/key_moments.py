@@ -24,7 +24,7 @@ from lectures.lecture20_eventual_consistency.given import (
     snapshot,
 )
 
-Captions = Iterator[tuple[Event, str]]
+Captions = Iterator[tuple[Event, str, str]]
 Knowledge = frozenset[int]
 """A set of updates, each given by its position among all updates of the run."""
 
@@ -69,6 +69,7 @@ class ReplicaMoments(KeyMoments):
         self._is_certain = True
         self._has_announced_agreement = False  # Since the last update.
         self._winning_element: Any = None  # Of the last add to win since the replicas last agreed.
+        self._open_puts: dict[int, Any] = {}  # The value, by client.
 
     def read(self, device: Any) -> Any:
         """Return the values that a stand-in node holds, or None for any other device.
@@ -83,9 +84,23 @@ class ReplicaMoments(KeyMoments):
         if isinstance(turn.device, Replica):
             yield from self._describe_replica(turn)
         elif isinstance(turn.device, Shopper):
+            yield from self._describe_puts(turn)
             yield from _describe_siblings(turn)
         elif isinstance(turn.before, Elements) and isinstance(turn.after, Elements):
             yield from _describe_stand_in(turn)  # `read` returns elements only for a stand-in.
+
+    def _describe_puts(self, turn: Turn) -> Captions:
+        """Yield a caption for each put that returns, with the number of its copies at home."""
+        for event in turn.events:
+            if event.kind == "invoke" and event.subject.name == "put":
+                self._open_puts[turn.actor] = event.subject.argument
+            elif event.kind in ("refuse", "crash"):
+                self._open_puts.pop(turn.actor, None)
+            elif event.kind == "respond" and turn.actor in self._open_puts:
+                value = self._open_puts.pop(turn.actor)
+                count = sum(_has_element(_peek_value(turn.devices[node]), value) for node in HOME)
+                action = f"device {turn.actor}'s put of {in_words(value)} returns"
+                yield event, f"{action}: it is on {count} of {len(HOME)} home nodes", "put"
 
     def _describe_replica(self, turn: Turn) -> Captions:
         """Track what a replica learns in a turn, and caption its updates and its last merge.
@@ -110,9 +125,7 @@ class ReplicaMoments(KeyMoments):
                     self._knowledge_by_replica[turn.actor] |= incoming
                     last_merge = event
         if last_merge is not None and self._is_certain:
-            caption = self._explain_merge(turn, old_knowledge)
-            if caption:
-                yield last_merge, caption
+            yield from self._describe_merge(turn, last_merge, old_knowledge)
 
     def _describe_operation(self, call: Event) -> Captions:
         """Record a call if it is an update, and yield a caption if that update is notable."""
@@ -125,13 +138,11 @@ class ReplicaMoments(KeyMoments):
         self._knowledge_by_replica[call.device] = knowledge | {number}
         if not self._is_certain:
             return
-        caption = self._explain_latest_update()
+        yield from self._describe_latest_update(call)
         self._has_announced_agreement = False
-        if caption:
-            yield call, caption
 
-    def _explain_latest_update(self) -> str:
-        """Return a caption for the latest update, or an empty string if it is not notable.
+    def _describe_latest_update(self, call: Event) -> Captions:
+        """Yield a caption for the latest update, which `call` has made, if it is notable.
 
         An update is notable if it conflicts with a concurrent add or remove of the same element, or
         if it is the first since all replicas agreed.
@@ -143,27 +154,32 @@ class ReplicaMoments(KeyMoments):
             is_opposite = {update.method, other.method} == {"add", "remove"}
             is_concurrent = number not in update.predecessors
             if is_opposite and is_concurrent and other.argument == update.argument:
-                return f"{action} without having seen device {other.replica}'s {other.method}"
+                rival = f"device {other.replica}'s {other.method}"
+                yield call, f"{action} without having seen {rival}", "concurrent update"
+                return
         if self._has_announced_agreement:
-            return f"{action}, which no other replica knows yet"
-        return ""
+            yield call, f"{action}, which no other replica knows yet", "update"
 
-    def _explain_merge(self, turn: Turn, old_knowledge: Knowledge) -> str:
-        """Return a caption if a merge resolves a conflict or makes all replicas agree, or else "".
+    def _describe_merge(self, turn: Turn, merge: Event, old_knowledge: Knowledge) -> Captions:
+        """Yield a caption if a merge resolves a conflict or makes all replicas agree.
 
         `old_knowledge` has the updates that the replica knew before this turn. If both captions
         apply, a set gets the one about agreement, and a register the one about the conflict.
         """
         data = peek.attribute(turn.device, "data")
+        conflict = ""
         if isinstance(data, BaseSet):
             # This comes first because it records the winner, which an agreement then mentions.
-            conflict_caption = self._explain_winning_add(turn, old_knowledge)
-            return self._explain_agreement(turn) or conflict_caption
-        if isinstance(data, BaseRegister):
-            conflict_caption = self._explain_winning_write(turn, old_knowledge)
-            if conflict_caption:
-                return conflict_caption
-        return self._explain_agreement(turn)
+            conflict = self._explain_winning_add(turn, old_knowledge)
+        elif isinstance(data, BaseRegister):
+            conflict = self._explain_winning_write(turn, old_knowledge)
+            if conflict:
+                yield merge, conflict, "conflict"
+                return
+        if agreement := self._explain_agreement(turn):
+            yield merge, agreement, "agreement"
+        elif conflict:
+            yield merge, conflict, "conflict"
 
     def _explain_winning_add(self, turn: Turn, old_knowledge: Knowledge) -> str:
         """Return a caption if a merge has just made an add win over a concurrent remove.
@@ -271,7 +287,8 @@ def _describe_siblings(turn: Turn) -> Captions:
         result = response.subject
         if isinstance(result, Elements) and len(result) > 1:
             siblings = words.listed([in_words(value) for value in result])
-            yield response, f"device {turn.actor} reads {siblings}: the cart keeps them as siblings"
+            caption = f"device {turn.actor} reads {siblings}: the cart keeps them as siblings"
+            yield response, caption, "siblings"
 
 
 def _describe_stand_in(turn: Turn) -> Captions:
@@ -283,8 +300,9 @@ def _describe_stand_in(turn: Turn) -> Captions:
     stand_in = f"device {turn.actor}"
     for value in turn.after:
         if value not in turn.before:
-            yield receipt, f"{stand_in} stands in for a home node, and stores {in_words(value)}"
+            caption = f"{stand_in} stands in for a home node, and stores {in_words(value)}"
+            yield receipt, caption, "stand-in"
     for value in turn.before:
         is_at_home = any(_has_element(_peek_value(turn.devices[node]), value) for node in HOME)
         if value not in turn.after and is_at_home:
-            yield receipt, f"{stand_in} drops {in_words(value)}: a home node has it"
+            yield receipt, f"{stand_in} drops {in_words(value)}: a home node has it", "hand-off"

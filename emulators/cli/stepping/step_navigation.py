@@ -146,7 +146,7 @@ class TerminalStepper:
             print(f"Now at {self._describe_position()}")
 
     def go_to_key_moment(self) -> None:
-        """Go to the next key moment, or to the next change in a run that has no key moments."""
+        """Go to the next key moment or the end. In a run without key moments, go to a change."""
         if self.stepper.ended or self.stepper.is_waiting:
             self.step()  # This says why the run cannot go on.
             return

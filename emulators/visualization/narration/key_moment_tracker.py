@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import sys
 from bisect import bisect_right, insort
+from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, TypeVar
@@ -31,6 +32,9 @@ from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.sentences import collect_device_names, highlight_devices
 
 _Result = TypeVar("_Result")
+
+_NEW_SITUATION_KINDS = frozenset({"request", "crash", "restart", "partition", "heal"})
+"""After these events, a class wants to hear again about a topic that it has had enough of."""
 
 
 class _OpenTurn:
@@ -55,12 +59,17 @@ class KeyMomentTracker:
     """Finds the key moments of one run. Before `watch`, or if none are declared, it is inactive."""
 
     def __init__(
-        self, layout: LectureLayout, student_calls: StudentCallGuard, rows: Sequence[EventRow]
+        self,
+        layout: LectureLayout,
+        student_calls: StudentCallGuard,
+        rows: Sequence[EventRow],
+        has_violation_at: Callable[[int], bool],
     ) -> None:
         self.steps: list[int] = []
         """The steps that have a key moment so far, in ascending order."""
         self._rows = rows
         self._layout = layout
+        self._has_violation_at = has_violation_at
         self._student_calls = student_calls
         self._finder: KeyMoments | None = None
         self._open_turns: dict[int, _OpenTurn] = {}  # by device, the oldest first
@@ -68,6 +77,9 @@ class KeyMomentTracker:
         """What the lecture has read from each device at the end of its last turn."""
         self._crashed_devices: frozenset[int] = frozenset()
         self._text_by_step: dict[int, str] = {}
+        """The lecture's sentences, including the repeats that are no key moments."""
+        self._count_by_topic: Counter[str] = Counter()
+        self._requests_in_a_row = 0
         self._steps_led_by_crash: set[int] = set()
         """The steps whose key moment is not their headline, because a crash has followed it."""
 
@@ -101,7 +113,11 @@ class KeyMomentTracker:
         kind, _, device, _ = event
         if kind == "idle":  # A device that was paused in the middle of its turn may never go on.
             self.end_all_turns()
-        if self._finder is None or type(device) is not int:
+        if self._finder is None:
+            return
+        if kind in _NEW_SITUATION_KINDS or self._run.is_user_acting:
+            self._reopen_topics(is_request=kind == "request")
+        if type(device) is not int:
             return
         if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.
             self.end_all_turns()
@@ -122,6 +138,13 @@ class KeyMomentTracker:
             self._crashed_devices -= {device}
             # What the device has forgotten must not count as the effect of its next messages.
             self._end_turn(device)
+
+    def _reopen_topics(self, is_request: bool) -> None:
+        if self._count_by_topic:
+            self._count_by_topic.clear()
+            self._requests_in_a_row = 0
+        if is_request:
+            self._requests_in_a_row += 1
 
     def set_suspended(self, device: int, is_suspended: bool) -> None:
         """Note whether a device with an open turn has stopped in the middle of it."""
@@ -151,13 +174,19 @@ class KeyMomentTracker:
         finished_turn = Turn(
             device, turn.events, before, after, self._run.devices, self._crashed_devices
         )
-        for event, text in self._finder.describe(finished_turn):
+        limit = max(self._finder.max_per_topic, self._requests_in_a_row)
+        for event, text, *topics in self._finder.describe(finished_turn):
             step = turn.find_step(event)
-            sentence = shorten(text)
-            if step not in self._text_by_step:
-                insort(self.steps, step)
-            self._text_by_step[step] = sentence
+            self._text_by_step[step] = shorten(text)
             self._steps_led_by_crash.discard(step)
+            self._count_by_topic.update(topics)
+            is_repeat = any(self._count_by_topic[topic] > limit for topic in topics)
+            if not is_repeat and self._find_latest_key_step(step) != step:
+                insort(self.steps, step)
+
+    def _find_latest_key_step(self, step: int) -> int | None:
+        count_so_far = bisect_right(self.steps, step)
+        return self.steps[count_so_far - 1] if count_so_far else None
 
     def _call_lecture(self, call: Callable[[], _Result]) -> _Result | None:
         """Call code of the lecture, which may call a student's. Return None if it fails."""
@@ -167,18 +196,19 @@ class KeyMomentTracker:
         return None
 
     def add_to(self, step: Step) -> Step:
-        """Return a step with the latest key moment, which is its headline if it happens there."""
-        count_so_far = bisect_right(self.steps, step.number)
-        if count_so_far == 0:
+        """Return a step with the latest key moment, and the lecture's headline if it has one."""
+        key_step = self._find_latest_key_step(step.number)
+        if key_step is None:
             return step
-        key_step = self.steps[count_so_far - 1]
-        sentence = highlight_devices(
-            self._text_by_step[key_step], collect_device_names(step.devices)
-        )
-        step = replace(step, key_moment=KeyMoment(sentence, key_step))
-        if key_step != step.number or key_step in self._steps_led_by_crash:
+        names = collect_device_names(step.devices)
+        key_sentence = highlight_devices(self._text_by_step[key_step], names)
+        step = replace(step, key_moment=KeyMoment(key_sentence, key_step))
+        if step.number not in self._text_by_step or step.number in self._steps_led_by_crash:
             return step
+        if key_step != step.number and self._has_violation_at(step.number):
+            return step  # Beside the failure, a repeat would read as if the algorithm had worked.
 
+        sentence = highlight_devices(self._text_by_step[step.number], names)
         if step.broadcast is not None:
             step = replace(step, broadcast=replace(step.broadcast, sentence=sentence))
         return replace(

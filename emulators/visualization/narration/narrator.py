@@ -101,7 +101,9 @@ class Narrator(Observer, ProgramRewriter):
         self._row_builder = EventRowBuilder(self._layout, self.inspector, self._student_calls)
         self.rows = self._row_builder.rows
         self.step_observer = StepObserver(self.rows, self._get_current_step)
-        self.key_moments = KeyMomentTracker(self._layout, self._student_calls, self.rows)
+        self.key_moments = KeyMomentTracker(
+            self._layout, self._student_calls, self.rows, self.step_observer.has_violation_at
+        )
         self.output = ProgramOutput()
         self._tracer = StepTracer()
 

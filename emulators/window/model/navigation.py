@@ -117,7 +117,7 @@ class RunNavigator(WindowRunState):
         self._go_to_nearest_stop(self.step_filter._replace(changes=True), forwards)
 
     def go_to_key_moment(self) -> None:
-        """Go to the next key moment, or to the next change in a run that has no key moments."""
+        """Go to the next key moment or the end. In a run without key moments, go to a change."""
         self.rebuild_if_closed()
         is_change = self._make_stop_test(StepFilter(changes=True))
         changes = search_forward(self.stepper.position, is_change)

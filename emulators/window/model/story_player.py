@@ -14,7 +14,6 @@ from PyQt6.QtCore import QObject, Qt, QTimer
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, check_path
-from emulators.visualization.annotation_search import NO_FURTHER_KEY_MOMENT
 from emulators.visualization.description import NO_ROW, Step, is_step_row
 from emulators.visualization.history import EventIndex
 from emulators.visualization.landmarks import find_landmarks
@@ -183,17 +182,16 @@ class StoryPlayer(QObject):
         self._go_to_nearest_stop(self._step_filter._replace(changes=True), forwards)
 
     def go_to_key_moment(self) -> None:
-        """Go to the next key moment, but not past a question. Without any, go to a change."""
+        """Go to the next key moment, question or the end. Without key moments, go to a change."""
         key_steps = {step.key_moment.step for step in self._story.steps if step.key_moment}
         if not key_steps:
             self.go_to_change(forwards=True)
             return
         stops = [StoryPosition(step) for step in key_steps]
         stops += [position for position, page in self._caption_pages.items() if page.caption.answer]
+        stops.append(StoryPosition(self._last_step))
         if later_stops := [stop for stop in stops if stop > self._position]:
             self._move_to(min(later_stops))
-        else:
-            self.reported.emit("noted", NO_FURTHER_KEY_MOMENT)
 
     def run_to_device_event(self, index: int) -> None:
         """Go to the next message that the device with this index sends or receives."""

@@ -63,13 +63,12 @@ export class Footer {
     }
   }
 
-  private showButtons({ stepIndex, isAtStart, isAtEnd, hasOpenQuestion, isPlaying }: FooterState): void {
+  private showButtons({ isAtStart, isAtEnd, hasOpenQuestion, isPlaying }: FooterState): void {
     const isFinished = isAtEnd && !hasOpenQuestion;
     labelNextButton(hasOpenQuestion ? "Answer" : "Next");
     setAriaState(getElement("#next"), "aria-disabled", isFinished);
     setAriaState(getElement("#back"), "aria-disabled", isAtStart);
-    const hasKeyMoment = hasOpenQuestion || this.run.findNextKeyMoment(stepIndex) !== null;
-    setAriaState(getElement("#moment"), "aria-disabled", !hasKeyMoment);
+    setAriaState(getElement("#moment"), "aria-disabled", isFinished);
     const startLabel = isFinished ? "Replay" : "Play";
     getElement("#play").textContent = isPlaying ? "Pause" : startLabel;
     // During playback, a screen reader could not keep up with the steps.

@@ -159,10 +159,10 @@ export class Player implements NetworkListener, WhyListener {
     this.goToIndex(direction === FORWARD ? Math.min(stopIndex, captionIndex) : Math.max(stopIndex, captionIndex));
   }
 
-  /** Go to the next key moment, but not past a question. In a run without key moments, go to the next change. */
+  /** Go to the next key moment, question or the end. In a run without key moments, go to the next change. */
   goToKeyMoment(): void {
     if (this.hasOpenQuestion || !this.run.hasKeyMoments) this.move(FORWARD, { changes: true });
-    else this.goToIndex(this.run.findNextKeyMoment(this.stepIndex) ?? this.stepIndex);
+    else this.goToIndex(this.run.findNextKeyMoment(this.stepIndex));
   }
 
   /** Do what Next and Back do: go from caption to caption, or from step to step in a run without captions. */

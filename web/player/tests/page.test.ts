@@ -220,11 +220,11 @@ test("a key moment stays in sight after its step", { skip }, async () => {
   assert.equal(await page.innerText("#key-moment"), `Step ${key_moment!.step}: ${formatSentence(key_moment!.sentence)}`);
 });
 
-test("Z goes from one key moment to the next, and stays at the last", { skip }, async () => {
+test("Z goes from one key moment to the next, and then to the end", { skip }, async () => {
   await open(`${deadlockPage}#step=0`);
   const { steps } = await readStory();
   const numbers = steps.filter((step) => step.key_moment?.step === step.number).map((step) => step.number);
-  for (const number of [...numbers, numbers.at(-1)]) {
+  for (const number of [...numbers, steps.at(-1)!.number]) {
     await press("z");
     assert.equal(await readStepNumber(), number);
   }
