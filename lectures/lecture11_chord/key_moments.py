@@ -56,6 +56,8 @@ def _peek_key(event: Event) -> int | None:
 class ChordMoments(KeyMoments):
     """Follows each request around the ring."""
 
+    max_per_topic = 1  # Each hop of a lookup is a topic, and so is each length of a lookup.
+
     def __init__(self) -> None:
         self._hops_by_serial: dict[int, int] = {}
         """The hops of each request so far, by the serial number of its message in transit."""
@@ -77,7 +79,7 @@ class ChordMoments(KeyMoments):
                 if caption := _explain_hop(turn, node, key, send.envelope.destination):
                     yield send, caption, f"hop {hop_count + 1}"
             elif node.owns(key) and _has_served(turn, receipt, key):
-                yield receipt, _describe_arrival(turn.actor, key, hop_count), "arrival"
+                yield receipt, _describe_arrival(turn.actor, key, hop_count), f"{hop_count} hops"
         for send in turn.sent("JoinDoneMessage"):
             key_range = f"the keys after {node.predecessor}, up to {node.address}"
             yield send, f"device {turn.actor} has joined the ring: it now owns {key_range}", "join"

@@ -59,7 +59,7 @@ class MonitorMoments(KeyMoments):
         token_state = self._states_in_transit.pop(receipt.envelope.serial, None)
         entries = turn.of_kind("enter")
         if _has_false_predicate(turn):
-            yield receipt, _describe_wait(turn), "wait"
+            yield _describe_wait(turn, receipt)
         elif token_state is not None and entries:
             yield from _describe_task(turn, entries[0], token_state, receipt.envelope.sender)
 
@@ -73,7 +73,7 @@ class MonitorMoments(KeyMoments):
         entries = turn.of_kind("enter")
         if not entries:
             if _has_false_predicate(turn):
-                yield turn.last, _describe_wait(turn), "wait"
+                yield _describe_wait(turn, turn.last)
             return
         if self._last_task is None:
             return
@@ -109,9 +109,13 @@ def _is_serialization_of(data: object, state: _MonitorSnapshot) -> bool:
         return False
 
 
-def _describe_wait(turn: Turn) -> str:
-    """Return the caption for a device whose predicate is false."""
-    return f"device {turn.actor} has the token, but must wait: {_explain_false_predicate(turn)}"
+def _describe_wait(turn: Turn, event: Event) -> tuple[Event, str, str]:
+    """Return the key moment of a false predicate: at `event`, or where the token leaves again."""
+    reason = _explain_false_predicate(turn)
+    if handovers := turn.sent("MonitorToken"):
+        caption = f"device {turn.actor} passes the token on, and must wait: {reason}"
+        return handovers[-1], caption, "wait"
+    return event, f"device {turn.actor} has the token, but must wait: {reason}", "wait"
 
 
 def _explain_false_predicate(turn: Turn) -> str:

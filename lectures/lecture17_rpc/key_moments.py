@@ -114,8 +114,8 @@ class RpcMoments(KeyMoments):
         count = self._executions[server, _CallId(turn.actor, self._call_counts[turn.actor])]
         if count > 0 and peek_view(turn.devices[server]) is None:  # A replica may execute later.
             times = "once" if count == 1 else f"{count} times"
-            caption = f"device {turn.actor}'s call returns: device {server} has executed it {times}"
-            yield response, caption, f"executed {times}"
+            outcome = f"device {server} has executed that call {times}"
+            yield response, f"device {turn.actor} has a reply: {outcome}", f"executed {times}"
 
     def _describe_replication(self, turn: Turn, execution: Event) -> _Captions:
         """Yield a caption if a primary executes the operation that its backup has executed last."""

@@ -93,7 +93,9 @@ class RaftMoments(KeyMoments):
             return
         receipts = turn.received()
         if after.is_leader:
-            event = receipts[-1] if receipts else turn.events[0]
+            votes = [vote for vote in turn.received("Vote") if vote.envelope.field("granted")]
+            causes = votes or receipts
+            event = causes[-1] if causes else turn.events[0]
             yield event, self._explain_victory(turn), "victory"
         elif receipts and after.term > before.term:
             reason = f"it led term {before.term}, and now sees term {after.term}"

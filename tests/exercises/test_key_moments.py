@@ -54,6 +54,12 @@ def test_the_token_says_why_it_overtakes_an_earlier_request():
     ]
 
 
+@pytest.mark.slow
+def test_each_of_many_requests_gets_its_key_moment():
+    requests = [f"request {device} enter" for device in range(5)]
+    assert len(key_moments(solved(4, "TokenRing", "sync", 5), *requests, 30)) == 5
+
+
 def test_maekawa_names_the_devices_that_wait_for_each_other():
     requests = ("hold from 0 to 1", "request 0 enter", "request 1 enter", 8, "release", 20)
     assert key_moments(solved(4, "Maekawa", "sync", 2), *requests) == [

@@ -91,8 +91,16 @@ def test_a_content_that_only_a_relay_brings_is_a_key_moment():
 def test_a_duplicate_from_the_network_is_recognized(algorithm, ending):
     network = Network.parse({"duplicate": 0.5})
     sentences = key_moments(17, algorithm, 3, network=network)
-    assert sentences
-    assert all(sentence.endswith(ending) for sentence in sentences)
+    duplicates = [sentence for sentence in sentences if "is a duplicate" in sentence]
+    assert duplicates
+    assert all(sentence.endswith(ending) for sentence in duplicates)
+
+
+def test_a_reply_says_how_often_its_call_was_executed():
+    network = Network.parse({"duplicate": 0.5})
+    twice = "has executed that call 2 times"
+    assert any(twice in sentence for sentence in key_moments(17, "Retrying", 3, network=network))
+    assert not any("times" in text for text in key_moments(17, "ExactlyOnce", 3, network=network))
 
 
 @pytest.mark.parametrize(

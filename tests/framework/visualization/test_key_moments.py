@@ -54,6 +54,21 @@ def test_a_stored_story_keeps_its_key_moments():
     assert restored.steps[-1].key_moment == story.steps[-1].key_moment
 
 
+class EveryReceipt(KeyMoments):
+    max_per_topic = 2
+
+    def describe(self, turn):
+        for receipt in turn.received():
+            yield receipt, "mail has come", "mail"
+
+
+def test_a_repeat_of_a_topic_is_a_headline_but_no_key_moment():
+    steps = story_with(EveryReceipt).steps
+    headlines = [step.number for step in steps if to_plain_text(step.sentence) == "Mail has come"]
+    assert len(headlines) > 2
+    assert {step.key_moment.step for step in steps if step.key_moment} == set(headlines[:2])
+
+
 def test_a_lecture_that_raises_gets_one_warning_and_no_key_moment(capsys):
     class Broken(KeyMoments):
         def describe(self, turn):

@@ -39,6 +39,16 @@ def test_a_long_search_counts_its_steps_and_escape_stops_it(raft):
     assert "wins term 1" in raft.headline.text
 
 
+@pytest.mark.slow
+def test_z_goes_from_the_last_key_moment_to_the_result(app):
+    shown = window(RunConfig(7, "Bully", "stepping", 4, 1, SOLUTIONS))
+    press(shown, Key.Key_Z)
+    assert "becomes the leader" in shown.headline.text
+    press(shown, Key.Key_Z)
+    assert shown.session.snapshot.ended
+    assert shown.session.close()
+
+
 def test_a_run_without_key_moments_goes_to_the_next_change(opened):
     shown = opened()
     press(shown, Key.Key_C)
@@ -49,10 +59,11 @@ def test_a_run_without_key_moments_goes_to_the_next_change(opened):
 
 
 @pytest.mark.slow
-def test_a_captioned_run_stops_at_its_key_moments_and_questions(app):
+def test_a_captioned_run_stops_at_its_key_moments_its_questions_and_its_end(app):
     story = load_captioned_run(current_course()[6])
     stops = {step.key_moment.step for step in story.steps if step.key_moment}
     stops |= {caption.step for caption in story.captions if caption.answer}
+    stops.add(story.steps[-1].number)
     shown = window(story)
     visited = set()
     for _ in range(2 * len(stops)):

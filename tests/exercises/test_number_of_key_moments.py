@@ -1,0 +1,105 @@
+"""At the sizes that a class uses, a few presses of Z lead to the point of each lecture."""
+
+from contextlib import closing, suppress
+
+import pytest
+
+from emulators.course.catalog import BUILTIN_COURSE
+from emulators.runs.run import EXERCISES, RunConfig, in_steps
+from emulators.visualization.annotation_search import seek_key_moment
+from emulators.visualization.lookahead import Lookahead, NoChange
+from emulators.visualization.sentences import to_plain_text
+from tests.exercise_runs import SOLUTIONS
+
+pytestmark = [pytest.mark.content, pytest.mark.slow]
+
+POINTS = [
+    (0, "PingPong", 3, "all pings have arrived"),
+    (1, "ImprovedGossip", 10, "the last to learn all 10 secrets"),
+    (2, "RipCommunication", 5, "All 5 tables are complete"),
+    (2, "RipCommunication", 10, "All 10 tables are complete"),
+    (3, "Cristian", 3, "corrects its clock"),
+    (4, "RicartAgrawala", 10, "is older than"),
+    (4, "SuzukiKasami", 4, "asked first, but"),
+    (4, "TokenRing", 10, "it holds the token"),
+    (5, "COMulticast", 4, "all 4 devices have delivered it"),
+    (5, "FifoGroupMulticast", 4, "all in its group have delivered it"),
+    (5, "TOSEQMulticast", 4, "the sequencer decides"),
+    (6, "PAXOS", 5, "is chosen"),
+    (6, "PAXOS", 20, "is chosen"),
+    (7, "Bully", 10, "becomes the leader"),
+    (8, "GfsNetwork", 7, "every replica has stored it"),
+    (9, "MapReduceNetwork", 6, "every mapper has answered"),
+    (10, "BlockchainNetwork", 4, "now have the same chain"),
+    (11, "ChordNetwork", 10, "(2 hops)"),
+    (12, "AodvNode", 10, "The RREP is back"),
+    (13, "Bank", 6, "all the money"),
+    (14, "BoundedBuffer", 3, "the buffer is empty"),
+    (15, "ReplicationNetwork", 8, "missed the write"),
+    (16, "Maekawa", 9, "does not ask for its vote back"),
+    (16, "Sanders", 25, "enters: it has the votes"),
+    (17, "ExactlyOnce", 2, "executed that call once"),
+    (17, "PrimaryBackup", 6, "now that its backup"),
+    (18, "Replication", 6, "commits A"),
+    (19, "TwoPhaseCommit", 4, "decides to commit"),
+    (20, "SharedSet", 3, "the add has won"),
+    (20, "Dynamo", 6, "home nodes"),
+]
+
+
+def list_key_moments(config, *actions):
+    """Return the key moments after some actions. A number among those stands for so many steps."""
+    config, stepper = in_steps(config, operations=True)
+    sentences = []
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        for action in actions:
+            if isinstance(action, int):
+                stepper.go_to(stepper.position + action)
+            else:
+                stepper.do(action)
+        with suppress(NoChange):
+            while True:
+                *_, number = seek_key_moment(config, stepper)
+                stepper.go_to(number)
+                step = lookahead.describe_step(config, stepper, number, hurried=True)
+                sentences.append(to_plain_text(step.sentence))
+    return sentences
+
+
+def solved(lecture, algorithm, devices, **options):
+    exercises = EXERCISES if lecture == 0 else SOLUTIONS
+    return RunConfig(lecture, algorithm, "stepping", devices, 1, exercises, **options)
+
+
+def test_every_lecture_has_a_point():
+    lectures = {lecture.number for lecture in BUILTIN_COURSE.valid_lectures()}
+    assert {lecture for lecture, *_ in POINTS} == lectures
+
+
+@pytest.mark.parametrize(("lecture", "algorithm", "devices", "point"), POINTS)
+def test_the_point_comes_within_ten_presses(lecture, algorithm, devices, point, tmp_path):
+    settings = {}
+    if lecture == 9:
+        settings = {"BOOKS_FOLDER": "tests/lectures/books", "RESULTS_FOLDER": str(tmp_path)}
+    sentences = list_key_moments(solved(lecture, algorithm, devices, settings=settings))
+    assert any(point in sentence for sentence in sentences[:10])
+    assert len(sentences) <= 15
+
+
+def test_rip_stops_again_when_its_tables_have_recovered_from_a_failed_link():
+    sentences = list_key_moments(solved(2, "LinkFailureRip", 5))
+    final_tables = "All 5 tables are complete, and no neighbor knows a shorter route"
+    assert sentences.count(final_tables) == 2
+    assert sentences[-1] == final_tables
+
+
+def test_rip_does_not_call_a_detour_around_a_cut_link_the_shortest_route():
+    sentences = list_key_moments(solved(2, "RipCommunication", 5), "cut 0 1")
+    assert "All 5 tables are complete: device 1 has its last route" in sentences
+    assert not any("no neighbor knows" in sentence for sentence in sentences)
+
+
+def test_a_repeat_is_a_key_moment_again_after_a_crash():
+    config = solved(4, "HeartbeatTokenRing", 4)
+    assert list_key_moments(config, 60) == []
+    assert len(list_key_moments(config, 60, "crash 1")) == 3
