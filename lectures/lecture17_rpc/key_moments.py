@@ -115,7 +115,8 @@ class RpcMoments(KeyMoments):
         if count > 0 and peek_view(turn.devices[server]) is None:  # A replica may execute later.
             times = "once" if count == 1 else f"{count} times"
             outcome = f"device {server} has executed that call {times}"
-            yield response, f"device {turn.actor} has a reply: {outcome}", f"executed {times}"
+            result = "its reply" if response.subject is None else repr(response.subject)
+            yield response, f"device {turn.actor} gets {result}: {outcome}", f"executed {times}"
 
     def _describe_replication(self, turn: Turn, execution: Event) -> _Captions:
         """Yield a caption if a primary executes the operation that its backup has executed last."""
