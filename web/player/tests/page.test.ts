@@ -224,10 +224,12 @@ test("Z goes from one key moment to the next, and then to the end", { skip }, as
   await open(`${deadlockPage}#step=0`);
   const { steps } = await readStory();
   const numbers = steps.filter((step) => step.key_moment?.step === step.number).map((step) => step.number);
-  for (const number of [...numbers, steps.at(-1)!.number]) {
+  for (const number of numbers) {
     await press("z");
     assert.equal(await readStepNumber(), number);
   }
+  await press("z");
+  assert.match(await readText("#count"), /^step (\d+) of \1$/);
 });
 
 test("no key moment distracts from a failure", { skip }, async () => {
