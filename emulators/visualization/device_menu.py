@@ -47,7 +47,7 @@ def list_offers(step: Step, index: int) -> list[Offer]:
         "requests": _offer_requests(step, index),
         "timeout": [Offer("Time out now", f"timeout {index}")] if can_time_out else [],
         "network": _offer_network_changes(step, index),
-        "faults": _offer_faults(view, refused_actions),
+        "faults": _offer_faults(step, view, refused_actions),
     }
     return [
         replace(offer, group=group) for group, offers in offers_by_group.items() for offer in offers
@@ -124,9 +124,10 @@ def _offer_move(step: Step, device: int, groups: Sequence[Sequence[int]]) -> Off
     return Offer(title, f"move {device} to {target_group[0]}")
 
 
-def _offer_faults(view: DeviceView, refused_actions: Collection[str]) -> list[Offer]:
+def _offer_faults(step: Step, view: DeviceView, refused_actions: Collection[str]) -> list[Offer]:
     index = view.index
-    is_running = not describe_stop(view)
+    comes_back = view.flags == ("ended",) and step.can_resume and index not in step.clients
+    is_running = comes_back or not describe_stop(view)
     offers = [Offer("Crash", f"crash {index}")] if is_running else []
     offers.append(Offer("Restart", f"restart {index}"))
     is_paused = "paused" in view.flags or "pause" in refused_actions

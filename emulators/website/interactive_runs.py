@@ -19,6 +19,7 @@ from emulators.checklists.verdicts import build_error_verdict, build_verdict
 from emulators.commands.configuration import prepare_data
 from emulators.runs.config import RunConfig
 from emulators.runs.run_in_steps import in_steps
+from emulators.runs.stepping.live_offer import find_reason_to_go_live
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.runs.stepping.stepper import Stepper
 from emulators.scenarios.actions import LINK_BASE, Action
@@ -121,11 +122,14 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
         performed_action = perform_action(config, stepper, line)
         stepper.follow()
         opening_step = stepper.position
+        reason_to_go_live = find_reason_to_go_live(stepper)
     _adopt_actions(handle, stepper.branch.actions)
 
     run = RunWithActions(handle, opening_step, stepper.trace)
     # The action's warning is left out, because the verdict has one if the run then fails.
     notes = [*performed_action.notes, names.warning or ""]
+    if reason_to_go_live is not None:
+        notes.append(f"{reason_to_go_live}. To go on, choose “Go live”")
     if effects := run.effects:
         entry = handle.actions[-1]
         entry.first_shown_step = _find_first_shown_step(entry.action, effects, opening_step)

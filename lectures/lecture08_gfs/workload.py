@@ -62,6 +62,13 @@ def _call(client: Any, operation: str, server: int, *fields: object) -> Any:
     )
 
 
+def _keep_serving(server: Any) -> None:
+    """Let a server that has stopped go on, as if no client had quit yet."""
+    if hasattr(server, "clients_done"):
+        server.clients_done.clear()
+    server.run()
+
+
 def _finish(device: Any) -> None:
     """Make a client tell the master that it is done, so that the servers stop."""
     if hasattr(device, "say_goodbye"):
@@ -72,5 +79,5 @@ WORKLOAD = Workload(
     {"append": ClientRequest(_append, {"record": "ABCDEFGH"}, to=_CLIENT_CLASSES)},
     clients=_CLIENT_CLASSES,
     finish=_finish,
-    resume=lambda server: server.run(),
+    resume=_keep_serving,
 )

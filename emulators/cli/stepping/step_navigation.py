@@ -28,6 +28,7 @@ from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
 from emulators.runs.stepping.breakpoints import BreakCondition
 from emulators.runs.stepping.command_syntax import QueuePosition, parse_message_selection
+from emulators.runs.stepping.live_offer import find_reason_to_go_live
 from emulators.runs.stepping.message_choice import find_first_message, resolve_message_choice
 from emulators.runs.stepping.refusals import NO_BOOKMARKS, check_device_index
 from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
@@ -326,6 +327,8 @@ class TerminalStepper:
                 self.stepper.follow()
         if len(self.stepper.trace) == old_event_count:
             print(outcome.format_confirmation(self._read_device_names()))
+        if reason := find_reason_to_go_live(self.stepper):
+            print(f"{with_names(reason, self._read_device_names())}. To go on, type live")
 
     def undo(self) -> None:
         """Undo the last edit of the run or of its bookmarks."""

@@ -400,9 +400,9 @@ class Stepper:
     @property
     def can_resume(self) -> bool:
         """Whether the run can go on live from this step, with the devices that have finished."""
-        if self.position == 0 or self.has_been_live or self.emulator.timing.is_scheduled:
-            return False
-        return self.emulator.workload().resume is not None
+        from emulators.simulation.live.obstacles import can_resume
+
+        return self.position > 0 and can_resume(self.emulator, self.emulator.workload())
 
     def _needs_resumed_run(self, action: Action) -> bool:
         from emulators.simulation.live.obstacles import needs_live_run, would_come_back

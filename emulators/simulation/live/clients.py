@@ -249,6 +249,7 @@ class ClientController(Observer):
         for port in self._run.ports.values():
             if obstacles.has_finished(self._run, port) and not self._is_client(port):
                 object.__setattr__(port.device, "_finished", False)
+                make_server(port.device)  # A request may come before its next turn.
                 self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
 
     @calls_program

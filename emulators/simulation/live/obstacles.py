@@ -70,11 +70,17 @@ def has_finished(run: Simulation, port: Port) -> bool:
     return port.ended and port.main_task is not None and not has_failed(run, port)
 
 
+def can_resume(run: Simulation, workload: Workload) -> bool:
+    """Return whether a run can go on live from where it is, with the devices that have finished."""
+    has_been_live = run.critical_section.is_manual
+    return workload.resume is not None and not has_been_live and not run.timing.is_scheduled
+
+
 def would_come_back(run: Simulation, port: Port, workload: Workload) -> bool:
     """Return whether a device has finished, but would serve again if the run went on live."""
-    if workload.resume is None or run.critical_section.is_manual or run.timing.is_scheduled:
+    if not can_resume(run, workload) or not has_finished(run, port):
         return False
-    return has_finished(run, port) and not matches_selector(port.device, workload.clients)
+    return not matches_selector(port.device, workload.clients)
 
 
 def has_failed(run: Simulation, port: Port) -> bool:

@@ -8,6 +8,7 @@ from inspect import isfunction
 from types import CodeType
 
 from emulators.scenarios.workload import matches_selector
+from emulators.simulation.live import obstacles
 from emulators.simulation.live.requests import request_template
 from emulators.simulation.live.timeouts import running_timeouts
 from emulators.simulation.read_only import beside_run
@@ -35,6 +36,7 @@ class ControlTracker:
 
     def __init__(self, run: Simulation, hidden_timers: Collection[str] = ()) -> None:
         self._run = run
+        self._workload = run.workload()
         self._hidden_timers = hidden_timers
         self._hidden_code_by_class: dict[type, set[CodeType]] = {}
         self._timers: tuple[RunningTimer, ...] = ()
@@ -48,7 +50,7 @@ class ControlTracker:
 
     def note_start(self) -> None:
         """Inspect the devices before the run begins, if a request may later restart the run."""
-        if self._run.workload().needs_restart:
+        if self._workload.needs_restart:
             with beside_run(self._run.scheduler):
                 self._refusal_finder.note_start(suggest_requests(self._run))
 
@@ -63,12 +65,17 @@ class ControlTracker:
         """Inspect the acting device of a step that is shown, before the device goes on."""
         self._refusal_finder.begin_step(device)
 
+    @property
+    def can_resume(self) -> bool:
+        """Whether the run can go on live, with the devices that have finished."""
+        return obstacles.can_resume(self._run, self._workload)
+
     # -- clients
 
     @cached_property
     def clients(self) -> tuple[int, ...]:
         """The devices that the workload names as its clients."""
-        selector = self._run.workload().clients
+        selector = self._workload.clients
         return tuple(
             index
             for index, port in self._run.ports.items()
@@ -80,7 +87,7 @@ class ControlTracker:
 
         Such a client has had no part in the run, and servers accept all of its requests too.
         """
-        if not self._run.is_live or not self.clients or self._run.workload().idle is not None:
+        if not self._run.is_live or not self.clients or self._workload.idle is not None:
             return ()
         for row in rows[self._scanned_row_count :]:
             if row.kind not in ("start", "end"):

@@ -193,6 +193,7 @@ class StepBuilder:
             time=self._run.scheduler.now,
             requests=self._controls.list_requests(),
             is_live=self._run.is_live,
+            can_resume=self._controls.can_resume,
             clients=self._controls.clients,
             spare_clients=self._controls.list_spare_clients(self._row_builder.rows),
         )

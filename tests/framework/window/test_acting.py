@@ -8,6 +8,7 @@ from PyQt6.QtWidgets import QApplication
 from emulators.runs.run import RunConfig
 from emulators.visualization.device_menu import list_offers
 from emulators.visualization.network.layout import LAYOUTS
+from emulators.visualization.sentences import to_plain_text
 from emulators.window.views.action_forms import PartitionForm, RequestForm
 from tests.framework.window.mouse_gestures import (
     LEFT,
@@ -202,6 +203,27 @@ def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     buttons["Start over"].click()
     settled(shown.session)
     assert (shown.session.snapshot.position, shown.session.snapshot.has_been_live) == (0, False)
+
+
+@pytest.mark.slow
+def test_one_click_continues_a_healed_scene_live(app):
+    shown = window(RunConfig(6, "PAXOS", "stepping", 5, seed=1, exercises=SOLUTIONS))
+    switch = shown.footer.buttons["clients"]
+    shown.session.request("act_as_typed", "isolate 3 4")
+    go_to(shown, 95)
+    assert (switch.text(), switch.isChecked()) == ("Live", False)
+    shown.session.request("act_as_typed", "heal")
+    settled(shown.session)
+    assert switch.text() == "Continue live"
+    QTest.mouseClick(switch, LEFT)
+    settled(shown.session)
+    assert (switch.text(), switch.isChecked(), shown.session.snapshot.position) == (
+        "Live",
+        True,
+        95,
+    )
+    press(shown, Key.Key_Return)
+    assert to_plain_text(shown.session.snapshot.step.sentence) == "Finished: 5 of 5 decided 7"
 
 
 @pytest.mark.slow

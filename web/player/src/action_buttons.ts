@@ -5,7 +5,7 @@ import { getElement, isRefused, setRefusal } from "./elements";
 import { COMMAND_KEY } from "./names";
 import type { InteractionData } from "./offers";
 
-const GO_LIVE_TOOLTIP = "Switch the automatic clients off: the run waits for your requests and does not end";
+const GO_LIVE_TOOLTIP = "Go on without automatic clients, and wait for you instead of ending";
 const END_RUN_TOOLTIP = "Let the live run finish, and check its properties";
 
 export class ActionButtons {
