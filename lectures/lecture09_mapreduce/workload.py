@@ -64,11 +64,6 @@ def _set_job_size(client: Any, books: int, partitions: int) -> None:
     live.set_constant(client, _PARTITIONS_CONSTANT, partitions)
 
 
-def _keep_serving(device: Any) -> None:
-    if not _is_client(device):  # The client's `run` would start a second job.
-        device.run()
-
-
 WORKLOAD = Workload(
     {
         "count": ClientRequest(
@@ -84,5 +79,4 @@ WORKLOAD = Workload(
         ),
     },
     from_start=True,
-    resume=_keep_serving,
 )

@@ -245,16 +245,22 @@ class ClientController(Observer):
 
     def keep_servers(self) -> None:
         """Let all but the clients go on with the workload's `resume` once their `run` returns."""
-        self._run.after_run = self._resume
+        self._run.after_run = self._resume_unless_told_to_stop
         for port in self._run.ports.values():
             if obstacles.has_finished(self._run, port) and not self._is_client(port):
                 object.__setattr__(port.device, "_finished", False)
                 make_server(port.device)  # A request may come before its next turn.
                 self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
 
+    def _resume_unless_told_to_stop(self, port: Port) -> None:
+        # At the end, the workload's `finish` may shut the servers down.
+        is_shutting_down = self._may_end and self._workload.finish is not None
+        if not is_shutting_down and not self._is_client(port):
+            self._resume(port)
+
     @calls_program
     def _resume(self, port: Port) -> None:
-        if self._workload.resume is not None and not self._may_end and not self._is_client(port):
+        if self._workload.resume is not None:
             make_server(port.device)
             self._workload.resume(port.device)
 

@@ -65,9 +65,10 @@ def test_the_minority_of_paxos_learns_the_value_after_a_heal():
     assert {device._application._decision for device in stepper.emulator.devices} == {7}
 
 
-@pytest.mark.parametrize("step", [38, END])
+@pytest.mark.parametrize("step", [34, 38, END])
 def test_a_restarted_bully_takes_over_from_devices_that_had_finished(step):
-    _, stepper = play(BULLY, "crash 4", 34, "restart 4", step, "live", END)
+    _, stepper = play(BULLY, "crash 4", 34, "restart 4", step, "live")
+    stepper.finish()
     assert [device._leader for device in stepper.emulator.devices] == [4] * 5
 
 
@@ -134,7 +135,6 @@ def test_going_live_is_offered_after_a_repair_that_nobody_reacts_to(config, move
         (PAXOS, None),
         (RunConfig(4, "ChangRoberts", "sync", 5, 1, checks=("all",)), None),
         (reference(8, "GfsNetwork", 7), "request 5 append"),
-        (reference(9, "MapReduceNetwork", 6), None),
         (reference(10, "BlockchainNetwork", 4), "request 1 pay"),
         (CHORD, "request 0 put"),
         (reference(12, "AodvNode", 6), "request 0 send"),
