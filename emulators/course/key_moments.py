@@ -82,7 +82,7 @@ class KeyMoments:
     def describe(self, turn: Turn) -> Iterable[tuple[Event, str]]:
         """Yield the key moments of a turn, each as one of `turn.events` and a sentence.
 
-        Write devices as in "device 2" or "devices 1 and 2". They get their names and colors.
+        Write devices as in "device 2" or "devices 1 and 2". They get their names.
         A sentence of up to 60 characters fits into one line in a lecture hall.
         """
         return ()

@@ -5,27 +5,10 @@ from __future__ import annotations
 import math
 import re
 
-# The devices' colors also differ in lightness, so that color-blind people can tell them apart.
-DEVICES_ON_LIGHT = (
-    "#05498e",
-    "#894d08",
-    "#067658",
-    "#b3417f",
-    "#780c88",
-    "#0072d0",
-    "#707800",
-    "#701238",
-)
-DEVICES_ON_DARK = (
-    "#3598cf",
-    "#dd8a19",
-    "#3cc79c",
-    "#f59bc8",
-    "#e060f0",
-    "#d6bc62",
-    "#6ee3f4",
-    "#d0f080",
-)
+# Green, red, violet and amber have meanings, which leaves blues and pinks for the devices. These
+# also differ in lightness, so that color-blind people can tell them apart.
+DEVICES_ON_LIGHT = ("#05498e", "#c434a9", "#136f91", "#6b1450", "#0071dc")
+DEVICES_ON_DARK = ("#3598cf", "#ee5cc4", "#6ee3f4", "#ffa0dc", "#84c0ff")
 _COLORS_BY_NAME = {
     "red": "#e5484d",
     "green": "#37a266",

@@ -23,8 +23,7 @@ const STYLE_SHEETS = ["style.css", "controls.css", "site.css", "site_pictures.cs
 const DARK_THEME = `color-scheme: dark;
   --paper: #14171c; --card: #1c2027; --ink: #eceff3; --soft: #a3acb8; --line: #2b313a; --lane: #3a424e;
   --inside: #b294ff; --good: #4fd0a0; --bad: #ff8672; --open: #f0c64e; --lit: #4a4320; --on-colour: #14171c;
-  --device-0: #3598cf; --device-1: #dd8a19; --device-2: #3cc79c; --device-3: #f59bc8;
-  --device-4: #e060f0; --device-5: #d6bc62; --device-6: #6ee3f4; --device-7: #d0f080;`;
+  --device-0: #3598cf; --device-1: #ee5cc4; --device-2: #6ee3f4; --device-3: #ffa0dc; --device-4: #84c0ff;`;
 
 function readSource(name) {
   return readFileSync(join(SOURCE_FOLDER, name), "utf8");

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.annotations import describe_annotation_value
-from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, StateLine, Step
+from emulators.visualization.description import DeviceView, Mark, Sentence, StateLine, Step
 from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.sentences import collect_device_names
 
@@ -17,14 +17,8 @@ CHANGE_MARKER = "*"
 
 
 def format_sentence(sentence: Sentence) -> str:
-    """Return a sentence with its devices in their colors, and its messages in brackets."""
-    texts = []
-    for part in sentence:
-        text = f"[{part.text}]" if part.is_message else part.text
-        if part.device != NOBODY:
-            text = colorize_for_device(text, part.device, sys.stdout)
-        texts.append(text)
-    return "".join(texts)
+    """Return a sentence with its messages in brackets."""
+    return "".join(f"[{part.text}]" if part.is_message else part.text for part in sentence)
 
 
 def format_headline(step: Step, together: bool = False) -> str:

@@ -1,16 +1,15 @@
-"""Draws the arrows that `arrows` has laid out, and tells the label placer where they are.
+"""Draws the arrows that `arrows` has laid out, and keeps labels away from their heads.
 
 web/player/src/diagram_arrow_shapes.ts does the same for the HTML page.
 """
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
-from emulators.visualization.causes import CONCURRENT, FUTURE, PAST
+from emulators.visualization.causes import FUTURE, PAST
 from emulators.visualization.diagram.arrows import (
     CURRENT,
     DECISIVE,
@@ -19,27 +18,22 @@ from emulators.visualization.diagram.arrows import (
     OFFENDING,
     OLDEST_OPACITY,
     ORDINARY,
+    UNDELIVERED_FATES,
     ArrowLine,
 )
 from emulators.visualization.diagram.geometry import draw_cross
-from emulators.visualization.diagram.labels import LabelPlacer, Obstacle
+from emulators.visualization.diagram.labels import LabelPlacer
 from emulators.visualization.diagram.visible import VisibleEvents
-from emulators.visualization.drawing import Shape, get_device_color
-from emulators.visualization.history import IN_TRANSIT, LOST, RECEIVED, UNDELIVERABLE
+from emulators.visualization.drawing import Shape
+from emulators.visualization.history import IN_TRANSIT, RECEIVED
 from emulators.visualization.shapes import Box, Point
 
 _LINE_WIDTH_BY_WEIGHT = {ORDINARY: 0.1, OFFENDING: 0.17, CURRENT: 0.26, DECISIVE: 0.3}
 _HAIRLINE_WIDTH = 0.05
 _MAX_ARROWS_WITH_HEADS = 110
 """Among more arrows than this, the heads of the received ones would only merge into blots."""
-_UNDELIVERED_FATES = (LOST, UNDELIVERABLE)
 
 _HEAD_HALF_WIDTH_PER_LENGTH = 0.4
-
-_COST_OF_COVERING_BOLD_ARROW = 3.0
-_ROOT_LENGTH = 3.5
-"""Covering this first part of an arrow costs extra, because it hides who has sent the message."""
-_COST_OF_COVERING_ROOT = 1.0
 
 
 class _Pen(NamedTuple):
@@ -88,10 +82,9 @@ def _draw_mesh(
         if with_heads or line.rise:
             shapes += _draw_arrow(visible, line, labels, is_hairline=True)
         else:
-            color = get_device_color(line.arrow.source)
             ends = (*line.tail, *line.tip)
-            shapes.append(Shape("line", ends, color, width=_HAIRLINE_WIDTH, opacity=line.opacity))
-            labels.obstacles.append(Obstacle(line.tail, line.tip, cost=line.opacity / 2))
+            shaft = Shape("line", ends, line.color, width=_HAIRLINE_WIDTH, opacity=line.opacity)
+            shapes.append(shaft)
     return shapes
 
 
@@ -102,7 +95,7 @@ def _draw_arrow(
     pen = _choose_pen(line, is_hairline)
     tip_shapes = []
     shaft_end = line.tip
-    if line.has_tip and line.fate in _UNDELIVERED_FATES:
+    if line.has_tip and line.fate in UNDELIVERED_FATES:
         tip_shapes = draw_cross(line.tip, LOSS_CROSS_HALF_SIZE, pen.color, pen.opacity)
         cross_size = 2 * LOSS_CROSS_HALF_SIZE
         labels.occupied_boxes.append(Box.around(line.tip, cross_size, cross_size))
@@ -112,25 +105,21 @@ def _draw_arrow(
         tip_shapes.append(_draw_head(apex, shaft_end, pen, labels, is_hollow=is_in_transit))
         if is_in_transit and line.arrow.message == visible.choices.message:
             tip_shapes.append(_draw_selection_ring(line.tip, shaft_end, labels))
-
-    _add_obstacles(line, pen, labels, is_hairline)
     return _draw_shaft(line, shaft_end, pen) + tip_shapes
 
 
 def _choose_pen(line: ArrowLine, is_hairline: bool) -> _Pen:
     """Return how an arrow is stroked. A message in transit is dashed, or faint as a hairline."""
-    is_wrong = line.fate in _UNDELIVERED_FATES or line.weight == DECISIVE
-    color = "bad" if is_wrong else get_device_color(line.arrow.source)
     is_in_transit = line.fate == IN_TRANSIT
     if is_hairline:
         opacity = min(line.opacity, OLDEST_OPACITY) if is_in_transit else line.opacity
-        return _Pen(color, _HAIRLINE_WIDTH, dash="", opacity=opacity)
+        return _Pen(line.color, _HAIRLINE_WIDTH, dash="", opacity=opacity)
 
     weight = line.weight
     if line.relation in (PAST, FUTURE):
         weight = max(weight, OFFENDING)
     dash = "dashed" if is_in_transit else ""
-    return _Pen(color, _LINE_WIDTH_BY_WEIGHT[weight], dash, line.opacity)
+    return _Pen(line.color, _LINE_WIDTH_BY_WEIGHT[weight], dash, line.opacity)
 
 
 def _locate_head(line: ArrowLine, marker_radius: float, line_width: float) -> tuple[Point, Point]:
@@ -191,18 +180,3 @@ def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:
 def _find_control_point(line: ArrowLine) -> Point:
     top = line.middle
     return Point(top.x, top.y - line.rise)
-
-
-def _add_obstacles(line: ArrowLine, pen: _Pen, labels: LabelPlacer, is_hairline: bool) -> None:
-    """Make it costly for a label to cover an arrow. The fainter the arrow, the lower the cost."""
-    tail = line.tail
-    tip = line.tip
-    cost = pen.opacity if line.weight == ORDINARY else _COST_OF_COVERING_BOLD_ARROW
-    if line.rise:
-        labels.obstacles.append(Obstacle(tail, line.middle, cost / 2))
-        labels.obstacles.append(Obstacle(line.middle, tip, cost / 2))
-        return
-    labels.obstacles.append(Obstacle(tail, tip, cost))
-    if line.has_tail and not is_hairline and line.relation != CONCURRENT:
-        root_end = tail.move_towards(tip, min(_ROOT_LENGTH, math.dist(tail, tip)))
-        labels.obstacles.append(Obstacle(tail, root_end, _COST_OF_COVERING_ROOT))

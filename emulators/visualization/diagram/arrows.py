@@ -12,6 +12,7 @@ from typing import NamedTuple
 from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
 from emulators.visualization.diagram.geometry import interpolate_at_x
 from emulators.visualization.diagram.visible import VisibleEvents
+from emulators.visualization.drawing import get_device_color
 from emulators.visualization.history import IN_TRANSIT, LOST, RECEIVED, UNDELIVERABLE, Arrow
 from emulators.visualization.partitions import are_in_different_groups
 from emulators.visualization.shapes import Point
@@ -27,6 +28,7 @@ DECISIVE = 3
 MAX_UNCROWDED_ARROWS = 50
 """With more arrows than this, the ordinary ones are hairlines, and fewer of them get labels."""
 LOSS_CROSS_HALF_SIZE = 0.28
+UNDELIVERED_FATES = (LOST, UNDELIVERABLE)
 
 OLDEST_OPACITY = 0.35
 _OPACITY_BY_AGE = (0.75, 0.58, 0.45, OLDEST_OPACITY)
@@ -67,9 +69,19 @@ class ArrowLine(NamedTuple):
     @property
     def middle(self) -> Point:
         """The point halfway along the arrow, which is the top of an arc."""
-        x = (self.tail.x + self.tip.x) / 2
-        y = (self.tail.y + self.tip.y) / 2 - self.rise
-        return Point(x, y)
+        return self.locate(0.5)
+
+    @property
+    def color(self) -> str:
+        """The color of the sender, or red if the message is lost or completes a failure."""
+        if self.fate in UNDELIVERED_FATES or self.weight == DECISIVE:
+            return "bad"
+        return get_device_color(self.arrow.source)
+
+    def locate(self, share: float) -> Point:
+        """Return a point on the arrow: its tail for a `share` of 0, and its tip for 1."""
+        x, y = self.tail.interpolate(self.tip, share)
+        return Point(x, y - 4 * share * (1 - share) * self.rise)
 
 
 def lay_out_arrows(visible: VisibleEvents) -> list[ArrowLine]:

@@ -21,13 +21,17 @@ MAX_ZOOM = 3.5
 MIN_LABELED_COLUMN_WIDTH = 3.0
 """In narrower columns, only what stands out gets a label."""
 
-_MAX_COLUMN_WIDTH = 8.5
+_USUAL_COLUMN_WIDTH = 8.5
 _LEADING_COLUMNS = 0.4
 """The margin before the first column in view, in columns."""
 _TRAILING_COLUMNS = 0.99
 """The margin after the last column, in columns. The messages in transit reach into it."""
 _MIN_COLUMNS_IN_VIEW = 5.4
 """What fits at the usual zoom, however narrow the diagram is: four message delays and margins."""
+_MIN_STRETCHED_COLUMNS = 2
+"""The first column is as wide as it will be once its messages arrive, so that they do not move."""
+_SPARE_COLUMNS = 0.5
+"""What a whole run needs besides its columns. The last of them is its own trailing margin."""
 
 # With more events in view, or with narrower columns, the diagram summarizes its arrows.
 _MAX_ROWS_IN_VIEW = 1500
@@ -56,6 +60,9 @@ class Extent(NamedTuple):
 class ScrollingAxis:
     """Columns of equal width over the first `row_count` events of a run.
 
+    While they all fit, the columns share the whole width. So the picture only moves when a column
+    is added, as it does when it scrolls, and it says nothing about how long the run will be.
+
     The view begins with `first_column`. If that is None, the view follows the run: it shows the
     newest columns, but never scrolls past the column of `current_row`.
 
@@ -77,7 +84,9 @@ class ScrollingAxis:
         self.column_count = self._layout.count_columns(row_count)
         self.left, self.right = extent
         width = max(1.0, self.right - self.left)
-        self.column_width = zoom * min(_MAX_COLUMN_WIDTH, width / _MIN_COLUMNS_IN_VIEW)
+        self._run_in_columns = max(_MIN_STRETCHED_COLUMNS, self.column_count) + _SPARE_COLUMNS
+        usual_width = min(_USUAL_COLUMN_WIDTH, width / _MIN_COLUMNS_IN_VIEW)
+        self.column_width = zoom * max(usual_width, width / self._run_in_columns)
         self._width_in_columns = width / self.column_width
 
         whole_columns = math.floor(self._width_in_columns - _LEADING_COLUMNS - _TRAILING_COLUMNS)
@@ -156,7 +165,7 @@ class ScrollingAxis:
     def compute_zoom_to_fit(self, columns: int | None = None) -> float:
         """Return the factor by which to zoom so that some columns, or all of them, just fit."""
         if columns is None:
-            columns = self.column_count
+            return self._width_in_columns / self._run_in_columns
         return self._width_in_columns / (columns + _LEADING_COLUMNS + _TRAILING_COLUMNS)
 
 

@@ -230,7 +230,7 @@ def draw_lane_names(grid: Grid, selected_device: int) -> Iterator[Shape]:
         yield Shape(
             "text",
             (grid.left - _NAME_TO_LANE_GAP, y),
-            get_device_color(device),
+            "muted" if device == FOLDED_LANE else "text",
             text=grid.names[index],
             bold=device != FOLDED_LANE,
             anchor="end",

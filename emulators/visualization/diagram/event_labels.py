@@ -22,16 +22,16 @@ from emulators.visualization.diagram.label_places import (
     place_near,
 )
 from emulators.visualization.diagram.labels import (
-    MAX_COST_IF_DESIRABLE,
-    MAX_COST_IF_OPTIONAL,
+    ARROW_COST,
+    BOLD_ARROW_COST,
+    ESSENTIAL,
+    MARKER_COST,
     LabelPlacer,
     LabelRequest,
     LabelStyle,
 )
-from emulators.visualization.diagram.line_breaking import MAX_LABEL_WIDTH
-from emulators.visualization.diagram.message_labels import FAILURE_STYLE, MessageLabeler
+from emulators.visualization.diagram.message_labels import MessageLabeler
 from emulators.visualization.diagram.visible import VisibleEvents
-from emulators.visualization.drawing import measure_text
 from emulators.visualization.history import Span
 from emulators.visualization.partitions import is_superseded_heal
 from emulators.visualization.sentences import (
@@ -41,6 +41,7 @@ from emulators.visualization.sentences import (
 )
 from emulators.visualization.shapes import Box, Point
 
+_FAILURE_STYLE = LabelStyle("on_color", fill="bad", outline="bad", bold=True)
 _PARTITION_STYLE = LabelStyle("bad", bold=True, is_one_line=True)
 _USER_ACTION_STYLE = LabelStyle("text", fill="lit", bold=True)
 _LEGEND_INSET = 0.65
@@ -60,9 +61,7 @@ _NOTE_GAP_TO_BAR = 0.2
 _MIN_LABELED_SPAN_WIDTH = 2
 _MAX_CRASH_LABEL_OFFSET = 2.5
 _MAX_NAMED_PARTITIONS = 6
-_MAX_ANCHORED_USER_ACTIONS = 3
-_MAX_USER_ACTION_COVERING_COST = 3.0
-"""The label of a user's action moves farther away rather than cover more than a few lines."""
+_MAX_ESSENTIAL_USER_ACTIONS = 3
 
 
 class EventLabeler:
@@ -135,15 +134,13 @@ class EventLabeler:
     def _label_bar_inside(self, bar: OperationBar) -> bool:
         """Try to write an operation into its bar, and return whether it fits."""
         text = self._format_bar(bar)
-        if measure_text(text, bold=True) > MAX_LABEL_WIDTH:
-            return False
         box = bar.box
         is_finished = bar.answer is not None
         right_padding = _BAR_PADDING if is_finished else _POINTED_END_PADDING
         right = box.x + box.width - right_padding
         shares = _PREFER_CENTER if is_finished else _PREFER_LEFT
         places = place_between(box.x + _BAR_PADDING, right, box.center.y, shares)
-        color = "on_color" if bar.is_filled else bar.color
+        color = "on_color" if bar.is_filled else _choose_bar_ink(bar)
         style = LabelStyle(color, fill="", bold=True, is_one_line=True)
         if self._labels.add(LabelRequest(text, style, places, container=box)) is None:
             return False
@@ -159,13 +156,13 @@ class EventLabeler:
             self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), outside))
 
     def _label_bar_outside(self, bar: OperationBar) -> None:
-        """Write an operation above or below its bar. An essential one may go farther away."""
+        """Write an operation above or below its bar."""
         is_essential = self._visible.is_prominent(bar.span) or self._visible.current_row in bar.rows
-        anchor = Point(bar.box.center.x, bar.box.y) if is_essential else None
+        cost_limit = ESSENTIAL if is_essential else BOLD_ARROW_COST
         text = self._format_bar(bar)
-        style = LabelStyle(bar.color, bold=True)
+        style = LabelStyle(_choose_bar_ink(bar), bold=True)
         places = place_around(bar.box, _NEAR_GAP_TO_BAR, _FAR_GAP_TO_BAR)
-        self._labels.add(LabelRequest(text, style, places, MAX_COST_IF_DESIRABLE, anchor))
+        self._labels.add(LabelRequest(text, style, places, cost_limit))
         if bar.answer is None and self._visible.is_prominent(bar.span):
             self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), places))
 
@@ -198,22 +195,21 @@ class EventLabeler:
     def _write_note_at_bar(self, row: int, text: str) -> None:
         is_decisive = row == self._visible.focus.decisive
         style = LabelStyle("bad", bold=True) if is_decisive else LabelStyle("text")
-        box = self._bar_by_row[row].box
-        places = place_around(box, _NOTE_GAP_TO_BAR)
-        self._labels.add(LabelRequest(text, style, places, anchor=Point(box.center.x, box.y)))
+        places = place_around(self._bar_by_row[row].box, _NOTE_GAP_TO_BAR, _FAR_GAP_TO_BAR)
+        self._labels.add(LabelRequest(text, style, places, ESSENTIAL))
 
     def _write_note_at_point(self, row: int, text: str) -> None:
         focus = self._visible.focus
         if row == focus.decisive:
             text = f"✗ {text}"
-            style = FAILURE_STYLE
+            style = _FAILURE_STYLE
         elif row in focus.guilty:
             style = LabelStyle("text", outline="bad")
         else:
             style = LabelStyle("text", outline="muted")
-        point = self._points[row]
-        places = place_near(point, clearance=0.7)
-        self._labels.add(LabelRequest(text, style, places, anchor=point))
+        places = place_near(self._points[row], clearance=0.7)
+        cost_limit = ESSENTIAL if row == focus.decisive else MARKER_COST
+        self._labels.add(LabelRequest(text, style, places, cost_limit))
 
     # -- other events
 
@@ -234,22 +230,17 @@ class EventLabeler:
             return
 
         y = grid.find_partition_name_y(span.partition)
-        start = Point(left, y)
         on_border = place_between(left + 0.5, right - 0.3, y, _LEFT_TO_RIGHT)
-        near_start = place_near(start, clearance=0.3, cost=0.5)
+        near_start = place_near(Point(left, y), clearance=0.3)
         places = combine_places(on_border, near_start)
         step = self._visible.step
         partition = span.partition.omit_devices(step.spare_clients)
         name = partition.format_name([view.label for view in step.devices])
-        if is_healed and not grid.is_fitted:
-            label = LabelRequest(name, _PARTITION_STYLE, places, max_cost=MAX_COST_IF_OPTIONAL)
-        else:
-            label = LabelRequest(name, _PARTITION_STYLE, places, anchor=start)
-        self._labels.add(label)
+        cost_limit = ARROW_COST if is_healed and not grid.is_fitted else MARKER_COST
+        self._labels.add(LabelRequest(name, _PARTITION_STYLE, places, cost_limit))
 
     def _label_user_actions(self) -> None:
         """Say what the user has done, the latest first. Older actions may stay unlabeled."""
-        max_dy = self._grid.spacing / 2  # Any farther, a label would seem to be on another lane.
         seen_actions: set[tuple[int, str]] = set()
         for row, point in reversed(self._points.items()):
             event = self._events[row]
@@ -259,13 +250,10 @@ class EventLabeler:
             if not text or (event.step, text) in seen_actions:
                 continue
             places = place_near(point, clearance=0.5)
-            label = LabelRequest(text, _USER_ACTION_STYLE, places, anchor=point, max_dy=max_dy)
-            if len(seen_actions) >= _MAX_ANCHORED_USER_ACTIONS and not self._grid.is_fitted:
-                label = label._replace(max_cost=MAX_COST_IF_DESIRABLE, anchor=None)
-            elif not self._message_labeler.is_crowded:
-                label = label._replace(max_covering_cost=_MAX_USER_ACTION_COVERING_COST)
+            is_essential = len(seen_actions) < _MAX_ESSENTIAL_USER_ACTIONS or self._grid.is_fitted
+            cost_limit = ESSENTIAL if is_essential else BOLD_ARROW_COST
             seen_actions.add((event.step, text))
-            self._labels.add(label)
+            self._labels.add(LabelRequest(text, _USER_ACTION_STYLE, places, cost_limit))
 
     def _label_snapshots(self, cuts: Cuts) -> None:
         grid = self._grid
@@ -285,8 +273,7 @@ class EventLabeler:
             if width > _MIN_LABELED_SPAN_WIDTH:
                 x = left + min(_MAX_CRASH_LABEL_OFFSET, width / 2)
                 places = place_near(Point(x, grid.get_lane_y(span.device)), clearance=0.1)
-                label = LabelRequest("crashed", LabelStyle("bad"), places, MAX_COST_IF_DESIRABLE)
-                self._labels.add(label)
+                self._labels.add(LabelRequest("crashed", LabelStyle("bad"), places))
 
     def _has_crash_label(self, row: int) -> bool:
         if row not in self._points:
@@ -301,9 +288,13 @@ class EventLabeler:
         for point, rows in reversed(group_rows_by_point(self._points).items()):
             candidate_rows = [choices.row] if choices.row in rows else reversed(rows)
             text = _format_first_clock(candidate_rows, choices.clock)
-            if text and measure_text(text) <= MAX_LABEL_WIDTH:
+            if text:
                 places = place_near(point, clearance=0.35)
                 self._labels.add(LabelRequest(text, LabelStyle("text"), places))
+
+
+def _choose_bar_ink(bar: OperationBar) -> str:
+    return "bad" if bar.is_wrong else "text"
 
 
 def _format_first_clock(rows: Iterable[int], format_clock: Callable[[int], str]) -> str | None:

@@ -35,7 +35,7 @@ class Diagram:
     - `shapes` is everything to paint, from back to front.
     - `mesh` is the slice of `shapes` that a painter can cache: the many received messages of a
       crowded diagram.
-    - `lines` are the arrows.
+    - `lines` are the arrows, and `message_labels` their labels.
     - `points` and `bars` map rows to the points of events and to the boxes of operations.
 
     A diagram that `is_dense` has only a few arrows and points, and no bars.
@@ -62,11 +62,11 @@ class Diagram:
         self._draw_background(visible)
         self._draw_events(visible, cuts, bars)
 
-        self._message_labeler = MessageLabeler(visible, self.labels, self.lines)
-        EventLabeler(visible, self.labels, self.points, bars, self._message_labeler).write_all(cuts)
+        message_labeler = MessageLabeler(visible, self.labels, self.lines)
+        EventLabeler(visible, self.labels, self.points, bars, message_labeler).write_all(cuts)
+        self.message_labels = message_labeler.placed_labels
         for column, arrows in self._fanned_arrows.items():
             self.labels.add(fans.build_count_label(visible, column, arrows))
-        self.shapes += self.labels.leaders
         self.shapes += self.labels.shapes
         self.shapes += background.draw_lane_names(grid, choices.device)
         self.shapes += background.draw_strip(grid.strip, grid.strip_box)
@@ -85,14 +85,13 @@ class Diagram:
                 start_x, start_y, end_x, end_y = line.at
                 start = Point(start_x, start_y)
                 end = Point(end_x, end_y)
-                self.labels.obstacles.append(Obstacle(start, end, cost=0.4))
+                self.labels.obstacles.append(Obstacle(start, end))
         for column, arrows in self._fanned_arrows.items():
             self.shapes += fans.draw_fans(visible, column, arrows)
         if isinstance(grid.axis, ScrollingAxis) and grid.axis.is_dense and not self._fanned_arrows:
             self.shapes += background.draw_densities(visible, grid.axis)
         for y in grid.lane_ys.values():
-            lane = Obstacle(Point(0, y), Point(grid.width, y), cost=1.5)
-            self.labels.obstacles.append(lane)
+            self.labels.obstacles.append(Obstacle(Point(0, y), Point(grid.width, y)))
 
     def _draw_events(
         self, visible: VisibleEvents, cuts: events.Cuts, bars: list[events.OperationBar]
@@ -151,7 +150,7 @@ class Diagram:
             return 0
         if any(box.contains(point) for box in self.bars.values()):
             return 0
-        for label in self._message_labeler.placed_labels:
+        for label in self.message_labels:
             if label.box.contains(point):
                 return label.message
         line = self.find_line_at(point)

@@ -1,5 +1,7 @@
 """What the space-time diagram shows: causes, failures, operations, crowds and labels."""
 
+from itertools import pairwise
+
 import pytest
 from msgspec.structs import replace
 
@@ -12,7 +14,7 @@ from emulators.visualization.diagram.labels import LabelPlacer, LabelRequest, La
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.diagram.line_breaking import list_wrappings
 from emulators.visualization.drawing import measure_text
-from emulators.visualization.shapes import Box, Point
+from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagrams import (
     CONFLICT,
     CROWD,
@@ -209,9 +211,9 @@ def test_a_message_that_has_been_in_transit_for_long_stays_in_view(step):
     assert diagram.find_messages_in_transit_at(diagram.lines[0].tip) == [1]
 
 
-def test_a_late_message_from_before_the_left_edge_names_its_sender():
+def test_a_late_message_from_before_the_left_edge_has_a_label():
     told = story(4, ("send", 1, 2, 3, "Hi"), *relay(9), ("crash", 2), ("receive", 1), ("end", 0))
-    assert "Hi, from 2" in texts(drawn(told))
+    assert "Hi" in texts(drawn(told))
 
 
 def test_a_message_that_a_partition_has_stopped_ends_on_its_line():
@@ -290,12 +292,42 @@ def test_a_request_has_a_causal_future_and_loses_its_ring_in_a_past():
 
 
 def test_a_label_is_not_broken_inside_a_vector():
-    for wrapping in list_wrappings("State (ups [1, 5, 0]; downs [0, 0, 1])", 30, False):
-        assert all(line.count("[") == line.count("]") for line in wrapping.lines)
+    for lines in list_wrappings("State (ups [1, 5, 0]; downs [0, 0, 1])", 30, False, False):
+        assert all(line.count("[") == line.count("]") for line in lines)
 
 
-def test_a_distant_label_can_be_kept_on_its_lane():
+def test_a_label_without_a_free_place_is_left_out():
     placer = LabelPlacer(Box(0, 0, 30, 20))
     placer.occupied_boxes.append(Box(0, 8, 8, 4))
-    label = LabelRequest("you: crash", LabelStyle("text"), lambda *_: (), anchor=Point(5, 10))
-    assert abs(placer.add(label._replace(max_dy=1)).center.y - 10) <= 1
+    label = LabelRequest("crashed", LabelStyle("text"), place_around(Box(5, 10, 0, 0), 0))
+    assert placer.add(label) is None
+
+
+def test_a_text_that_is_too_long_is_only_written_for_the_current_message():
+    told = story(2, ("send", 1, 0, 1, "Table " + "of routes " * 20), ("receive", 1), ("end", 0))
+    assert any(text.startswith("Table") for text in texts(drawn(told, 1)))
+    assert not any(text.startswith("Table") for text in texts(drawn(told)))
+
+
+def test_the_current_message_has_a_label_in_a_mesh():
+    for step in MESH.steps[-40:]:
+        if MESH.rows[step.event].message:
+            assert any(shape.ink == "on_color" for shape in drawn(MESH, step.number).shapes)
+
+
+@pytest.mark.parametrize("hops", [1, 2, 3, 4])
+def test_a_short_run_uses_the_width(hops):
+    diagram = drawn(story(2, *relay(hops)), viewport=HALL._replace(width=64))
+    assert diagram.lines[-1].tip.x > 64 * (hops + 0.5) / (hops + 2)
+
+
+def test_events_only_move_when_a_column_is_added():
+    for before, after in pairwise(drawn(MESH, number) for number in range(130)):
+        if max(2, before.grid.axis.column_count) == max(2, after.grid.axis.column_count):
+            assert before.points.items() <= after.points.items()
+
+
+def test_no_text_has_the_color_of_a_device():
+    for told in (TALK, REGISTER, CONFLICT):
+        inks = {shape.ink for shape in drawn(told).shapes if shape.kind == "text"}
+        assert not any(ink.startswith("device") for ink in inks)

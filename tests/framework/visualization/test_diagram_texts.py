@@ -1,11 +1,14 @@
 """No text of the space-time diagram is clipped or covers anything, in any step of the lectures."""
 
+import math
+
 import pytest
 
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.description import is_step_row
 from emulators.visualization.diagram import labels
+from emulators.visualization.diagram.arrows import ORDINARY
 from emulators.visualization.diagram.grid import Viewport, build_grid
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
@@ -42,6 +45,35 @@ def diagrams_of(lecture, viewport, is_aligned):
             history,
             Diagram(history, step, build_grid(history, step, viewport), DiagramChoices()),
         )
+
+
+def measure_gap(box, line):
+    points = (line.locate(percent / 100) for percent in range(0, 101, 5))
+    return min(math.dist(point, point.clamp_to(box)) for point in points)
+
+
+def assert_labels_lie_on_their_arrows(history, diagram):
+    """Assert that each label is on its arrow or at an end, and an ordinary one on no other."""
+    for box, message in diagram.message_labels:
+        (line,) = (line for line in diagram.lines if line.arrow.message == message)
+        text = history.rows[line.arrow.start].text
+        own = [other for other in diagram.lines if history.rows[other.arrow.start].text == text]
+        is_on_arrow = any(
+            measure_gap(box, other) < 1e-6 for other in own if other.tail == line.tail
+        )
+        ends = [line.tail] if line.weight == ORDINARY else [line.tail, line.tip]
+        assert is_on_arrow or any(math.dist(end, end.clamp_to(box)) < 0.5 for end in ends), text
+        if line.weight == ORDINARY:
+            others = (other for other in diagram.lines if other not in own and not other.rise)
+            assert all(measure_gap(box, other) > 0 for other in others), text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lecture", LECTURES)
+def test_a_label_touches_its_own_arrow_and_is_complete(lecture):
+    for _, history, diagram in diagrams_of(lecture, NARROW, is_aligned=False):
+        assert_labels_lie_on_their_arrows(history, diagram)
+        assert not any(shape.text.endswith("…") for shape in diagram.labels.shapes)
 
 
 def assert_legible_and_clickable(lecture, viewport, is_aligned):

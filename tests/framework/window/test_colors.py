@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.base.outcomes import OPEN
 from emulators.window.widgets.theme import THEME_NAMES, get_theme
 
 PAGE = Path(__file__).resolve().parents[3] / "emulators" / "export" / "player.html"
@@ -17,6 +18,8 @@ VISION = {
     "deuteranopia": [(0.367, 0.861, -0.228), (0.280, 0.673, 0.047), (-0.012, 0.043, 0.969)],
     "tritanopia": [(1.256, -0.077, -0.179), (-0.078, 0.931, 0.148), (0.005, 0.691, 0.304)],
 }
+# How the three kinds of cones respond to linear red, green and blue, by Ottosson (2020).
+CONES = [(0.412, 0.536, 0.051), (0.212, 0.681, 0.107), (0.088, 0.282, 0.630)]
 
 
 def seen(color, vision):
@@ -47,11 +50,28 @@ def luminance(color):
 
 
 @pytest.mark.parametrize("name", THEME_NAMES)
-def test_the_name_of_every_device_has_the_contrast_that_wcag_asks_of_text(name):
+def test_the_color_of_every_device_has_the_contrast_that_wcag_asks_of_text(name):
     colors = get_theme(name)
     for device, ground in product(colors.devices, (colors.window, colors.surface)):
         darker, lighter = sorted((luminance(device), luminance(ground)))
         assert (lighter + 0.05) / (darker + 0.05) >= 4.5, (device, ground)
+
+
+def hue(color):
+    """Return the hue in degrees in Oklab, where equal angles look equally different."""
+    red, green, blue = ((part / 255) ** 2.2 for part in bytes.fromhex(color[1:]))
+    long, medium, short = ((a * red + b * green + c * blue) ** (1 / 3) for a, b, c in CONES)
+    redness = 1.978 * long - 2.429 * medium + 0.451 * short
+    yellowness = 0.026 * long + 0.783 * medium - 0.809 * short
+    return math.degrees(math.atan2(yellowness, redness))
+
+
+@pytest.mark.parametrize("name", THEME_NAMES)
+def test_no_device_has_the_hue_of_a_meaning(name):
+    theme = get_theme(name)
+    meanings = theme.good, theme.bad, theme.inside, theme.lit, theme.get_tone_color(OPEN)
+    for device, meaning in product(theme.devices, meanings):
+        assert abs(math.remainder(hue(device) - hue(meaning), 360)) > 35, (device, meaning)
 
 
 @pytest.mark.parametrize("name", THEME_NAMES)

@@ -28,8 +28,6 @@ import { drawGroupBand, findGroup } from "./partitions";
 /** How far from an event or an arrow a click still hits it. */
 const CLICK_TOLERANCE = 0.5;
 const LABEL_MARGIN = 0.1;
-const COST_OF_COVERING_LANE = 1.5;
-const COST_OF_COVERING_PARTITION = 0.4;
 
 export class Diagram {
   /** All shapes, from back to front. */
@@ -66,7 +64,7 @@ export class Diagram {
     for (const device of grid.lanes) {
       shapes.push(...drawLane(visible, device));
       const y = grid.getLaneY(device);
-      labelPlacer.addObstacle([0, y], [grid.width, y], COST_OF_COVERING_LANE);
+      labelPlacer.addObstacle([[0, y], [grid.width, y]]);
     }
     for (const span of visible.partitions) {
       const extent = grid.getExtent(span);
@@ -76,7 +74,7 @@ export class Diagram {
       }
       for (const [start, end] of listPartitionLines(grid, span)) {
         shapes.push(drawPartitionBorder(start, end));
-        labelPlacer.addObstacle(start, end, COST_OF_COVERING_PARTITION);
+        labelPlacer.addObstacle([start, end]);
       }
     }
     for (const [column, arrows] of this.fannedArrows) shapes.push(...drawFans(visible, column, arrows));

@@ -1,15 +1,15 @@
 /**
- * Draws the arrows that diagram_arrows.ts has laid out, and tells the label placer what they cover.
+ * Draws the arrows that diagram_arrows.ts has laid out, and keeps labels away from their heads.
  * The Python counterpart is `emulators/visualization/diagram/arrow_shapes.py`.
  */
 
 import {
-  CROSS_RADIUS, CROWDED_ARROW_COUNT, Emphasis, getMidpoint, OPACITY_BY_AGE, type PlacedArrow,
+  CROSS_RADIUS, CROWDED_ARROW_COUNT, Emphasis, getArrowColor, getMidpoint, isUndelivered, OPACITY_BY_AGE, type PlacedArrow,
 } from "./diagram_arrows";
 import type { LabelPlacer } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";
-import { drawCross, getDeviceColor, type Shape } from "./drawing";
-import { computeBoundingBox, createSquareAround, measureDistance, moveTowards, type Point } from "./geometry";
+import { drawCross, type Shape } from "./drawing";
+import { computeBoundingBox, createSquareAround, moveTowards, type Point } from "./geometry";
 
 export const CROSS_STROKE_WIDTH = 0.17;
 const STROKE_WIDTHS: Record<Emphasis, number> = {
@@ -25,10 +25,6 @@ const MAX_ARROWS_WITH_HEADS = 110;
 const HEAD_SPREAD = 0.4;
 /** The decisive event has a larger marker, so its arrow stops this much earlier. */
 const DECISIVE_MARKER_GAP = 0.3;
-const COST_OF_COVERING_EMPHASIS = 3;
-/** Covering the start of an arrow costs extra, because it hides who sent the message. */
-const PROTECTED_START_LENGTH = 3.5;
-const COST_OF_COVERING_START = 1;
 
 interface ArrowStyle {
   ink: string;
@@ -75,15 +71,13 @@ export class ArrowPainter {
    */
   private drawMeshArrow(arrow: PlacedArrow): Shape[] {
     if (this.arrows.length <= MAX_ARROWS_WITH_HEADS || arrow.arcHeight > 0) return this.drawArrow(arrow);
-    const { tail, tip, opacity } = arrow;
-    this.labelPlacer.addObstacle(tail, tip, opacity / 2);
+    const { tail, tip } = arrow;
     return [{ kind: "line", at: [...tail, ...tip], ...this.chooseStyle(arrow) }];
   }
 
   private drawArrow(arrow: PlacedArrow): Shape[] {
     const { tail, arcHeight } = arrow;
     const style = this.chooseStyle(arrow);
-    this.addObstacles(arrow, style.opacity);
     if (arcHeight > 0) {
       // A quadratic curve rises half as high as its control point.
       const [topX, topY] = getMidpoint(arrow);
@@ -101,9 +95,8 @@ export class ArrowPainter {
   }
 
   private chooseStyle(placedArrow: PlacedArrow): ArrowStyle {
-    const { arrow, fate, emphasis, opacity } = placedArrow;
-    const isBad = isUndelivered(placedArrow) || emphasis === Emphasis.Decisive;
-    const ink = isBad ? "bad" : getDeviceColor(arrow.source);
+    const { fate, emphasis, opacity } = placedArrow;
+    const ink = getArrowColor(placedArrow);
     if (this.isHairline(placedArrow)) {
       const maxOpacity = fate === "flying" ? OPACITY_BY_AGE.at(-1)! : 1;
       return { ink, width: HAIRLINE_WIDTH, opacity: Math.min(opacity, maxOpacity) };
@@ -136,28 +129,6 @@ export class ArrowPainter {
     const headStyle = isInTransit ? hollowStyle : { fill: ink };
     return { shapes: [{ kind: "polygon", at: corners.flat(), opacity, ...headStyle }], base };
   }
-
-  /**
-   * Register an arrow's line with the label placer, which then prefers positions that do not cover it. Covering an
-   * emphasized arrow costs the most. For other arrows, the cost is their opacity.
-   */
-  private addObstacles(arrow: PlacedArrow, opacity: number): void {
-    const { labelPlacer } = this;
-    const { tail, tip } = arrow;
-    const cost = arrow.emphasis === Emphasis.None ? opacity : COST_OF_COVERING_EMPHASIS;
-    if (arrow.arcHeight > 0) {
-      const top = getMidpoint(arrow);
-      labelPlacer.addObstacle(tail, top, cost / 2);
-      labelPlacer.addObstacle(top, tip, cost / 2);
-      return;
-    }
-    labelPlacer.addObstacle(tail, tip, cost);
-    // The start of an arrow gets extra protection, because it shows who sent the message.
-    if (arrow.hasTail && !this.isHairline(arrow) && arrow.relation !== "concurrent") {
-      const startLength = Math.min(PROTECTED_START_LENGTH, measureDistance(tail, tip));
-      labelPlacer.addObstacle(tail, moveTowards(tail, tip, startLength), COST_OF_COVERING_START);
-    }
-  }
 }
 
 /**
@@ -174,10 +145,6 @@ function dropCoincidingArrows(arrows: PlacedArrow[]): PlacedArrow[] {
 
 function isCausallyRelated({ relation }: PlacedArrow): boolean {
   return relation === "past" || relation === "future";
-}
-
-function isUndelivered({ fate }: PlacedArrow): boolean {
-  return fate === "lost" || fate === "nobody";
 }
 
 /** Return the corners of an arrowhead, given its apex and the middle of its base. */

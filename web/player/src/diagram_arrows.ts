@@ -6,7 +6,8 @@
 import { clamp, minBy } from "./collections";
 import type { Arrow, Fate } from "./description";
 import type { VisibleEvents } from "./diagram_visible";
-import { findPointAtX, type Point, type Segment } from "./geometry";
+import { getDeviceColor } from "./drawing";
+import { findPointAtX, interpolate, type Point, type Segment } from "./geometry";
 import { areSeparated } from "./partitions";
 import type { CausalRelation } from "./run";
 
@@ -55,8 +56,24 @@ export interface PlacedArrow {
 }
 
 /** Return the point halfway along an arrow, which is the top of an arc. */
-export function getMidpoint({ tail: [tailX, tailY], tip: [tipX, tipY], arcHeight }: PlacedArrow): Point {
-  return [(tailX + tipX) / 2, (tailY + tipY) / 2 - arcHeight];
+export function getMidpoint(arrow: PlacedArrow): Point {
+  return getPointOnArrow(arrow, 0.5);
+}
+
+/** Return the point that lies a share of the way from an arrow's tail (0) to its tip (1). */
+export function getPointOnArrow({ tail, tip, arcHeight }: PlacedArrow, share: number): Point {
+  const [x, y] = interpolate(tail, tip, share);
+  return [x, y - 4 * share * (1 - share) * arcHeight];
+}
+
+export function isUndelivered({ fate }: PlacedArrow): boolean {
+  return fate === "lost" || fate === "nobody";
+}
+
+/** Return the color of the sender, or red if the message is lost or completes a failure. */
+export function getArrowColor(placedArrow: PlacedArrow): string {
+  const isBad = isUndelivered(placedArrow) || placedArrow.emphasis === Emphasis.Decisive;
+  return isBad ? "bad" : getDeviceColor(placedArrow.arrow.source);
 }
 
 /** Return the arrows that begin or end in view or are still in transit, the oldest first. */

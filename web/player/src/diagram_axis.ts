@@ -10,12 +10,16 @@ import { BOLD, measureText } from "./text_layout";
 
 /** With narrower columns, only emphasized messages get a label. */
 export const MIN_LABELED_COLUMN_WIDTH = 3;
-const MAX_COLUMN_WIDTH = 8.5;
+const USUAL_COLUMN_WIDTH = 8.5;
 /** Margins, in columns. The one after the last column holds the messages in transit. */
 const COLUMNS_BEFORE = 0.4;
 const COLUMNS_AFTER = 0.99;
 /** The columns that fit at the usual zoom, however narrow the diagram is: four message delays, and the margins. */
 const MIN_COLUMNS_IN_VIEW = 5.4;
+/** The first column is as wide as it will be once its messages arrive, so that they do not move. */
+const MIN_STRETCHED_COLUMNS = 2;
+/** What a whole run needs besides its columns. The last of them is its own trailing margin. */
+const SPARE_COLUMNS = 0.5;
 /** With more events in view or narrower columns, the diagram summarizes its arrows. */
 const MAX_DETAILED_ROWS = 1500;
 const MAX_COLUMN_ROWS_PER_DEVICE_OF_CROWD = 5;
@@ -43,7 +47,7 @@ export interface ScrollingAxisOptions {
   currentRow?: number;
 }
 
-/** An axis with columns of equal width, of which only some are in view. */
+/** An axis with columns of equal width, of which only some are in view. While all fit, they share the whole width. */
 export class ScrollingAxis {
   readonly rowCount: number;
   /** The number of columns so far, whether in view or not. */
@@ -58,6 +62,7 @@ export class ScrollingAxis {
   private readonly right: number;
   private readonly firstColumn: number;
   private readonly widthInColumns: number;
+  private readonly runInColumns: number;
 
   constructor(private readonly eventIndex: EventIndex, options: ScrollingAxisOptions) {
     const { rowCount, left, right, zoom, firstColumn, currentRow = -1 } = options;
@@ -65,9 +70,11 @@ export class ScrollingAxis {
     this.left = left;
     this.right = right;
     const width = Math.max(1, right - left);
-    this.columnWidth = zoom * Math.min(MAX_COLUMN_WIDTH, width / MIN_COLUMNS_IN_VIEW);
-    this.widthInColumns = width / this.columnWidth;
     this.columnCount = countBelow(eventIndex.firstRows, rowCount);
+    this.runInColumns = Math.max(MIN_STRETCHED_COLUMNS, this.columnCount) + SPARE_COLUMNS;
+    const usualWidth = Math.min(USUAL_COLUMN_WIDTH, width / MIN_COLUMNS_IN_VIEW);
+    this.columnWidth = zoom * Math.max(usualWidth, width / this.runInColumns);
+    this.widthInColumns = width / this.columnWidth;
     this.firstColumn = firstColumn ?? this.chooseFirstColumn(currentRow);
 
     const startColumn = positionToColumn(this.xToPosition(left));
@@ -134,7 +141,8 @@ export class ScrollingAxis {
   }
 
   /** Return the factor by which to zoom so that some columns, or all of them, just fit into view. */
-  computeZoomToFit(columns = this.columnCount): number {
+  computeZoomToFit(columns?: number): number {
+    if (columns === undefined) return this.widthInColumns / this.runInColumns;
     return this.widthInColumns / (columns + COLUMNS_BEFORE + COLUMNS_AFTER);
   }
 }

@@ -189,7 +189,7 @@ export function drawLaneNames(grid: Grid, selectedDevice: number): Shape[] {
     shapes.push({
       kind: "text",
       at: [grid.left - 0.7, y],
-      ink: getDeviceColor(device),
+      ink: isShared ? "muted" : "text",
       text: grid.laneNames[index],
       bold: !isShared,
       anchor: "end",

@@ -9,15 +9,15 @@ import { MIN_LABELED_COLUMN_WIDTH } from "./diagram_axis";
 import type { OperationBar } from "./diagram_events";
 import type { Grid } from "./diagram_grid";
 import { combinePositions, proposeAroundBox, proposeAroundPoint, proposeBetween } from "./diagram_label_positions";
-import { HIGH_COST_LIMIT, type LabelPlacer, type LabelStyle, LOW_COST_LIMIT, MAX_LABEL_WIDTH } from "./diagram_labels";
-import { FAILURE_STYLE, MessageLabeler } from "./diagram_message_labels";
+import { ARROW_COST, BOLD_ARROW_COST, ESSENTIAL, type LabelPlacer, type LabelStyle, MARKER_COST } from "./diagram_labels";
+import { MessageLabeler } from "./diagram_message_labels";
 import type { VisibleEvents } from "./diagram_visible";
 import type { Point } from "./geometry";
-import { BOLD, measureText } from "./text_layout";
 
 const CAUSALITY_LEGEND = "◄ past · ► future · ○ concurrent";
 const UNFINISHED_NOTE = "not finished";
 
+const FAILURE_STYLE: LabelStyle = { color: "on_color", fill: "bad", outline: "bad", bold: true };
 const PARTITION_STYLE: LabelStyle = { color: "bad", bold: true, isOneLine: true };
 const ACTION_STYLE: LabelStyle = { color: "text", fill: "lit", bold: true };
 const LEGEND_STYLE: LabelStyle = { color: "text", fill: "line", isOneLine: true };
@@ -26,9 +26,7 @@ const MUTED_STYLE: LabelStyle = { color: "muted" };
 const LEFT_TO_RIGHT_ALIGNMENTS = [0, 0.25, 0.5, 0.75, 1];
 const MAX_PARTITION_LABELS = 6;
 /** This many of the latest actions are always labeled in a scrolling diagram, and older ones only if there is space. */
-const MAX_FORCED_ACTION_LABELS = 3;
-/** The label of an action moves away from its event rather than covering more than a few lines. */
-const MAX_ACTION_COVERING_COST = 3;
+const MAX_ESSENTIAL_ACTION_LABELS = 3;
 /** A crash or partition that is narrower than this may go without a label. */
 const MIN_LABELED_SPAN_WIDTH = 2;
 
@@ -95,13 +93,12 @@ export class EventLabeler {
   private labelInsideBar(bar: OperationBar): boolean {
     const { labelPlacer } = this;
     const text = this.formatBarText(bar);
-    if (measureText(text, BOLD) > MAX_LABEL_WIDTH) return false;
     const { box, isFinished } = bar;
     const [left, top, width, height] = box;
     // The pointed end of an unfinished bar has no room for text.
     const right = left + width - (isFinished ? 0.1 : 0.6);
     const y = top + height / 2;
-    const style = { color: bar.isFilled ? "on_color" : bar.color, fill: "", bold: true, isOneLine: true };
+    const style = { color: bar.isFilled ? "on_color" : chooseBarInk(bar), fill: "", bold: true, isOneLine: true };
     const alignments = isFinished ? [0.5, 1, 0] : [0, 0.1, 0.5];
     const positions = proposeBetween(left + 0.1, right, y, alignments);
     if (!labelPlacer.placeLabel({ text, style, positions, container: box })) return false;
@@ -122,10 +119,9 @@ export class EventLabeler {
     const isEssential = this.visible.isProminent(bar.span) || bar.rows.includes(this.visible.currentRow);
     this.labelPlacer.placeLabel({
       text: this.formatBarText(bar),
-      style: { color: bar.color, bold: true },
+      style: { color: chooseBarInk(bar), bold: true },
       positions,
-      maxCost: HIGH_COST_LIMIT,
-      anchor: isEssential ? getTopCenter(bar) : undefined,
+      costLimit: isEssential ? ESSENTIAL : BOLD_ARROW_COST,
     });
     if (!bar.isFinished && this.visible.isProminent(bar.span)) {
       this.labelPlacer.placeLabel({ text: UNFINISHED_NOTE, style: MUTED_STYLE, positions });
@@ -169,17 +165,17 @@ export class EventLabeler {
     const bar = this.findBar(row);
     if (bar) {
       const style = row === decisive ? { color: "bad", bold: true } : { color: "text" };
-      labelPlacer.placeLabel({ text, style, positions: proposeAroundBox(bar.box, [0.2]), anchor: getTopCenter(bar) });
+      labelPlacer.placeLabel({ text, style, positions: proposeAroundBox(bar.box, [0.2, 0.8]), costLimit: ESSENTIAL });
       return;
     }
-    const anchor = this.content.eventPoints.get(row);
-    if (!anchor) return;
-    const positions = proposeAroundPoint(anchor, 0.7);
+    const point = this.content.eventPoints.get(row);
+    if (!point) return;
+    const positions = proposeAroundPoint(point, 0.7);
     if (row === decisive) {
-      labelPlacer.placeLabel({ text: `✗ ${text}`, style: FAILURE_STYLE, positions, anchor });
+      labelPlacer.placeLabel({ text: `✗ ${text}`, style: FAILURE_STYLE, positions, costLimit: ESSENTIAL });
     } else {
       const style = { color: "text", outline: guilty.includes(row) ? "bad" : "muted" };
-      labelPlacer.placeLabel({ text, style, positions, anchor });
+      labelPlacer.placeLabel({ text, style, positions });
     }
   }
 
@@ -201,20 +197,15 @@ export class EventLabeler {
       if (isHealed && !startsInView && !hasLongBorder) continue;
 
       const y = grid.getPartitionLabelY(span.partition);
-      const start: Point = [left, y];
       const onBorder = proposeBetween(left + 0.5, right - 0.3, y, LEFT_TO_RIGHT_ALIGNMENTS);
-      const positions = combinePositions(onBorder, proposeAroundPoint(start, 0.3, 0.5));
-      const isOptional = isHealed && !grid.isFitted;
-      // A label with an anchor is moved away, with a leader line, rather than being left out.
-      const limits = isOptional ? { maxCost: LOW_COST_LIMIT } : { anchor: start };
-      this.labelPlacer.placeLabel({ text: span.text, style: PARTITION_STYLE, positions, ...limits });
+      const positions = combinePositions(onBorder, proposeAroundPoint([left, y], 0.3));
+      const costLimit = isHealed && !grid.isFitted ? ARROW_COST : MARKER_COST;
+      this.labelPlacer.placeLabel({ text: span.text, style: PARTITION_STYLE, positions, costLimit });
     }
   }
 
   /** Say what the user has done, the latest first. An action with several events in one step is labeled once. */
   private labelUserActions(): void {
-    const maxCoveringCost = this.messageLabeler.isCrowded ? Infinity : MAX_ACTION_COVERING_COST;
-    const maxDy = this.grid.laneSpacing / 2; // Any farther, a label would seem to be on another lane.
     const labeledKeys = new Set<string>();
     for (const [row, point] of [...this.content.eventPoints].reverse()) {
       const event = this.visible.eventIndex.getEvent(row);
@@ -228,11 +219,10 @@ export class EventLabeler {
         if (step === event.step && time === event.time && ["partition", "heal"].includes(kind)) continue;
       }
 
-      const isOptional = labeledKeys.size >= MAX_FORCED_ACTION_LABELS && !this.grid.isFitted;
-      // A label with an anchor is moved away, with a leader line, rather than being left out.
-      const limits = isOptional ? { maxCost: HIGH_COST_LIMIT } : { anchor: point, maxCoveringCost, maxDy };
+      const isEssential = labeledKeys.size < MAX_ESSENTIAL_ACTION_LABELS || this.grid.isFitted;
+      const costLimit = isEssential ? ESSENTIAL : BOLD_ARROW_COST;
       const positions = proposeAroundPoint(point, 0.5);
-      this.labelPlacer.placeLabel({ text, style: ACTION_STYLE, positions, ...limits });
+      this.labelPlacer.placeLabel({ text, style: ACTION_STYLE, positions, costLimit });
       labeledKeys.add(key);
     }
   }
@@ -259,11 +249,11 @@ export class EventLabeler {
       if (hasFailureNote || hasActionLabel || width <= MIN_LABELED_SPAN_WIDTH) continue;
       const nearStart: Point = [left + Math.min(2.5, width / 2), grid.getLaneY(span.device)];
       const positions = proposeAroundPoint(nearStart, 0.1);
-      this.labelPlacer.placeLabel({ text: "crashed", style: { color: "bad" }, positions, maxCost: HIGH_COST_LIMIT });
+      this.labelPlacer.placeLabel({ text: "crashed", style: { color: "bad" }, positions });
     }
   }
 }
 
-function getTopCenter({ box: [left, top, width] }: OperationBar): Point {
-  return [left + width / 2, top];
+function chooseBarInk({ isWrong }: OperationBar): string {
+  return isWrong ? "bad" : "text";
 }

@@ -22,7 +22,6 @@ const OPERATION_KINDS = ["invoke", "respond"];
 /** The y of events that belong to no lane. */
 const LANELESS_EVENT_Y = HEADING_HEIGHT + 0.3;
 const RED_CROSS_STYLE = { ink: "bad", width: CROSS_STROKE_WIDTH };
-const COST_OF_COVERING_CUT = 1;
 
 /** The events that are drawn at one point. */
 export interface EventCluster {
@@ -262,7 +261,7 @@ export function drawSnapshotCut(grid: Grid, points: Point[], labelPlacer: LabelP
     const joint = clipAtLeftEdge(grid, upperX <= lowerX ? [upperEnd, lowerEnd] : [lowerEnd, upperEnd]);
     if (!joint) continue;
     shapes.push({ kind: "line", at: joint.flat(), ink: "inside", width: 0.14, dash: "dashed" });
-    labelPlacer.addObstacle(...joint, COST_OF_COVERING_CUT);
+    labelPlacer.addObstacle(joint);
   }
   for (const [x, y] of points) {
     if (x < grid.left || x > grid.width) continue;

@@ -1,66 +1,78 @@
 /**
- * Proposes positions for the labels of the space-time diagram. diagram_labels.ts picks the cheapest free one.
+ * Proposes positions for the labels of the space-time diagram. diagram_labels.ts picks the one that hides the least.
  * The Python counterpart is `emulators/visualization/diagram/label_places.py`.
  */
 
+import { getPointOnArrow, type PlacedArrow } from "./diagram_arrows";
 import { type Box, createBoxAround, type Point } from "./geometry";
 
-/** A possible center of a label. The less desirable it is, the higher its cost. */
-export interface LabelPosition {
-  center: Point;
-  cost: number;
-}
-
-/** Proposes positions for a label of a given size. */
-export type PositionSource = (width: number, height: number) => Iterable<LabelPosition>;
+/** Proposes the possible centers for a label of a given size, the best first. */
+export type PositionSource = (width: number, height: number) => Iterable<Point>;
 
 /** The shares of an arrow's length at which a label may stand. */
 const SHARES_ALONG_ARROW = [0.5, 0.35, 0.65, 0.2, 0.8];
-const COST_PER_WIDER_GAP = 0.6;
-const COST_OF_SIDEWAYS_SHIFT = 0.25;
-const COST_PER_EM_OF_DISTANCE = 0.5;
+/** How much of an arrow has to stay visible for a label to be centered on it. */
+const MIN_UNCOVERED_LENGTH = 2.5;
+/** How far a label that is not centered on an arrow still reaches across it. */
+const OVERLAP = 0.15;
+/** How far a label that is shifted to one side still reaches across the middle of its box. */
+const SHIFTED_LABEL_OVERLAP = 0.3;
+const GAP_TO_TAIL = 0.45;
 
-/** Propose positions on both sides of an arrow, and on it if it is long enough to stay recognizable. */
-export function proposeAlongArrow([tailX, tailY]: Point, [tipX, tipY]: Point, baseCost = 0): PositionSource {
+/** Propose positions at which an arrow runs through the center of a label, or through its edge. */
+export function proposeOnArrow(arrow: PlacedArrow): PositionSource {
+  const { tail: [tailX, tailY], tip: [tipX, tipY] } = arrow;
   const dx = tipX - tailX;
-  const dy = tipY - tailY;
-  const drop = Math.abs(dy);
-  const length = Math.hypot(dx, dy) || 1;
-  const isSteep = drop > dx / 2;
+  const dy = Math.abs(tipY - tailY);
+  const points = SHARES_ALONG_ARROW.map((share) => getPointOnArrow(arrow, share));
   return function* (width, height) {
-    // A label clears a steep arrow by moving sideways, and a flat one by moving up or down.
-    const offsetX = isSteep ? width / 2 + 0.3 + height / 2 * dx / drop : 0;
-    const offsetY = isSteep ? 0 : -(height / 2 + 0.2 + Math.min(width, dx) / 2 * drop / length);
-    const canCoverArrow = drop > height + 3 || dx > width + 4;
-    const sides = canCoverArrow ? [1, -1, 0] : [1, -1];
-    for (const share of SHARES_ALONG_ARROW) {
-      for (const side of sides) {
-        const center: Point = [tailX + share * dx + side * offsetX, tailY + share * dy + side * offsetY];
-        yield { center, cost: baseCost + Math.abs(share - 0.5) };
+    if (dy > height + MIN_UNCOVERED_LENGTH || dx > width + MIN_UNCOVERED_LENGTH) yield* points;
+    const shiftX = width / 2 - OVERLAP;
+    const shiftY = height / 2 - OVERLAP;
+    for (const [x, y] of points) {
+      if (dy > dx / 2) {
+        yield [x + shiftX, y];
+        yield [x - shiftX, y];
       }
+      yield [x, y - shiftY];
+      yield [x, y + shiftY];
+    }
+  };
+}
+
+/** Propose positions at the common tail of some arrows, first on a side where none of them runs. */
+export function proposeAtTail(arrows: PlacedArrow[]): PositionSource {
+  const [x, y] = arrows[0]!.tail;
+  const goesUp = arrows.some(({ tip: [, tipY] }) => tipY < y);
+  const goesDown = arrows.some(({ tip: [, tipY] }) => tipY > y);
+  const sidesY = goesUp && !goesDown ? [1, -1] : [-1, 1];
+  const sidesX = goesUp && goesDown ? [-1, 0, 1] : [0, -1, 1];
+  return function* (width, height) {
+    const shift = Math.max(0, width / 2 - SHIFTED_LABEL_OVERLAP);
+    for (const sideX of sidesX) {
+      for (const sideY of sidesY) yield [x + sideX * shift, y + sideY * (height / 2 + GAP_TO_TAIL)];
     }
   };
 }
 
 /** Propose positions above and below a box, centered or shifted sideways. Earlier `gaps` to the box are preferred. */
-export function proposeAroundBox([left, top, boxWidth, boxHeight]: Box, gaps: number[], baseCost = 0): PositionSource {
+export function proposeAroundBox([left, top, boxWidth, boxHeight]: Box, gaps: number[]): PositionSource {
   return function* (width, height) {
-    const maxShift = Math.max(0, width / 2 - 0.3);
-    for (const [gapIndex, gap] of gaps.entries()) {
+    const shift = Math.max(0, width / 2 - SHIFTED_LABEL_OVERLAP);
+    for (const gap of gaps) {
       for (const side of [0, 1, -1]) {
-        const x = left + boxWidth / 2 + side * maxShift;
-        const cost = baseCost + COST_PER_WIDER_GAP * gapIndex + COST_OF_SIDEWAYS_SHIFT * Math.abs(side);
-        yield { center: [x, top - gap - height / 2], cost };
-        yield { center: [x, top + boxHeight + gap + height / 2], cost };
+        const x = left + boxWidth / 2 + side * shift;
+        yield [x, top - gap - height / 2];
+        yield [x, top + boxHeight + gap + height / 2];
       }
     }
   };
 }
 
 /** Propose positions above and below a point that keep at least `clearance` from it. */
-export function proposeAroundPoint(point: Point, clearance: number, baseCost = 0): PositionSource {
+export function proposeAroundPoint(point: Point, clearance: number): PositionSource {
   const gaps = [0.12, 0.75];
-  return proposeAroundBox(createBoxAround(point, 0, 2 * clearance), gaps, baseCost);
+  return proposeAroundBox(createBoxAround(point, 0, 2 * clearance), gaps);
 }
 
 /**
@@ -71,25 +83,7 @@ export function proposeBetween(left: number, right: number, y: number, alignment
   return function* (width) {
     const slack = right - left - width;
     if (slack < 0) return;
-    for (const alignment of alignments) yield { center: [left + width / 2 + alignment * slack, y], cost: 0 };
-  };
-}
-
-/** Propose a wide grid of positions around a point, between the top and bottom of an area. This is the last resort. */
-export function proposeGridAround([x, y]: Point, [, areaTop, , areaHeight]: Box, maxDy = Infinity): PositionSource {
-  const maxColumn = 4;
-  const maxRow = 12;
-  const rowHeight = 0.7;
-  return function* (width) {
-    const columnWidth = width / 4 + 0.4;
-    for (let column = -maxColumn; column <= maxColumn; column++) {
-      for (let row = -maxRow; row <= maxRow; row++) {
-        const dx = column * columnWidth;
-        const dy = row * rowHeight;
-        if (Math.abs(dy) > maxDy || y + dy < areaTop || y + dy > areaTop + areaHeight) continue;
-        yield { center: [x + dx, y + dy], cost: COST_PER_EM_OF_DISTANCE * Math.hypot(dx, dy) };
-      }
-    }
+    for (const alignment of alignments) yield [left + width / 2 + alignment * slack, y];
   };
 }
 

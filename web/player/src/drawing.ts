@@ -29,7 +29,7 @@ export interface Shape {
 type SvgAttributes = Record<string, string | number | undefined>;
 
 /** The number of device colors in style.css. Further devices reuse them. */
-const DEVICE_COLOR_COUNT = 8;
+const DEVICE_COLOR_COUNT = 5;
 const DEFAULT_STROKE_WIDTH = 0.1;
 const SVG_TAGS = { box: "rect", disc: "circle", line: "polyline", polygon: "polygon", curve: "path", text: "text" };
 /** The colors of the theme whose CSS variable has a different name. */
@@ -46,14 +46,10 @@ export function getDeviceColor(device: number | null): string {
   return device === null || device < 0 ? "muted" : `device ${device}`;
 }
 
-export function getDeviceCssColor(device: number): string {
-  return device < 0 ? "var(--ink)" : `var(--device-${device % DEVICE_COLOR_COUNT})`;
-}
-
 function toCssColor(name: string | undefined): string {
   if (!name) return "none";
   if (name.startsWith("#")) return name;
-  if (name.startsWith("device ")) return getDeviceCssColor(Number(name.slice("device ".length)));
+  if (name.startsWith("device ")) return `var(--device-${Number(name.slice("device ".length)) % DEVICE_COLOR_COUNT})`;
   return `var(--${CSS_VARIABLES[name] ?? name})`;
 }
 

@@ -3,7 +3,6 @@
  */
 
 import type { Sentence } from "./description";
-import { getDeviceCssColor } from "./drawing";
 
 export type Content = Node | string;
 
@@ -77,16 +76,10 @@ export function getArrowKeyOffset({ key }: KeyboardEvent): number {
   return 0;
 }
 
-/**
- * Return a span for each part of a sentence. Devices appear in their colors, and messages on those of their senders.
- */
+/** Return a span for each part of a sentence. A message gets a tinted background. */
 export function renderSentence(sentence: Sentence): HTMLElement[] {
   return sentence.map(({ text, device, is_message: isMessage }) => {
-    const span = createElement("span", isMessage ? "message" : "", text);
-    if (device >= 0) {
-      if (!isMessage) span.className = "device-name";
-      span.style.setProperty("--own", getDeviceCssColor(device));
-    }
-    return span;
+    if (isMessage) return createElement("span", "message", text);
+    return createElement("span", device >= 0 ? "device-name" : "", text);
   });
 }

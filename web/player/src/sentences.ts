@@ -1,4 +1,4 @@
-/** Names devices, and converts between plain text and the colored sentences of a story. */
+/** Names devices, and converts between plain text and the sentences of a story. */
 
 import { type DeviceView, NOBODY, type Sentence, type SentencePart } from "./description";
 
@@ -11,17 +11,17 @@ export function formatSentence(sentence: Sentence): string {
   return sentence.map((part) => part.text).join("");
 }
 
-/** Return a text as part of a sentence, optionally in the color of a device. */
+/** Return a text as part of a sentence, which may name a device. */
 export function createTextPart(text: string, device = NOBODY): SentencePart {
   return { text, device, is_message: false };
 }
 
-/** Return the name of a device as part of a sentence, in its color. */
+/** Return the name of a device as part of a sentence. */
 export function createDevicePart(device: DeviceView): SentencePart {
   return createTextPart(formatDeviceName(device), device.index);
 }
 
-/** Return the name of a message as part of a sentence, on the color of its sender. */
+/** Return the name of a message as part of a sentence. */
 export function createMessagePart(text: string, sender: number): SentencePart {
   return { text, device: sender, is_message: true };
 }

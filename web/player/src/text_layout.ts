@@ -5,7 +5,7 @@
  * page and the window lay out a picture in the same way.
  */
 
-import { sum } from "./collections";
+import { minBy, range, sum } from "./collections";
 
 /** Characters by their width in hundredths of an em. The widths are those of a wide font, so text fits in any. */
 const CHARACTERS_BY_WIDTH = {
@@ -34,6 +34,8 @@ const FIRST_EAST_ASIAN_CHARACTER = "\u2e80";
 const BOLD_FACTOR = 1.14;
 /** A word, or a short vector such as `[1, 5, 0]`. */
 const UNBREAKABLE = /(?:\[[-\d, ]{1,20}\]|\S)+/g;
+const MAX_LABEL_WIDTH = 20;
+const MAX_LABEL_LINES = 3;
 
 const characterWidths = new Map<string, number>();
 for (const [hundredths, characters] of Object.entries(CHARACTERS_BY_WIDTH)) {
@@ -59,6 +61,29 @@ export function measureText(text: string, { bold }: FontStyle = {}): number {
 
 export function splitWords(text: string): string[] {
   return text.match(/\S+/g) ?? [];
+}
+
+/** Return the width of the widest line. */
+export function measureLines(lines: string[], font: FontStyle): number {
+  return Math.max(...lines.map((line) => measureText(line, font)));
+}
+
+/** Return the ways to write a label: in as few lines as possible, and in two narrow ones. */
+export function listWrappings(text: string, availableWidth: number, font: FontStyle, isOneLine: boolean): string[][] {
+  const maxWidth = Math.min(MAX_LABEL_WIDTH, availableWidth);
+  const lines = wrapText(text, maxWidth, isOneLine ? 1 : MAX_LABEL_LINES, font);
+  if (lines.length === 0) return [];
+  const words = text.match(UNBREAKABLE)!;
+  if (isOneLine || words.length === 1) return [lines];
+
+  // A break after a comma or before a bracket reads better than any other.
+  const allBreaks = range(1, words.length);
+  const goodBreaks = allBreaks.filter((at) => /[,;]$/.test(words[at - 1]!) || /^[([{]/.test(words[at]!));
+  const breaks = goodBreaks.length > 0 ? goodBreaks : allBreaks;
+  const splits = breaks.map((at) => [words.slice(0, at).join(" "), words.slice(at).join(" ")]);
+  const halves = minBy(splits, (split) => Math.round(1000 * measureLines(split, font)))!;
+  if (measureLines(halves, font) > maxWidth) return [lines];
+  return lines.length === 1 ? [lines, halves] : [halves];
 }
 
 /** Wrap a text into at most `maxLines` lines. An ellipsis replaces whatever does not fit. */
