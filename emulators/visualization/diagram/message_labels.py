@@ -46,6 +46,7 @@ _MAX_ESSENTIAL_LABELS = 3
 _MAX_ATTEMPTS = 14
 _MAX_ATTEMPTS_IF_CROWDED = 6
 _GAP_TO_TIP = 0.36
+_GAP_TO_FAILURE_MARKER = 0.76
 
 
 class PlacedMessageLabel(NamedTuple):
@@ -190,5 +191,6 @@ def _propose_places(bundle: _Bundle) -> PlaceFinder:
 def _propose_places_beside(line: ArrowLine) -> PlaceFinder:
     """Propose places at the middle and the ends of an arrow that is too short to carry a label."""
     at_middle = place_around(Box.around(line.middle, 0, 0), 0)
-    at_tip = place_around(Box.around(line.tip, 0, 0), _GAP_TO_TIP)
+    gap = _GAP_TO_FAILURE_MARKER if line.weight == DECISIVE else _GAP_TO_TIP
+    at_tip = place_around(Box.around(line.tip, 0, 0), gap)
     return combine_places(at_middle, place_at_send_point([line]), at_tip)

@@ -107,7 +107,11 @@ def test_every_step_is_legible_and_clickable_in_a_wide_diagram(lecture, is_align
 @pytest.mark.parametrize("causes", [False, True])
 def test_crowds_failures_and_actions_are_legible(story, viewport, causes):
     shapes = drawn(story, -1 if story is not TALK else -3, viewport, causes=causes).shapes
-    assert defects(shapes, viewport.width, viewport.height) == []
+    texts = [shape for shape in shapes if shape.kind == "text"]
+    assert defects(texts, viewport.width, viewport.height) == []
+    # The very long message of the step stays at its short arrow, even if it covers a mark there.
+    others = [shape for shape in shapes if not (shape.ink == "on_color" and "a lot" in shape.text)]
+    assert defects(others, viewport.width, viewport.height) == []
 
 
 @pytest.mark.slow

@@ -21,6 +21,7 @@ const MAX_ESSENTIAL_LABELS = 3;
 const MAX_ATTEMPTS = 14;
 const MAX_ATTEMPTS_IF_CROWDED = 6;
 const GAP_TO_TIP = 0.36;
+const GAP_TO_FAILURE_MARKER = 0.76;
 
 /** The arrows of equal messages that leave the same point and stand out equally. */
 interface Bundle {
@@ -160,6 +161,7 @@ function proposeForBundle({ arrows, isBroadcast }: Bundle): PositionSource {
 /** Propose positions at the middle and the ends of an arrow that is too short to carry a label. */
 function proposeBesideArrow(arrow: PlacedArrow): PositionSource {
   const atMiddle = proposeAroundBox([...getMidpoint(arrow), 0, 0], [0]);
-  const atTip = proposeAroundBox([...arrow.tip, 0, 0], [GAP_TO_TIP]);
+  const gap = arrow.emphasis === Emphasis.Decisive ? GAP_TO_FAILURE_MARKER : GAP_TO_TIP;
+  const atTip = proposeAroundBox([...arrow.tip, 0, 0], [gap]);
   return combinePositions(atMiddle, proposeAtTail([arrow]), atTip);
 }
