@@ -302,7 +302,7 @@ def _draw_pill(variant: Saying, ink: str, is_current: bool) -> list[Shape]:
     annotations = variant.marks
     is_filled = is_current and not annotations.shapes
     fill = ink if is_filled else "surface"
-    text_ink = "on_color" if is_filled else ink
+    text_ink = "on_color" if is_filled else "text"
     shapes = [
         make_box((0, 0, width, height), corner_radius=0.4, ink=ink, fill=fill),
         make_centered_text(variant.text, width / 2, _TEXT_MIDDLE, ink=text_ink, bold=is_current),

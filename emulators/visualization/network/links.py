@@ -144,7 +144,7 @@ def _build_pointer_arrow(annotation: Mark, source: int, target: int) -> PointerA
     color = get_device_color(source)
     is_new = target in annotation.new
     pen = _make_pen(color, width=0.24 if is_new else 0.17, dash="dotted")
-    name = draw_text(fit_text(annotation.name, _MAX_POINTER_NAME_WIDTH), color, anchor="middle")
+    name = draw_text(fit_text(annotation.name, _MAX_POINTER_NAME_WIDTH), "text", anchor="middle")
     link = Link(source, target, pen, head="open", label=highlight(name, is_new))
     return PointerArrow(annotation.name, link)
 

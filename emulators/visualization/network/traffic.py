@@ -171,14 +171,14 @@ def _draw_triangle(position: Point, target: Point, ink: str) -> Shape:
 
 def _draw_label(text: str, box: Box, ink: str) -> Piece:
     background = make_box(box, corner_radius=0.4, ink=ink, fill="surface", line_width=0.07)
-    return Piece([background, make_centered_text(text, *box.center, ink=ink)])
+    return Piece([background, make_centered_text(text, *box.center)])
 
 
 def _draw_legend_entry(text: str, box: Box, ink: str) -> Piece:
     x, y = box.center
     sign_position = Point(x - box.width / 2 + _LEGEND_SIGN_WIDTH / 2, y)
     sign = _draw_triangle(sign_position, box.center, ink)
-    return Piece([sign, make_centered_text(text, x + _LEGEND_SIGN_WIDTH / 2, y, ink=ink)])
+    return Piece([sign, make_centered_text(text, x + _LEGEND_SIGN_WIDTH / 2, y)])
 
 
 @lru_cache(maxsize=256)

@@ -275,7 +275,7 @@ function drawPill(variant: PillVariant, color: string, { isCurrent }: { isCurren
   const texts = lines.map((line, index): Shape => ({
     kind: "text",
     at: [width / 2, 0.8 + index * SECOND_LINE_HEIGHT],
-    ink: isFilled ? "on_color" : color,
+    ink: isFilled ? "on_color" : "text",
     text: line,
     bold: isCurrent,
     anchor: "middle",

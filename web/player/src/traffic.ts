@@ -107,7 +107,7 @@ export class Traffic {
       labels.push({
         shapes: [
           { kind: "box", at: [...box, 0.4], ink: color, fill: "surface", width: 0.07, opacity: 0.9 },
-          { kind: "text", at: getCenter(box), ink: color, text, anchor: "middle" },
+          { kind: "text", at: getCenter(box), text, anchor: "middle" },
         ],
       });
     }
