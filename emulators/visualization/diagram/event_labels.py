@@ -61,6 +61,7 @@ _NOTE_GAP_TO_BAR = 0.2
 _MIN_LABELED_SPAN_WIDTH = 2
 _MAX_CRASH_LABEL_OFFSET = 2.5
 _MAX_NAMED_PARTITIONS = 6
+_GAP_TO_CLOCK = 0.47
 _MAX_ESSENTIAL_USER_ACTIONS = 3
 
 
@@ -289,8 +290,11 @@ class EventLabeler:
             candidate_rows = [choices.row] if choices.row in rows else reversed(rows)
             text = _format_first_clock(candidate_rows, choices.clock)
             if text:
-                places = place_near(point, clearance=0.35)
-                self._labels.add(LabelRequest(text, LabelStyle("text"), places))
+                # A clock rather covers a line than moves toward another event.
+                places = place_around(Box.around(point, 0, 0), _GAP_TO_CLOCK)
+                label = LabelRequest(text, LabelStyle("text"), places)
+                if self._labels.add(label) is None:
+                    self._labels.add(label._replace(places=place_near(point, _GAP_TO_CLOCK)))
 
 
 def _choose_bar_ink(bar: OperationBar) -> str:

@@ -8,12 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from emulators.visualization.diagram.axis import ScrollingAxis
-from emulators.visualization.diagram.label_places import place_around
 from emulators.visualization.diagram.labels import LabelRequest, LabelStyle
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.history import RECEIVED, Arrow
-from emulators.visualization.shapes import Box
 
 _MAX_ROWS = 8000
 _MAX_SINGLE_LINES = 100
@@ -21,7 +19,8 @@ _MAX_SINGLE_LINES = 100
 _OPACITY = 0.25
 """The fans of a column share this, so that they are no darker where they overlap."""
 _MIN_OPACITY = 0.012
-_LABEL_GAPS = (0.1, 1.6, 3.1)
+_LABEL_OFFSETS = (0, -1.6, 1.6, -3.2, 3.2, -4.8, 4.8)
+"""How far below the middle of its column a count is tried."""
 
 
 def collect_arrows_by_column(visible: VisibleEvents) -> dict[int, list[Arrow]]:
@@ -74,7 +73,7 @@ def build_count_label(visible: VisibleEvents, column: int, arrows: Sequence[Arro
     grid = visible.grid
     words = {visible.history.rows[arrow.start].text.partition(" ")[0] for arrow in arrows}
     name = words.pop().rstrip(",:;") if len(words) == 1 else "messages"
-    center = Box(grid.axis.position_to_x(column + 0.5), grid.bottom / 2, width=0, height=0)
-    places = place_around(center, *_LABEL_GAPS)
+    x = grid.axis.position_to_x(column + 0.5)
+    centers = [(x, grid.bottom / 2 + offset) for offset in _LABEL_OFFSETS]
     style = LabelStyle("text", outline="muted")
-    return LabelRequest(f"{len(arrows)} {name}", style, places)
+    return LabelRequest(f"{len(arrows)} {name}", style, lambda width, height: centers)

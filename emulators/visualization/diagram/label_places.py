@@ -30,7 +30,7 @@ _GAPS_NEAR_POINT = (0.12, 0.75)
 
 
 def place_on_arrow(line: ArrowLine) -> PlaceFinder:
-    """Propose places at which an arrow runs through the center of a label, or through its edge."""
+    """Propose places at which an arrow runs through the center, an edge or a corner of a label."""
     dx = line.tip.x - line.tail.x
     dy = abs(line.tip.y - line.tail.y)
     points = [line.locate(share) for share in _SHARES_ALONG_ARROW]
@@ -46,6 +46,11 @@ def place_on_arrow(line: ArrowLine) -> PlaceFinder:
                 yield x - shift_x, y
             yield x, y - shift_y
             yield x, y + shift_y
+        # The outermost of some close arrows only has room for a label's corner.
+        corner_shift_y = shift_y if line.tip.y > line.tail.y else -shift_y
+        for x, y in points:
+            yield x + shift_x, y - corner_shift_y
+            yield x - shift_x, y + corner_shift_y
 
     return find_places
 

@@ -11,6 +11,7 @@ import math
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.label_places import PlaceFinder
 from emulators.visualization.diagram.line_breaking import (
     LABEL_LINE_HEIGHT,
@@ -122,8 +123,11 @@ class LabelPlacer:
         max_y = min_y + area_height - height
         places = []
         for center_x, center_y in label.places(width, height):
-            x = max(min_x, min(center_x - width / 2, max_x))
-            y = max(min_y, min(center_y - height / 2, max_y))
+            x = center_x - width / 2
+            y = center_y - height / 2
+            if not (min_x <= x <= max_x and min_y <= y <= max_y):
+                x = clamp(x, min_x, max_x)
+                y = clamp(y, min_y, max_y)
             if label.container is None or Box(x, y, width, height).is_inside(label.container):
                 places.append((x, y, x + width, y + height))
         return places
@@ -136,17 +140,16 @@ class LabelPlacer:
             return None
         lefts, tops, rights, bottoms = zip(*places, strict=True)
         surroundings = (min(lefts), min(tops), max(rights), max(bottoms))
-        other_labels = _find_close_boxes(self._label_boxes, surroundings)
-        markers = _find_close_boxes(self.occupied_boxes, surroundings)
-        if label.container in markers:
-            markers.remove(label.container)
+        other_labels = _find_nearby_edges(self._label_boxes, surroundings)
+        marker_boxes = [box for box in self.occupied_boxes if box is not label.container]
+        markers = _find_nearby_edges(marker_boxes, surroundings)
         nearby_obstacles = _iter_crossing_obstacles(self.obstacles, surroundings)
         obstacles = [obstacle for obstacle in nearby_obstacles if obstacle.text != label.text]
 
         cheapest = None
         for edges in places:
-            cost = MARKER_COST * len(_find_close_boxes(markers, edges))
-            if cost >= cost_limit or _find_close_boxes(other_labels, edges):
+            cost = MARKER_COST * _count_overlaps(markers, edges)
+            if cost >= cost_limit or _count_overlaps(other_labels, edges):
                 continue
             for obstacle in _iter_crossing_obstacles(obstacles, edges):
                 cost += obstacle.cost
@@ -178,16 +181,25 @@ class LabelPlacer:
             self.shapes.append(make_centered_text(line, x, y, ink=style.ink, bold=style.bold))
 
 
-def _find_close_boxes(boxes: Iterable[Box], edges: _Edges) -> list[Box]:
-    """Return the boxes that overlap a rectangle, or do not keep the clearance from it."""
+def _find_nearby_edges(boxes: Iterable[Box], edges: _Edges) -> list[_Edges]:
+    """Enlarge each box by the clearance, and return the edges of those that overlap a rectangle."""
     left, top, right, bottom = edges
-    close_boxes = []
-    for box in boxes:
-        x, y, width, height = box
-        is_level = y < bottom + _CLEARANCE and y + height > top - _CLEARANCE
-        if is_level and x < right + _CLEARANCE and x + width > left - _CLEARANCE:
-            close_boxes.append(box)
-    return close_boxes
+    gap = _CLEARANCE
+    return [
+        (x - gap, y - gap, x + width + gap, y + height + gap)
+        for x, y, width, height in boxes
+        if x - gap < right and x + width + gap > left
+        if y - gap < bottom and y + height + gap > top
+    ]
+
+
+def _count_overlaps(others: Iterable[_Edges], edges: _Edges) -> int:
+    left, top, right, bottom = edges
+    count = 0
+    for other_left, other_top, other_right, other_bottom in others:
+        if other_top < bottom and other_bottom > top and other_left < right and other_right > left:
+            count += 1
+    return count
 
 
 def _iter_crossing_obstacles(obstacles: Iterable[Obstacle], edges: _Edges) -> Iterator[Obstacle]:

@@ -16,6 +16,7 @@ from emulators.visualization.diagram.arrows import (
     CURRENT,
     DECISIVE,
     MAX_UNCROWDED_ARROWS,
+    OFFENDING,
     ORDINARY,
     ArrowLine,
 )
@@ -147,7 +148,9 @@ class MessageLabeler:
         line = bundle.lines[0]
         text_and_column = (bundle.text, self._visible.row_to_column(line.arrow.start))
         may_try = self._attempts_left > 0 or self._visible.grid.is_fitted
-        if text_and_column in self._labeled_texts_and_columns or not may_try:
+        # Each cause of a failure gets a label of its own.
+        is_repeat = text_and_column in self._labeled_texts_and_columns and line.weight != OFFENDING
+        if is_repeat or not may_try:
             return
         self._attempts_left -= 1
 

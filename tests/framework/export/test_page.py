@@ -164,7 +164,7 @@ def test_a_file_that_cannot_be_written_is_refused_before_the_run(tmp_path, name,
 
 def test_a_picture_is_well_formed_whatever_the_messages_say(hostile):
     texts = [element.text for element in ET.fromstring(hostile["svg"]).iter()]
-    assert "=A1+1" in texts
+    assert SCRIPT in texts
 
 
 def test_a_run_writes_its_page_and_prints_what_it_always_does(tmp_path):

@@ -7,10 +7,10 @@ import { appendTo, deduplicate, sum } from "./collections";
 import type { Arrow } from "./description";
 import { MIN_LABELED_COLUMN_WIDTH, ScrollingAxis } from "./diagram_axis";
 import { SHARED_LANE } from "./diagram_grid";
-import { proposeAroundBox } from "./diagram_label_positions";
 import type { Label } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";
 import { getDeviceColor, type Shape } from "./drawing";
+import type { Point } from "./geometry";
 
 const MAX_ROWS = 8000;
 /** If a column has more single messages than this, they are only counted. */
@@ -18,7 +18,8 @@ const MAX_SINGLE_LINES = 100;
 /** The fans of a column share this, so that they are no darker where they overlap. */
 const OPACITY = 0.25;
 const MIN_OPACITY = 0.012;
-const LABEL_GAPS = [0.1, 1.6, 3.1];
+/** How far below the middle of its column a count is tried. */
+const LABEL_OFFSETS = [0, -1.6, 1.6, -3.2, 3.2, -4.8, 4.8];
 
 /** Return the messages that each column sends, or nothing if the diagram has no fans. */
 export function collectArrowsByColumn({ grid, eventIndex }: VisibleEvents): Map<number, Arrow[]> {
@@ -64,6 +65,7 @@ export function drawFans({ grid, markerRadius }: VisibleEvents, column: number, 
 export function buildCountLabel({ grid, eventIndex }: VisibleEvents, column: number, arrows: Arrow[]): Label {
   const words = deduplicate(arrows.map((arrow) => eventIndex.getEvent(arrow.start).text.split(" ")[0]!));
   const name = words.length === 1 ? words[0]!.replace(/[,:;]+$/, "") : "messages";
-  const positions = proposeAroundBox([grid.axis.positionToX(column + 0.5), grid.bottom / 2, 0, 0], LABEL_GAPS);
+  const x = grid.axis.positionToX(column + 0.5);
+  const positions = () => LABEL_OFFSETS.map((offset): Point => [x, grid.bottom / 2 + offset]);
   return { text: `${arrows.length} ${name}`, style: { color: "text", outline: "muted" }, positions };
 }

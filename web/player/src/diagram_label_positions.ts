@@ -19,7 +19,7 @@ const OVERLAP = 0.15;
 const SHIFTED_LABEL_OVERLAP = 0.3;
 const GAP_TO_TAIL = 0.45;
 
-/** Propose positions at which an arrow runs through the center of a label, or through its edge. */
+/** Propose positions at which an arrow runs through the center, an edge or a corner of a label. */
 export function proposeOnArrow(arrow: PlacedArrow): PositionSource {
   const { tail: [tailX, tailY], tip: [tipX, tipY] } = arrow;
   const dx = tipX - tailX;
@@ -36,6 +36,12 @@ export function proposeOnArrow(arrow: PlacedArrow): PositionSource {
       }
       yield [x, y - shiftY];
       yield [x, y + shiftY];
+    }
+    // The outermost of some close arrows only has room for a label's corner.
+    const cornerShiftY = tipY > tailY ? shiftY : -shiftY;
+    for (const [x, y] of points) {
+      yield [x + shiftX, y - cornerShiftY];
+      yield [x - shiftX, y + cornerShiftY];
     }
   };
 }

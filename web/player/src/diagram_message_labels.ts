@@ -128,7 +128,9 @@ export class MessageLabeler {
     const { first } = bundle;
     const columnAndText = `${this.visible.eventIndex.getColumn(first.arrow.start)} ${bundle.text}`;
     const mayTry = this.attemptsLeft > 0 || this.visible.grid.isFitted;
-    if (this.labeledColumnsAndTexts.has(columnAndText) || !mayTry) return;
+    // Each cause of a failure gets a label of its own.
+    const isRepeat = this.labeledColumnsAndTexts.has(columnAndText) && first.emphasis !== Emphasis.Involved;
+    if (isRepeat || !mayTry) return;
     this.attemptsLeft--;
 
     const text = first.emphasis === Emphasis.Decisive ? `✗ ${bundle.text}` : bundle.text;
