@@ -105,8 +105,8 @@ class ServerProperty(SharingProperty):
     @property
     def server_count(self) -> int:
         """The number of servers, including any that crashed before they could be inspected."""
-        any_server = next(iter(self.servers.values()))
-        return max(len(self.servers), any_server.peer_count + 1)
+        any_server = next(iter(self.servers.values()), None)
+        return 0 if any_server is None else max(len(self.servers), any_server.peer_count + 1)
 
     @property
     def majority(self) -> int:
