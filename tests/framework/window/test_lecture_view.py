@@ -60,7 +60,7 @@ def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
 def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
     shown = window(load_captioned_run(current_course()[0]))
     assert shown.area.is_lecture_view
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play"}
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Lecture view"}
 
 
 @pytest.mark.slow
