@@ -45,7 +45,7 @@ from emulators.visualization.shapes import Box
 _MAX_ESSENTIAL_LABELS = 3
 # How many labels a scrolling diagram tries to place, so that a frame stays quick.
 _MAX_ATTEMPTS = 14
-_MAX_ATTEMPTS_IF_CROWDED = 6
+_MAX_ATTEMPTS_IF_CROWDED = 8
 _GAP_TO_TIP = 0.36
 _GAP_TO_FAILURE_MARKER = 0.76
 

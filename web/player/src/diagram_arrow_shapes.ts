@@ -4,7 +4,8 @@
  */
 
 import {
-  CROSS_RADIUS, CROWDED_ARROW_COUNT, Emphasis, getArrowColor, getMidpoint, isUndelivered, OPACITY_BY_AGE, type PlacedArrow,
+  CROSS_RADIUS, CROWDED_ARROW_COUNT, Emphasis, getArrowColor, getMidpoint, isUndelivered, OPACITY_BY_AGE,
+  type PlacedArrow,
 } from "./diagram_arrows";
 import type { LabelPlacer } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";

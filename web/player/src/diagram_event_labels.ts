@@ -9,7 +9,9 @@ import { MIN_LABELED_COLUMN_WIDTH } from "./diagram_axis";
 import type { OperationBar } from "./diagram_events";
 import type { Grid } from "./diagram_grid";
 import { combinePositions, proposeAroundBox, proposeAroundPoint, proposeBetween } from "./diagram_label_positions";
-import { ARROW_COST, BOLD_ARROW_COST, ESSENTIAL, type LabelPlacer, type LabelStyle, MARKER_COST } from "./diagram_labels";
+import {
+  ARROW_COST, BOLD_ARROW_COST, ESSENTIAL, type LabelPlacer, type LabelStyle, MARKER_COST,
+} from "./diagram_labels";
 import { MessageLabeler } from "./diagram_message_labels";
 import type { VisibleEvents } from "./diagram_visible";
 import type { Point } from "./geometry";

@@ -19,7 +19,7 @@ import type { VisibleEvents } from "./diagram_visible";
 const MAX_ESSENTIAL_LABELS = 3;
 /** How many labels a scrolling diagram tries to place, so that a frame stays quick. */
 const MAX_ATTEMPTS = 14;
-const MAX_ATTEMPTS_IF_CROWDED = 6;
+const MAX_ATTEMPTS_IF_CROWDED = 8;
 const GAP_TO_TIP = 0.36;
 const GAP_TO_FAILURE_MARKER = 0.76;
 
