@@ -88,7 +88,11 @@ class ChordProperty(Property):
         """
         if since is None or self._client not in run.standing or run.deadlocked:
             return False
-        return run.time - since <= _TIMEOUT_PER_DEVICE * self.number_of_devices
+        return self.is_within_timeout(run.time - since)
+
+    def is_within_timeout(self, duration: int) -> bool:
+        """Return whether the client waits for an answer that takes this long."""
+        return duration <= _TIMEOUT_PER_DEVICE * self.number_of_devices
 
     def require_ring(self, run: RunView) -> list[Node]:
         """Return the nodes of the ring, sorted by chord id.

@@ -160,10 +160,21 @@ class DataFound(ChordProperty):
         self._routes: dict[int, Route] = {}
         self._announcements: tuple[Event, ...] = ()
         self._is_live = False
+        self._awaits_first_request = False
 
     def on_live(self, event: Event) -> None:
         """Record that a user directs the client, and may look a key up before storing it."""
+        if not self._is_live:  # The automatic client no longer asks again after a wrong answer.
+            self._awaits_first_request = True
+            for guid in self.awaited_guids:
+                request = self._requests.get(guid)
+                if request is not None and self.is_within_timeout(event.time - request.time):
+                    del self._requests[guid]
         self._is_live = True
+
+    def on_request(self, event: Event) -> None:
+        """Record that any further GET is the user's, and not the last of the automatic client."""
+        self._awaits_first_request = False
 
     def on_send(self, event: Event) -> None:
         """Record what the client stores and requests, and what the nodes answer."""
@@ -174,7 +185,7 @@ class DataFound(ChordProperty):
                 self._answers[guid] = event
         elif message.is_a("PutMessage"):
             self._record_put(message.required("guid"), message.required("data"))
-        elif message.is_a("GetReqMessage"):
+        elif message.is_a("GetReqMessage") and not self._awaits_first_request:
             self.awaited_guids.add(message.required("guid"))
             self._requests[message.required("guid")] = event
 

@@ -81,7 +81,8 @@ def _check_put(client: Any, key: int, data: str) -> str:
 
 def _check_join(client: Any) -> str:
     """Return why the client cannot ask device 1 to join, or an empty string."""
-    if hasattr(client, "has_invited"):
+    # The provided client asks by itself as soon as it has the results of its first lookups.
+    if hasattr(client, "has_invited") or attribute(client, "results"):
         return f"device {NEWCOMER} has already been asked to join"
     return _check_definitions(client, "StartJoinMessage", "JoinDoneMessage")
 

@@ -1,10 +1,12 @@
 """A run that goes on live from the middle, with the devices that have finished."""
 
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
 from emulators.api.scripts import RunConfig, in_steps
+from emulators.base.errors import UsageError
 from emulators.runs.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.live_offer import find_reason_to_go_live
 from emulators.runs.verdict import verdict_of
@@ -93,6 +95,19 @@ def test_a_device_that_has_come_back_is_not_shown_as_finished():
 def test_a_request_keeps_the_actions_so_far():
     _, stepper = play(CHORD, 10, "crash 3", "request 0 get")
     assert list_kinds(stepper) == ["crash", "live", "request"]
+
+
+@pytest.mark.parametrize("step", [80, 137])
+def test_chord_is_not_blamed_for_the_lookups_of_a_client_that_was_stopped(step):
+    config, stepper = play(replace(CHORD, seed=24), step, "live")
+    stepper.finish()
+    result = build_current_result(config_of_branch(config, stepper), stepper.emulator)
+    assert verdict_of(result).headline == "Finished"
+
+
+def test_chord_refuses_a_join_that_the_automatic_client_has_asked_for():
+    with pytest.raises(UsageError, match="already been asked to join"):
+        play(CHORD, END, "live", "request 0 join")
 
 
 def test_starting_over_at_step_0_keeps_a_partition():
