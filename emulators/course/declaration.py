@@ -107,6 +107,10 @@ class Assumptions(NamedTuple):
     """Whether the backoff between retries must be capped. If so, a run's limit is extended only
     slightly for recovery from a long outage.
     """
+    safe_despite: Mapping[str, tuple[str, ...]] = _EMPTY
+    """The properties that the suite demands even under a fault that the algorithm need not survive,
+    as in `{"loss": ("agreement",)}`. A verdict does not excuse their violation with that fault.
+    """
 
 
 class Algorithm(NamedTuple):

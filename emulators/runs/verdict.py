@@ -345,7 +345,8 @@ def _describe_excuse(config: RunConfig, result: Result, violated: Sequence[Prope
         return ""
     run = result.emulator
     blameless = _blameless_fault_events(result, violated)
-    phrases = list(list_untolerated_faults(config, result.statistics, run.liars, blameless))
+    names = [judgement.name for judgement in violated]
+    phrases = list(list_untolerated_faults(config, result.statistics, run.liars, blameless, names))
     if config.user_actions:
         from emulators.runs.assumptions import list_broken_assumptions
 

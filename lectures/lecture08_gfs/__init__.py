@@ -89,7 +89,7 @@ LECTURE = Lecture(
     },
     promises=(*_RECORD_PROMISES, "termination"),
     survives=("delay",),
-    assumes=_ANY_DELAY._replace(corners=_CORNERS),
+    assumes=_ANY_DELAY._replace(corners=_CORNERS, safe_despite={"loss": _RECORD_PROMISES}),
     limits=Limits(rounds=10_000, time=1000.0, messages=1_000_000),
     messages_per_device=5_000,
     properties=_load_properties,

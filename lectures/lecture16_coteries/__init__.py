@@ -103,6 +103,7 @@ LECTURE = Lecture(
     survives=("delay",),
     assumes=Assumptions(
         longest_outage=1.0,  # A channel may wait longer and longer before it sends again.
+        safe_despite={"partition": ("mutual_exclusion",)},
         devices=(3, 6),
         limits=Limits(rounds=100, time=10.0, messages=10_000),
         corners={

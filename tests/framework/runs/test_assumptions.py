@@ -60,6 +60,17 @@ def test_checks_with_restarts_are_not_said_to_assume_no_crashes(restarts, phrase
     assert list(list_untolerated_faults(config, statistics, liars=())) == phrases
 
 
+@pytest.mark.parametrize(
+    ("violated", "phrases"), [("acknowledged_stored", []), ("termination", ["no lost messages"])]
+)
+def test_loss_is_no_excuse_for_a_property_that_the_suite_demands_under_loss(violated, phrases):
+    network = Network.parse({"loss": 0.1}, "the test")
+    config = RunConfig(8, "GfsNetwork", "sync", 7, 1, SOLUTIONS, network=network)
+    statistics = Statistics(7)
+    statistics.lost = 1
+    assert list(list_untolerated_faults(config, statistics, (), violated=[violated])) == phrases
+
+
 def test_passing_run_has_no_note_on_assumptions():
     verdict = verdict_after(PAXOS, "partition 3 4", "heal")
     assert (verdict.tone, "assume" in str(verdict)) == ("good", False)
