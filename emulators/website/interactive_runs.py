@@ -126,7 +126,6 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
     _adopt_actions(handle, stepper.branch.actions)
 
     run = RunWithActions(handle, opening_step, stepper.trace)
-    # The action's warning is left out, because the verdict has one if the run then fails.
     notes = [*performed_action.notes, names.warning or ""]
     if reason_to_go_live is not None:
         notes.append(f"{reason_to_go_live}. To go on, choose “Go live”")

@@ -100,6 +100,7 @@ _MAX_STEPS_TO_EFFECT = 10_000
 _MAX_SET_UP_STEPS = 20_000
 """The number of steps after which `skip_set_up` gives up."""
 RESTART_NOTE = "The run starts over, without the work that the program generates by itself"
+_GOES_ON_LIVE_NOTE = "The run goes on live"
 
 
 def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: ProgramCode) -> bool:
@@ -393,7 +394,7 @@ class Stepper:
                 with self._rollback_on_error():
                     self.act("live", resumes=True)
                     action = self.act(action.kind, action.subject, **action.details)
-                self.action_note = "The run goes on live"
+                self.action_note = _GOES_ON_LIVE_NOTE
                 return action
         return self.act(action.kind, action.subject, **action.details)
 
@@ -480,8 +481,7 @@ class Stepper:
         except NeedsLiveRun:
             with self._rollback_on_error():
                 self.act("live")
-                if not self.action_note:
-                    self.action_note = "The automatic clients are switched off"
+                self.action_note = self.action_note or _GOES_ON_LIVE_NOTE
                 return self._apply_action(kind, subject, **details)
 
     def _start_over_live(self) -> Action:

@@ -253,8 +253,10 @@ class ClientController(Observer):
                 self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
 
     def _resume_unless_told_to_stop(self, port: Port) -> None:
-        # At the end, the workload's `finish` may shut the servers down.
-        is_shutting_down = self._may_end and self._workload.finish is not None
+        # After their last request, the clients may shut the servers down in `finish`.
+        has_clients = any(self._is_client(other) for other in self._run.ports.values())
+        is_finishing = self._may_end and not self._jobs and self._workload.finish is not None
+        is_shutting_down = has_clients and is_finishing
         if not is_shutting_down and not self._is_client(port):
             self._resume(port)
 

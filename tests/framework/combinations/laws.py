@@ -248,7 +248,7 @@ def text_json_and_status_agree(shell: Shell, run: Result) -> None:
     if tone == "good":
         # In a live run, a property that needs the clients stays undecided, which is status 1.
         # A request can make any run live.
-        is_live = "--live" in run.line or "automatic clients are switched off" in run.output.out
+        is_live = "--live" in run.line or "The run goes on live" in run.output.out
         is_undecided = any(entry["outcome"] == "not judged" for entry in run.data["properties"])
         assert status == 0 or (is_checked and is_live and is_undecided), observation
         assert not run.violated, observation

@@ -41,6 +41,13 @@ def play(config, *moves):
     return config, stepper
 
 
+def finish(config, stepper):
+    """Let a run finish, and return the headline of its verdict."""
+    stepper.finish()
+    result = build_current_result(config_of_branch(config, stepper), stepper.emulator)
+    return verdict_of(result).headline
+
+
 def list_events(stepper):
     return [(event.kind, event.time, event.device) for event in stepper.trace]
 
@@ -99,10 +106,18 @@ def test_a_request_keeps_the_actions_so_far():
 
 @pytest.mark.parametrize("step", [80, 137])
 def test_chord_is_not_blamed_for_the_lookups_of_a_client_that_was_stopped(step):
-    config, stepper = play(replace(CHORD, seed=24), step, "live")
-    stepper.finish()
-    result = build_current_result(config_of_branch(config, stepper), stepper.emulator)
-    assert verdict_of(result).headline == "Finished"
+    assert finish(*play(replace(CHORD, seed=24), step, "live")) == "Finished"
+
+
+@pytest.mark.parametrize(
+    ("config", "step", "request_line"),
+    [
+        (reference(8, "GfsNetwork", 7), 108, "request 5 append"),
+        (reference(12, "AodvNode", 6), 170, "request 0 send"),
+    ],
+)
+def test_servers_that_are_about_to_quit_stay_for_a_last_request(config, step, request_line):
+    assert finish(*play(replace(config, type="async"), step, "live", request_line)) == "Finished"
 
 
 def test_chord_refuses_a_join_that_the_automatic_client_has_asked_for():
@@ -158,9 +173,7 @@ def test_going_live_is_offered_after_a_repair_that_nobody_reacts_to(config, move
 )
 def test_a_solution_passes_and_replays_wherever_it_goes_live(config, request_line, step, tmp_path):
     config, stepper = play(config, step, "live", *filter(None, [request_line]))
-    stepper.finish()
-    result = build_current_result(config_of_branch(config, stepper), stepper.emulator)
-    assert verdict_of(result).headline == "Finished"
+    assert finish(config, stepper) == "Finished"
     save_recording(config, stepper, tmp_path / "run.jsonl")
     _, reopened = open_recording(tmp_path / "run.jsonl", config.exercises, operations=True)
     assert list_events(reopened) == list_events(stepper)

@@ -103,7 +103,7 @@ def test_a_restarted_client_stays_switched_off():
 
 def test_a_request_of_an_automatic_client_makes_the_run_live():
     _, walked = after(STORE, "request 4 put k v")
-    assert (walked.is_live, walked.action_note) == (True, "The automatic clients are switched off")
+    assert (walked.is_live, walked.action_note) == (True, "The run goes on live")
 
 
 def test_one_that_is_refused_does_not():
