@@ -84,7 +84,7 @@ class SituationReplay:
         store, whose initial values are those that the variables have in the situation.
         """
         if self._config.is_resumed:
-            raise Unsupported("devices have come back after they finished")
+            raise Unsupported("the run has become live in the middle")
         self._variables_at_start = variables
         recorder = HistoryRecorder(monitors)
         run = self._run_to_situation(recorder)

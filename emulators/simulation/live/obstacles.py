@@ -71,9 +71,14 @@ def has_finished(run: Simulation, port: Port) -> bool:
 
 
 def can_resume(run: Simulation, workload: Workload) -> bool:
-    """Return whether a run can go on live from where it is, with the devices that have finished."""
+    """Return whether a run would go on live from where it is by means of the workload's `resume`.
+
+    A run that can do without it does so, because only then can it be explored.
+    """
     has_been_live = run.critical_section.is_manual
-    return workload.resume is not None and not has_been_live and not run.timing.is_scheduled
+    if workload.resume is None or has_been_live or run.timing.is_scheduled:
+        return False
+    return workload.needs_restart or any(has_finished(run, port) for port in run.ports.values())
 
 
 def would_come_back(run: Simulation, port: Port, workload: Workload) -> bool:

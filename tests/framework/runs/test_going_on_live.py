@@ -99,6 +99,11 @@ def test_a_device_that_has_come_back_is_not_shown_as_finished():
     assert [view.flags for view in step.devices] == [()] * 5
 
 
+def test_a_run_in_which_nobody_has_finished_stays_explorable_if_it_needs_no_restart():
+    config, stepper = play(reference(8, "GfsNetwork", 7), 20, "live")
+    assert not config_of_branch(config, stepper).is_resumed
+
+
 def test_a_request_keeps_the_actions_so_far():
     _, stepper = play(CHORD, 10, "crash 3", "request 0 get")
     assert list_kinds(stepper) == ["crash", "live", "request"]
