@@ -1,10 +1,12 @@
 """A run that goes on live from the middle, with the devices that have finished."""
 
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
 from emulators.api.scripts import RunConfig, in_steps
+from emulators.base.errors import UsageError
 from emulators.runs.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.live_offer import find_reason_to_go_live
 from emulators.runs.verdict import verdict_of
@@ -37,6 +39,13 @@ def play(config, *moves):
             stepper.do(move, as_shown=True)
             stepper.follow()
     return config, stepper
+
+
+def finish(config, stepper):
+    """Let a run finish, and return the headline of its verdict."""
+    stepper.finish()
+    result = build_current_result(config_of_branch(config, stepper), stepper.emulator)
+    return verdict_of(result).headline
 
 
 def list_events(stepper):
@@ -90,9 +99,35 @@ def test_a_device_that_has_come_back_is_not_shown_as_finished():
     assert [view.flags for view in step.devices] == [()] * 5
 
 
+def test_a_run_in_which_nobody_has_finished_stays_explorable_if_it_needs_no_restart():
+    config, stepper = play(reference(8, "GfsNetwork", 7), 20, "live")
+    assert not config_of_branch(config, stepper).is_resumed
+
+
 def test_a_request_keeps_the_actions_so_far():
     _, stepper = play(CHORD, 10, "crash 3", "request 0 get")
     assert list_kinds(stepper) == ["crash", "live", "request"]
+
+
+@pytest.mark.parametrize("step", [80, 137])
+def test_chord_is_not_blamed_for_the_lookups_of_a_client_that_was_stopped(step):
+    assert finish(*play(replace(CHORD, seed=24), step, "live")) == "Finished"
+
+
+@pytest.mark.parametrize(
+    ("config", "step", "request_line"),
+    [
+        (reference(8, "GfsNetwork", 7), 108, "request 5 append"),
+        (reference(12, "AodvNode", 6), 170, "request 0 send"),
+    ],
+)
+def test_servers_that_are_about_to_quit_stay_for_a_last_request(config, step, request_line):
+    assert finish(*play(replace(config, type="async"), step, "live", request_line)) == "Finished"
+
+
+def test_chord_refuses_a_join_that_the_automatic_client_has_asked_for():
+    with pytest.raises(UsageError, match="already been asked to join"):
+        play(CHORD, END, "live", "request 0 join")
 
 
 def test_starting_over_at_step_0_keeps_a_partition():
@@ -143,9 +178,7 @@ def test_going_live_is_offered_after_a_repair_that_nobody_reacts_to(config, move
 )
 def test_a_solution_passes_and_replays_wherever_it_goes_live(config, request_line, step, tmp_path):
     config, stepper = play(config, step, "live", *filter(None, [request_line]))
-    stepper.finish()
-    result = build_current_result(config_of_branch(config, stepper), stepper.emulator)
-    assert verdict_of(result).headline == "Finished"
+    assert finish(config, stepper) == "Finished"
     save_recording(config, stepper, tmp_path / "run.jsonl")
     _, reopened = open_recording(tmp_path / "run.jsonl", config.exercises, operations=True)
     assert list_events(reopened) == list_events(stepper)
