@@ -9,8 +9,7 @@ from collections.abc import Sequence
 from functools import partial
 from itertools import groupby
 
-from PyQt6.QtCore import Qt
-from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
+from PyQt6.QtWidgets import QMenu, QWidget
 
 from emulators.base.device_names import capitalize_first
 from emulators.properties import subjects
@@ -51,7 +50,7 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
     menu = create_menu(parent)
     name = name_device(view.index, session.names).text
     menu.setTitle(format_menu_text(name))
-    _add_heading(menu, capitalize_first(name), session.theme.get_device_color(view.index))
+    _add_heading(menu, name)
 
     if session.story is None and session.snapshot is not None:
         offers = list_offers(session.snapshot.step, view.index)
@@ -69,18 +68,9 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
     return menu
 
 
-def _add_heading(menu: QMenu, text: str, color: str) -> None:
-    """Add a bold, colored line that cannot be chosen."""
-    font = menu.font()
-    font.setBold(True)
-    label = QLabel(shorten_label(text))
-    label.setTextFormat(Qt.TextFormat.PlainText)
-    label.setStyleSheet(f"color: {color}; padding: 4px 10px")
-    label.setFont(font)
-    heading = QWidgetAction(menu)
-    heading.setDefaultWidget(label)
-    heading.setEnabled(False)
-    menu.addAction(heading)
+def _add_heading(menu: QMenu, text: str) -> None:
+    add_note(menu, format_menu_text(capitalize_first(text)))
+    menu.addSeparator()
 
 
 def _add_offer(menu: QMenu, session: Session, offer: Offer, form_parent: QWidget) -> None:
@@ -108,7 +98,7 @@ def build_link_menu(session: Session, link: tuple[int, int], parent: QWidget) ->
     first, second = sorted(link)
     menu = create_menu(parent)
     names = [name_device(device, session.names).text for device in (first, second)]
-    _add_heading(menu, capitalize_first(" – ".join(names)), session.theme.text)
+    _add_heading(menu, " – ".join(names))
 
     splits = session.snapshot.step.network.splits
     toggle_cut = partial(session.request, "act_as_typed", f"cut {first} {second}")

@@ -71,10 +71,8 @@ class Theme:
     devices: tuple[str, ...]
     font_scale: float = 1.0
 
-    def get_device_color(self, index: int | None) -> str:
-        """Return the color of a device, or the text color if `index` is None or negative."""
-        if index is None or index < 0:
-            return self.text
+    def get_device_color(self, index: int) -> str:
+        """Return the color of a device."""
         return self.devices[index % len(self.devices)]
 
     def get_tone_color(self, tone: str) -> str:
