@@ -287,7 +287,9 @@ class EventLabeler:
         if choices.clock is None:
             return
         for point, rows in reversed(group_rows_by_point(self._points).items()):
-            candidate_rows = [choices.row] if choices.row in rows else reversed(rows)
+            # The end of a device advances its clock here, but not in the textbook.
+            latest_first = [row for row in reversed(rows) if self._events[row].kind != "end"]
+            candidate_rows = [choices.row] if choices.row in rows else latest_first
             text = _format_first_clock(candidate_rows, choices.clock)
             if text:
                 # A clock rather covers a line than moves toward another event.

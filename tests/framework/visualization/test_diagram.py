@@ -331,3 +331,12 @@ def test_no_text_has_the_color_of_a_device():
     for told in (TALK, REGISTER, CONFLICT):
         inks = {shape.ink for shape in drawn(told).shapes if shape.kind == "text"}
         assert not any(ink.startswith("device") for ink in inks)
+
+
+def test_the_end_of_a_device_does_not_replace_the_clock_of_its_last_message():
+    told = story(2, ("send", 1, 0, 1, "Hi"), ("end", 0), ("receive", 1), ("end", 1))
+    history = history_of(told)
+    choices = DiagramChoices(clock=lambda row: str(history.compute_clock("lamport", row)))
+    grid = build_grid(history, told.steps[-1], HALL, -1)
+    labels = Diagram(history, told.steps[-1], grid, choices).labels.shapes
+    assert {shape.text for shape in labels if shape.kind == "text"} == {"Hi", "1", "2"}
