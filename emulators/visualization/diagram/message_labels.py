@@ -155,10 +155,12 @@ class MessageLabeler:
         self._attempts_left -= 1
 
         text = f"✗ {bundle.text}" if line.weight == DECISIVE else bundle.text
+        # The label of a broadcast is only red if all of its arrows are.
+        color = next((other.color for other in bundle.lines if other.color != "bad"), "bad")
         if line.weight >= CURRENT:
-            style = LabelStyle("on_color", fill=line.color, outline=line.color, bold=True)
+            style = LabelStyle("on_color", fill=color, outline=color, bold=True)
         else:
-            style = LabelStyle("text", outline=line.color)
+            style = LabelStyle("text", outline=color)
         places = _propose_places(bundle)
         box = self._labels.add(LabelRequest(text, style, places, min(cost_limit, MARKER_COST)))
         if box is None and cost_limit == ESSENTIAL:

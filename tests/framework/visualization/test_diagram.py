@@ -340,3 +340,10 @@ def test_the_end_of_a_device_does_not_replace_the_clock_of_its_last_message():
     grid = build_grid(history, told.steps[-1], HALL, -1)
     labels = Diagram(history, told.steps[-1], grid, choices).labels.shapes
     assert {shape.text for shape in labels if shape.kind == "text"} == {"Hi", "1", "2"}
+
+
+@pytest.mark.parametrize(("second_fate", "color"), [("receive", "device 0"), ("lose", "bad")])
+def test_the_label_of_a_broadcast_is_only_red_if_every_copy_is_lost(second_fate, color):
+    sends = ("send", 1, 0, 1, "Hi"), ("send", 2, 0, 2, "Hi")
+    frame, _ = drawn(story(3, *sends, ("lose", 1), (second_fate, 2), ("end", 0))).labels.shapes
+    assert frame.ink == color

@@ -134,7 +134,7 @@ export class MessageLabeler {
     this.attemptsLeft--;
 
     const text = first.emphasis === Emphasis.Decisive ? `✗ ${bundle.text}` : bundle.text;
-    const style = chooseStyle(first);
+    const style = chooseStyle(bundle);
     let positions = proposeForBundle(bundle);
     let isPlaced = labelPlacer.placeLabel({ text, style, positions, costLimit: Math.min(costLimit, MARKER_COST) });
     if (!isPlaced && costLimit === ESSENTIAL) {
@@ -145,9 +145,10 @@ export class MessageLabeler {
   }
 }
 
-function chooseStyle(arrow: PlacedArrow): LabelStyle {
-  const color = getArrowColor(arrow);
-  if (arrow.emphasis >= Emphasis.Current) return { color: "on_color", fill: color, outline: color, bold: true };
+function chooseStyle({ arrows, first }: Bundle): LabelStyle {
+  // The label of a broadcast is only red if all of its arrows are.
+  const color = arrows.map(getArrowColor).find((other) => other !== "bad") ?? "bad";
+  if (first.emphasis >= Emphasis.Current) return { color: "on_color", fill: color, outline: color, bold: true };
   return { color: "text", outline: color };
 }
 
