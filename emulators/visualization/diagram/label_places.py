@@ -55,9 +55,13 @@ def place_on_arrow(line: ArrowLine) -> PlaceFinder:
     return find_places
 
 
-def place_at_send_point(lines: Sequence[ArrowLine]) -> PlaceFinder:
-    """Propose places at the common tail of some arrows, first on a side where none of them runs."""
+def place_at_send_point(lines: Sequence[ArrowLine], tails: Iterable[Point] = ()) -> PlaceFinder:
+    """Propose places at the common tail of some arrows, first on a side where none of them runs.
+
+    No place is nearer to another of the `tails` on that lane, to which it would seem to belong.
+    """
     x, y = lines[0].tail
+    xs_on_lane = [tail.x for tail in tails if tail.y == y]
     goes_up = any(line.tip.y < y for line in lines)
     goes_down = any(line.tip.y > y for line in lines)
     sides_y = (1, -1) if goes_up and not goes_down else (-1, 1)
@@ -66,7 +70,9 @@ def place_at_send_point(lines: Sequence[ArrowLine]) -> PlaceFinder:
     def find_places(width: float, height: float) -> Iterator[_Center]:
         shift = max(0.0, width / 2 - _SHIFTED_LABEL_OVERLAP)
         for side_x, side_y in product(sides_x, sides_y):
-            yield x + side_x * shift, y + side_y * (height / 2 + _GAP_TO_SEND_POINT)
+            center_x = x + side_x * shift
+            if all(abs(center_x - x) <= abs(center_x - other_x) for other_x in xs_on_lane):
+                yield center_x, y + side_y * (height / 2 + _GAP_TO_SEND_POINT)
 
     return find_places
 

@@ -40,7 +40,7 @@ from emulators.visualization.diagram.labels import (
 )
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.history import IN_TRANSIT, RECEIVED
-from emulators.visualization.shapes import Box
+from emulators.visualization.shapes import Box, Point
 
 _MAX_ESSENTIAL_LABELS = 3
 # How many labels a scrolling diagram tries to place, so that a frame stays quick.
@@ -78,6 +78,7 @@ class MessageLabeler:
         self.placed_labels: list[PlacedMessageLabel] = []
         self._visible = visible
         self._labels = labels
+        self._tails = {line.tail for line in lines if line.has_tail}
         is_crowded = len(lines) > MAX_UNCROWDED_ARROWS
         self._attempts_left = _MAX_ATTEMPTS_IF_CROWDED if is_crowded else _MAX_ATTEMPTS
         self._labeled_texts_and_columns: set[tuple[str, int]] = set()
@@ -161,7 +162,7 @@ class MessageLabeler:
             style = LabelStyle("on_color", fill=color, outline=color, bold=True)
         else:
             style = LabelStyle("text", outline=color)
-        places = _propose_places(bundle)
+        places = _propose_places(bundle, self._tails)
         box = self._labels.add(LabelRequest(text, style, places, min(cost_limit, MARKER_COST)))
         if box is None and cost_limit == ESSENTIAL:
             places = combine_places(places, _propose_places_beside(line))
@@ -182,14 +183,14 @@ def _list_obstacles(line: ArrowLine, text: str) -> list[Obstacle]:
     return [Obstacle(line.tail, top, cost, text), Obstacle(top, line.tip, cost, text)]
 
 
-def _propose_places(bundle: _Bundle) -> PlaceFinder:
+def _propose_places(bundle: _Bundle, tails: set[Point]) -> PlaceFinder:
     """Propose places at the start of a broadcast, and on the top and the bottom arrow."""
     lines = sorted(bundle.lines, key=lambda line: line.tip.y)
     finders = [place_on_arrow(lines[0])]
     if len(lines) > 1:
         finders.append(place_on_arrow(lines[-1]))
     if bundle.is_broadcast:
-        finders.insert(0, place_at_send_point(lines))
+        finders.insert(0, place_at_send_point(lines, tails))
     return combine_places(*finders)
 
 

@@ -76,6 +76,23 @@ def test_a_label_touches_its_own_arrow_and_is_complete(lecture):
         assert not any(shape.text.endswith("…") for shape in diagram.labels.shapes)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("lecture", LECTURES)
+def test_the_label_of_a_broadcast_is_nearest_to_its_own_start(lecture):
+    for _, _, diagram in diagrams_of(lecture, NARROW, is_aligned=False):
+        lines = [line for line in diagram.lines if line.has_tail]
+        boxes = {message: box for box, message in diagram.message_labels}
+        for line in lines:
+            box = boxes.get(line.arrow.message)
+            if box is None or line.weight != ORDINARY:
+                continue
+            if not box.inflate(0.01).is_inside(diagram.labels.area):
+                continue  # An edge of the diagram has pushed it aside.
+            if all(measure_gap(box, other) > 0.1 for other in lines if other.tail == line.tail):
+                xs = [other.tail.x for other in lines if other.tail.y == line.tail.y]
+                assert min(xs, key=lambda x: abs(x - box.center.x)) == line.tail.x
+
+
 def assert_legible_and_clickable(lecture, viewport, is_aligned):
     for step, history, diagram in diagrams_of(lecture, viewport, is_aligned):
         assert defects(diagram.shapes, viewport.width, viewport.height) == [], step.number

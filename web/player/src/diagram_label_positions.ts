@@ -46,9 +46,13 @@ export function proposeOnArrow(arrow: PlacedArrow): PositionSource {
   };
 }
 
-/** Propose positions at the common tail of some arrows, first on a side where none of them runs. */
-export function proposeAtTail(arrows: PlacedArrow[]): PositionSource {
+/**
+ * Propose positions at the common tail of some arrows, first on a side where none of them runs.
+ * No position is nearer to another of the `tails` on that lane, to which it would seem to belong.
+ */
+export function proposeAtTail(arrows: PlacedArrow[], tails: Point[] = []): PositionSource {
   const [x, y] = arrows[0]!.tail;
+  const tailsOnLane = tails.filter(([, tailY]) => tailY === y);
   const goesUp = arrows.some(({ tip: [, tipY] }) => tipY < y);
   const goesDown = arrows.some(({ tip: [, tipY] }) => tipY > y);
   const sidesY = goesUp && !goesDown ? [1, -1] : [-1, 1];
@@ -56,7 +60,9 @@ export function proposeAtTail(arrows: PlacedArrow[]): PositionSource {
   return function* (width, height) {
     const shift = Math.max(0, width / 2 - SHIFTED_LABEL_OVERLAP);
     for (const sideX of sidesX) {
-      for (const sideY of sidesY) yield [x + sideX * shift, y + sideY * (height / 2 + GAP_TO_TAIL)];
+      const centerX = x + sideX * shift;
+      if (tailsOnLane.some(([otherX]) => Math.abs(centerX - otherX) < Math.abs(centerX - x))) continue;
+      for (const sideY of sidesY) yield [centerX, y + sideY * (height / 2 + GAP_TO_TAIL)];
     }
   };
 }

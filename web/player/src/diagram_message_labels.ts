@@ -15,6 +15,7 @@ import {
   ARROW_COST, BOLD_ARROW_COST, ESSENTIAL, type LabelPlacer, type LabelStyle, LINE_COST, MARKER_COST,
 } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";
+import type { Point } from "./geometry";
 
 const MAX_ESSENTIAL_LABELS = 3;
 /** How many labels a scrolling diagram tries to place, so that a frame stays quick. */
@@ -36,6 +37,7 @@ export class MessageLabeler {
   /** The most important comes first. */
   private readonly bundles: Bundle[];
   private readonly labeledColumnsAndTexts = new Set<string>();
+  private readonly tails: Point[];
   private attemptsLeft: number;
 
   constructor(
@@ -44,6 +46,7 @@ export class MessageLabeler {
     arrows: PlacedArrow[],
   ) {
     this.attemptsLeft = arrows.length > CROWDED_ARROW_COUNT ? MAX_ATTEMPTS_IF_CROWDED : MAX_ATTEMPTS;
+    this.tails = arrows.filter((arrow) => arrow.hasTail).map((arrow) => arrow.tail);
     for (const arrow of arrows) this.addObstacles(arrow);
     this.bundles = this.bundleArrows(arrows).sort((a, b) => this.compareBundles(a, b));
   }
@@ -135,7 +138,7 @@ export class MessageLabeler {
 
     const text = first.emphasis === Emphasis.Decisive ? `✗ ${bundle.text}` : bundle.text;
     const style = chooseStyle(bundle);
-    let positions = proposeForBundle(bundle);
+    let positions = proposeForBundle(bundle, this.tails);
     let isPlaced = labelPlacer.placeLabel({ text, style, positions, costLimit: Math.min(costLimit, MARKER_COST) });
     if (!isPlaced && costLimit === ESSENTIAL) {
       positions = combinePositions(positions, proposeBesideArrow(first));
@@ -153,11 +156,11 @@ function chooseStyle({ arrows, first }: Bundle): LabelStyle {
 }
 
 /** Propose positions at the start of a broadcast, and on the top and the bottom arrow. */
-function proposeForBundle({ arrows, isBroadcast }: Bundle): PositionSource {
+function proposeForBundle({ arrows, isBroadcast }: Bundle, tails: Point[]): PositionSource {
   const topToBottom = [...arrows].sort(({ tip: [, y1] }, { tip: [, y2] }) => y1 - y2);
   const sources = [proposeOnArrow(topToBottom[0]!)];
   if (arrows.length > 1) sources.push(proposeOnArrow(topToBottom.at(-1)!));
-  if (isBroadcast) sources.unshift(proposeAtTail(arrows));
+  if (isBroadcast) sources.unshift(proposeAtTail(arrows, tails));
   return combinePositions(...sources);
 }
 
