@@ -12,7 +12,7 @@ from functools import lru_cache
 from emulators.visualization.drawing import measure_text
 
 LABEL_LINE_HEIGHT = 1.2
-MAX_LABEL_WIDTH = 20.0
+_MAX_LABEL_WIDTH = 20.0
 _MAX_LABEL_LINES = 3
 
 _WORD = re.compile(r"(?:\[[-\d, ]{1,20}\]|\S)+")
@@ -23,7 +23,8 @@ _WORD = re.compile(r"(?:\[[-\d, ]{1,20}\]|\S)+")
 def list_wrappings(text: str, max_width: float, bold: bool, is_one_line: bool) -> list[list[str]]:
     """Return the ways to write a label: in as few lines as possible, and in two narrow ones."""
     max_lines = 1 if is_one_line else _MAX_LABEL_LINES
-    lines = wrap_lines(text, min(MAX_LABEL_WIDTH, max_width), max_lines, bold)
+    width = min(_MAX_LABEL_WIDTH, max_width)
+    lines = wrap_lines(text, width, max_lines, bold)
     if not lines:
         return []
     words = _WORD.findall(text)
@@ -35,7 +36,7 @@ def list_wrappings(text: str, max_width: float, bold: bool, is_one_line: bool) -
     good_breaks = [at for at in breaks if words[at - 1][-1] in ",;" or words[at][0] in "([{"]
     splits = [[" ".join(words[:at]), " ".join(words[at:])] for at in good_breaks or breaks]
     halves = min(splits, key=lambda split: round(measure_lines(split, bold), 3))
-    if measure_lines(halves, bold) > min(MAX_LABEL_WIDTH, max_width):
+    if measure_lines(halves, bold) > width:
         return [lines]
     return [lines, halves] if len(lines) == 1 else [halves]
 
