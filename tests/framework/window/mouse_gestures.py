@@ -38,7 +38,7 @@ def right_click(view, place):
 
 
 def entries(menu):
-    return {action.text(): action for action in menu.actions() if action.text()}
+    return {item.text(): item for item in menu.actions() if item.text() and item.isEnabled()}
 
 
 def choose(shown, index, text):

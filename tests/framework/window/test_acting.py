@@ -55,9 +55,9 @@ def type_in(shown, form, text):
 def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
     menu = right_click(counter.network, device(counter, 1))
     titles = [offer.title for offer in list_offers(counter.session.snapshot.step, 1)]
-    assert not menu.actions()[0].isEnabled()
+    assert menu.actions()[0].text() == "Device 1"
     shown = [text for text in entries(menu) if "…" not in text]
-    assert shown == ["Device 1", *titles, "Why", "Stop only at its messages"]
+    assert shown == [*titles, "Why", "Stop only at its messages"]
 
 
 @pytest.mark.slow
