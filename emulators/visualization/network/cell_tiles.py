@@ -51,7 +51,6 @@ _LOG_COLOR = "inside"
 """No device has this color, so the cells of a log do not seem to belong to one."""
 _PENDING_OPACITY = 0.15
 """The opacity of the fill of a cell that is not final."""
-_CAPTION_COLOR_COUNT = 8
 
 _MARKER_HALF_WIDTH = 0.35
 _MARKER_TOP = -0.3
@@ -294,7 +293,7 @@ def _choose_caption_color(caption: str) -> str:
     if number := re.search("[0-9]{1,9}", caption):
         return get_device_color(int(number.group()))
     # Unlike `hash`, a checksum is the same in every process.
-    return get_device_color(zlib.crc32(caption.encode()) % _CAPTION_COLOR_COUNT)
+    return get_device_color(zlib.crc32(caption.encode()))
 
 
 @cache
