@@ -23,7 +23,6 @@ class RoutingMoments(KeyMoments):
     def __init__(self) -> None:
         # For each packet in transit, by serial number: the hops it will have made on arrival.
         self._hops_by_serial: dict[int, int] = {}
-        self._were_tables_complete = False
 
     def read(self, device: Any) -> _Routes:
         """Return a device's routes, which `describe` gets as `turn.before` and `turn.after`."""
@@ -39,19 +38,16 @@ class RoutingMoments(KeyMoments):
     def _describe_tables(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
         """Yield a caption if a change to one table makes all of them complete, or final."""
         running = [index for index in range(len(turn.devices)) if index not in turn.crashed]
-        were_complete = self._were_tables_complete
-        self._were_tables_complete = False
         tables = {}
         for index in running:
             tables[index] = self.read(turn.devices[index])
             if any(other not in tables[index] for other in running if other != index):
                 return
-        self._were_tables_complete = True
 
         caption = f"all {len(tables)} tables are complete"
         if all(_has_best_routes(turn.devices[index], index, tables) for index in running):
             yield turn.last, f"{caption}, and no neighbor knows a shorter route", "final tables"
-        elif not were_complete:
+        elif any(other not in turn.before for other in running if other != turn.actor):
             yield turn.last, f"{caption}: device {turn.actor} has its last route", "full tables"
 
     def _describe_arrivals(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
@@ -166,5 +162,5 @@ def _describe_first_change(
         receipt = last_receipts.get(next_hop)
         if receipt is not None and destination not in (receipt.device, next_hop):
             action = f"device {receipt.device} learns a route to device {destination}"
-            return receipt, f"{action} from device {next_hop}: distance {distance:g}", "new route"
+            return receipt, f"{action} via device {next_hop}: distance {distance:g}", "new route"
     return None

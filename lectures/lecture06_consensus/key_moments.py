@@ -1,12 +1,12 @@
-"""The key moments of lecture 6: rejected proposals, adopted and chosen values, and decisions."""
+"""The key moments of lecture 6: rejections, adopted and chosen values, kings, and decisions."""
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, KeyMoments, Turn, peek
+from emulators.api.lectures import ROUND, Event, KeyMoments, Turn, peek, words
 
 Moments = Iterator[tuple[Event, str, str]]
 """Events, each with its caption and its topic."""
@@ -57,6 +57,8 @@ class ConsensusMoments(KeyMoments):
         # The devices that have accepted each proposal, by its number and its value.
         self._acceptors: defaultdict[tuple[int | None, str], set[int]] = defaultdict(set)
         self._chosen_values: set[str] = set()
+        self._broadcast_counts: Counter[int] = Counter()  # by device
+        self._has_named_king = False
 
     def read(self, device: Any) -> _DeviceState:
         """Return what a device has promised, prefers and has decided."""
@@ -76,10 +78,39 @@ class ConsensusMoments(KeyMoments):
             self._record_promises(turn)
             yield from self._describe_adoption(turn)
             yield from self._describe_choice(turn)
-        elif turn.before.decision is None and turn.after.decision is not None:
+            return
+        if peek.is_a(turn.device, "King"):
+            yield from self._describe_king(turn)
+        has_just_decided = turn.before.decision is None and turn.after.decision is not None
+        if has_just_decided and not self._has_named_king:
             caption = _explain_decision(turn)
             if caption:
                 yield turn.last, caption, f"decision for {turn.after.decision}"
+
+    def _describe_king(self, turn: Turn) -> Moments:
+        """Yield a caption if the king of a phase sends its value, with the votes that it has got.
+
+        Device i is the king of phase i. It sends in the second round of that phase, and has voted
+        i + 1 times by then. A program that departs from this gets no caption.
+        """
+        sends = turn.sent("VoteMessage")
+        if not sends:
+            return
+        self._broadcast_counts[turn.actor] += 1
+        is_kings_turn = self._broadcast_counts[turn.actor] == turn.actor + 2
+        if not is_kings_turn or turn.last.time != (2 * turn.actor + 1) * ROUND:
+            return
+        self._has_named_king = True
+
+        values = sorted({str(send.envelope.field("value")) for send in sends})
+        votes = [str(vote.envelope.field("value")) for vote in turn.received("VoteMessage")]
+        king = f"device {turn.actor} is the king"
+        if len(values) > 1:
+            caption = f"{king}, and sends different values: {words.listed(values)}"
+        else:
+            count = f"{votes.count(values[0])} of {words.plural(len(votes), 'vote')}"
+            caption = f"{king}, and sends {values[0]}, for which it has got {count}"
+        yield sends[-1], caption, f"king {turn.actor}"
 
     def _record_promises(self, turn: Turn) -> None:
         for promise in turn.received("PromiseMessage"):

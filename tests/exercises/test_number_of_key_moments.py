@@ -15,6 +15,7 @@ pytestmark = [pytest.mark.content, pytest.mark.slow]
 
 POINTS = [
     (0, "PingPong", 3, "all pings have arrived"),
+    (1, "Gossip", 3, "the last to learn all 3 secrets"),
     (1, "ImprovedGossip", 10, "the last to learn all 10 secrets"),
     (2, "RipCommunication", 5, "All 5 tables are complete"),
     (2, "RipCommunication", 10, "All 10 tables are complete"),
@@ -25,6 +26,8 @@ POINTS = [
     (5, "COMulticast", 4, "all 4 devices have delivered it"),
     (5, "FifoGroupMulticast", 4, "all in its group have delivered it"),
     (5, "TOSEQMulticast", 4, "the sequencer decides"),
+    (6, "King", 5, "Device 1 is the king, and sends 7, for which it has got 5 of 5 votes"),
+    (6, "ByzantineKing", 5, "Device 0 is the king, and sends different values: 0 and 1"),
     (6, "PAXOS", 5, "is chosen"),
     (6, "PAXOS", 20, "is chosen"),
     (7, "Bully", 10, "becomes the leader"),
@@ -103,3 +106,14 @@ def test_a_repeat_is_a_key_moment_again_after_a_crash():
     config = solved(4, "HeartbeatTokenRing", 4)
     assert list_key_moments(config, 60) == []
     assert len(list_key_moments(config, 60, "crash 1")) == 3
+
+
+def test_rip_says_that_a_route_is_the_last_only_if_it_is_new():
+    config = solved(2, "LinkFailureRip", 5)
+    sentences = list_key_moments(config, 60, "crash 2", "restart 2", 1, "crash 2")
+    assert not any("has its last route" in sentence for sentence in sentences)
+
+
+def test_a_payload_after_a_restart_is_not_taken_for_its_earlier_namesake():
+    sentences = list_key_moments(solved(5, "BasicMulticast", 3), 25, "restart 0")
+    assert "Device 2 delivers 0#2 before 0#1, although that was sent first" in sentences
