@@ -17,7 +17,14 @@ from emulators.inspection.source import parse_expression
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.annotations import format_annotation_value
-from emulators.visualization.description import NOBODY, DeviceView, EventRow, StateLine, Step
+from emulators.visualization.description import (
+    NO_ROW,
+    NOBODY,
+    DeviceView,
+    EventRow,
+    StateLine,
+    Step,
+)
 
 ValuePath = tuple[Hashable, ...]
 """The names and keys that lead to a value, such as ``("table", 5)``. The path of a local variable
@@ -55,7 +62,7 @@ def parse_question(text: str, step: Step, rows: Sequence[EventRow]) -> Subject:
     if match := _IGNORED_QUESTION.fullmatch(question):
         if match["serial"]:
             return subjects.ignored(_parse_serial(match["serial"], past_rows))
-        if step.event < 0:
+        if step.event == NO_ROW or not past_rows[step.event].message:
             raise UsageError("this step has no message; name one, as in: why not 7")
         return subjects.ignored(past_rows[step.event].message)
     if match := _MISSING_QUESTION.fullmatch(question):

@@ -56,6 +56,12 @@ def test_a_typed_question_names_its_subject(text, subject):
     assert parse_question(text, STEP, ROWS) == subject
 
 
+def test_why_not_needs_a_number_at_a_timeout():
+    timeouts = [EventRow(row.row, "timeout", row.time, row.device) for row in ROWS]
+    with pytest.raises(UsageError, match="this step has no message"):
+        parse_question("not", STEP, timeouts)
+
+
 @pytest.mark.parametrize(
     ("text", "said"),
     [
