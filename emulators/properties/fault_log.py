@@ -33,6 +33,7 @@ class FaultLog(Observer):
         self._last_losses: dict[_Channel, Event] = {}
         """Ordered by time, so the channel with the most recent loss comes last."""
         self._loss_counts: dict[_Channel, int] = {}
+        self._partition_loss_count = 0
         self._last_crashes: dict[int, Event] = {}
         self._down: set[int] = set()
         self._first_times: dict[str, int] = {}
@@ -59,6 +60,8 @@ class FaultLog(Observer):
         self._first_times.setdefault(event.kind, event.time)
         channel = (event.envelope.sender, event.device)
         self._loss_counts[channel] = self._loss_counts.get(channel, 0) + 1
+        if getattr(event.subject, "reason", None) == "partition":
+            self._partition_loss_count += 1
         self._last_losses.pop(channel, None)  # Inserting it again moves the channel to the end.
         self._last_losses[channel] = event
 
@@ -108,7 +111,7 @@ class FaultLog(Observer):
 
         The most relevant loss is the last one on the way to a device in `waiting`, or else from
         such a device. Messages to a device that is down are left out, because its crash explains
-        them. Return None if no other message was lost.
+        them. If a partition explains all losses, they are only counted. Return None for no losses.
         """
         channels = [
             (sender, destination)
@@ -126,6 +129,9 @@ class FaultLog(Observer):
 
         sender, destination = max(channels, key=relevance)  # A tie goes to the most recent loss.
         event = self._last_losses[sender, destination]
+        if 1 < self._partition_loss_count == sum(self._loss_counts.values()):
+            count = self._partition_loss_count
+            return FaultSummary(f"{count:,} messages were lost in a partition", (event,))
         label = format_message(event.envelope, _MAX_LABEL_LENGTH)
         message = f"{label} from device {sender} to device {destination}"
         other_count = sum(self._loss_counts[channel] for channel in channels) - 1

@@ -216,3 +216,10 @@ def test_a_timeout_after_a_loss_blames_the_lost_message(relay):
     failure = story.steps[-1].failure
     assert story.rows[failure.focus.decisive].kind == "lose"
     assert words(failure.sentence).endswith("after Word from device 0 was lost")
+
+
+@pytest.mark.slow
+def test_the_verdict_counts_the_messages_that_a_partition_has_lost():
+    run = ("--lecture", 4, "--algorithm", "RicartAgrawala", "--devices", 2, "--seed", 1, "--quiet")
+    verdict = command(*run, "--type", "async", "--cut", "0-1@0").out.splitlines()[-1]
+    assert "2 messages were lost in a partition" in verdict
