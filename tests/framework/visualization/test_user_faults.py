@@ -1,6 +1,7 @@
 """A failure after a fault of the user names that fault, shows it, and lists it at its step."""
 
 from contextlib import closing
+from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
@@ -9,6 +10,7 @@ import pytest
 from emulators.explanation.answer import Why
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import in_steps
+from emulators.scenarios.network import Network
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.chain_focus import focus_on_chain
 from emulators.visualization.lookahead import Lookahead
@@ -33,8 +35,9 @@ class Shown(NamedTuple):
 
 
 @cache
-def play(lecture, algorithm, devices, *actions):
-    config, stepper = in_steps(with_default_checks(solved(lecture, algorithm, "sync", devices)))
+def play(lecture, algorithm, devices, *actions, **options):
+    config = replace(solved(lecture, algorithm, "sync", devices), **options)
+    config, stepper = in_steps(with_default_checks(config))
     with closing(stepper), closing(Lookahead()) as lookahead:
         for step, action in actions:
             stepper.go_to(step)
@@ -58,7 +61,7 @@ def play(lecture, algorithm, devices, *actions):
         (LOSS, "forever, after GRANT, stamp 2 from device 1 to device 0 was lost"),
         (CRASH, "forever, after requester 2 crashed"),
         (RESTART, "(after a crash and a restart)"),
-        (PARTITION, "when the run ended (after a partition)"),
+        (PARTITION, "when the run ended (after a partition that ended at step 90)"),
         (CUT, "(after a cut link)"),
     ],
 )
@@ -92,3 +95,13 @@ def test_a_crash_comes_with_the_last_message_that_its_device_has_received():
 
 def test_a_late_heal_names_the_devices_that_have_finished():
     assert any("0, 1 and 2 had finished" in step.text for step in play(*PARTITION).why.steps)
+
+
+def test_the_list_has_no_device_that_only_talks_to_itself():
+    assert not any("from itself" in step.text for step in play(*PARTITION).why.steps)
+
+
+def test_a_harmless_fault_of_the_user_does_not_hide_the_losses_of_the_network():
+    shown = play(4, "RicartAgrawala", 3, (2, "delay 1"), network=Network.parse({"loss": 0.1}))
+    assert " lost" in shown.headline
+    assert any(row.kind == "lose" for row in shown.highlighted)
