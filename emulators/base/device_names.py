@@ -108,16 +108,12 @@ def explain_indices(indices: Iterable[int], names: Names) -> str:
 
 
 def list_devices(indices: Iterable[int], names: Names) -> str:
-    """Return a phrase such as "servers 0 and 2" or "server 0 and client 3", in the given order."""
-    return "".join(piece.text for piece in _list_in_pieces(list(indices), names))
-
-
-def _list_in_pieces(indices: Sequence[int], names: Names) -> list[TextPiece]:
-    """Return a phrase such as "servers 0 and 2", with a separate piece for each device.
+    """Return a phrase such as "servers 0 and 2" or "server 0 and client 3", in the given order.
 
     Consecutive devices of the same kind share a plural noun. A long list is cut short with "and 5
     more".
     """
+    indices = list(indices)
     listed_indices = indices[:MAX_LISTED_ITEMS]
     groups = [
         list(group) for _, group in groupby(listed_indices, lambda index: _kind_of(index, names))
@@ -125,12 +121,10 @@ def _list_in_pieces(indices: Sequence[int], names: Names) -> list[TextPiece]:
     if len(groups) > 1 and len(listed_indices) <= _MAX_NAMED_SINGLY:
         groups = [[index] for index in listed_indices]
 
-    suffix = []
-    if len(indices) > len(listed_indices):
-        suffix = [TextPiece(f" and {len(indices) - len(listed_indices)} more")]
-    last_separator = ", " if suffix else " and "
-    phrases = [_name_group(group, names, last_separator) for group in groups]
-    return _join(phrases, last_separator) + suffix
+    omitted_count = len(indices) - len(listed_indices)
+    last_separator = ", " if omitted_count else " and "
+    phrase = _join([_name_group(group, names, last_separator) for group in groups], last_separator)
+    return f"{phrase} and {omitted_count} more" if omitted_count else phrase
 
 
 def _kind_of(index: int, names: Names) -> str:
@@ -143,18 +137,13 @@ def _kind_of(index: int, names: Names) -> str:
     return kind if kind and number.isdecimal() else f"{name} #{index}"
 
 
-def _name_group(indices: Sequence[int], names: Names, last_separator: str) -> list[TextPiece]:
-    """Return the pieces of a phrase such as "server 0" or "servers 0, 1 and 2".
-
-    All the devices must be of the same kind. `last_separator` goes before the last number.
-    """
+def _name_group(indices: Sequence[int], names: Names, last_separator: str) -> str:
+    """Return a phrase such as "server 0" or "servers 0, 1 and 2", for devices of the same kind."""
     first = indices[0]
     if len(indices) == 1:
-        return [TextPiece(_unlabeled_name(first, names), first)]
-    numbers = [
-        [TextPiece(_unlabeled_name(index, names).rpartition(" ")[2], index)] for index in indices
-    ]
-    return [TextPiece(f"{_plural(_kind_of(first, names))} "), *_join(numbers, last_separator)]
+        return _unlabeled_name(first, names)
+    numbers = [_unlabeled_name(index, names).rpartition(" ")[2] for index in indices]
+    return f"{_plural(_kind_of(first, names))} {_join(numbers, last_separator)}"
 
 
 def _plural(noun: str) -> str:
@@ -165,14 +154,10 @@ def _plural(noun: str) -> str:
     return f"{noun}s"
 
 
-def _join(phrases: Sequence[list[TextPiece]], last_separator: str) -> list[TextPiece]:
-    """Concatenate phrases with commas between them, and `last_separator` before the last."""
-    pieces: list[TextPiece] = []
-    for position, phrase in enumerate(phrases, start=1):
-        if pieces:
-            pieces.append(TextPiece(last_separator if position == len(phrases) else ", "))
-        pieces += phrase
-    return pieces
+def _join(phrases: Sequence[str], last_separator: str) -> str:
+    if len(phrases) < 2:
+        return "".join(phrases)
+    return ", ".join(phrases[:-1]) + last_separator + phrases[-1]
 
 
 def capitalize_first(text: str) -> str:
@@ -219,9 +204,8 @@ def _line_with_names(line: str, names: Names) -> str:
 def split_at_devices(text: str, names: Names, labels: bool = False) -> Iterator[TextPiece]:
     """Replace each "device 0" in a text by a name, and yield the result in pieces.
 
-    Each device is a separate piece, so that the caller can color it. Quotations and the texts of
-    exceptions stay as they are. With `labels`, a Byzantine device that is mentioned on its own is
-    always labeled as Byzantine.
+    A device that is mentioned on its own is a separate piece. With `labels`, it is always labeled
+    if it is Byzantine. Quotations and the texts of exceptions stay as they are.
     """
     error = re.search(_BEFORE_ERROR, text)
     prose = text if error is None else text[: error.end()]
@@ -232,16 +216,16 @@ def split_at_devices(text: str, names: Names, labels: bool = False) -> Iterator[
             name = _unlabeled_name(index, names) + (match["label"] or "")
             if labels and not match["label"]:
                 name = device_name(index, names)
-            pieces = [TextPiece(name, index)]
+            piece = TextPiece(name, index)
         elif match["indices"]:
             indices = [int(number) for number in re.findall(r"\d+", match["indices"])]
-            pieces = _list_in_pieces(indices, names)
+            piece = TextPiece(list_devices(indices, names))
         else:
             continue  # a quotation
         is_capitalized = match.group()[0].isupper()
         if is_capitalized:
-            pieces[0] = pieces[0]._replace(text=capitalize_first(pieces[0].text))
+            piece = piece._replace(text=capitalize_first(piece.text))
         yield TextPiece(text[position : match.start()])
-        yield from pieces
+        yield piece
         position = match.end()
     yield TextPiece(text[position:])
