@@ -136,7 +136,7 @@ class Inquiry:
             return why.without_code()
         return Reteller(self._step, self._lookahead.rows, self._describe_step).retell(subject, why)
 
-    def retell_headline(self, subject: Subject, why: Why) -> Why:
+    def retell_headline(self, subject: Subject | None, why: Why) -> Why:
         """Like `retell`, but without repeating the headline. No steps means nothing to add."""
         step = self._step
         retelling = self.retell(subject, why)

@@ -12,6 +12,7 @@ from emulators.window.model.run_controller import RunController
 
 Question = Subject | str | int | None
 """A subject, a typed text, the number of a message, or None for the failure of the run."""
+_NOTHING_TO_ADD = "Nothing to add to the headline. Click a value or an arrow to ask why"
 
 
 class WhyAnswer(NamedTuple):
@@ -41,8 +42,9 @@ def answer_question(
     controller.rebuild_if_closed()
     stepper = controller.stepper
     inquiry = Inquiry(controller.config, stepper, controller.lookahead, position)
-    if question == "" and not controller.describe_step(position).is_focused:
-        _explain_headline(controller, inquiry, question_number, position)
+    is_about_headline = question == "" and not controller.describe_step(position).is_focused
+    if is_about_headline and inquiry.find_headline_subject() is None:
+        controller.show_note(_NOTHING_TO_ADD)
         return
     if isinstance(question, str):
         subject = inquiry.parse_question(_translate_shown_names(controller, question))
@@ -52,29 +54,20 @@ def answer_question(
         subject = question
 
     why = inquiry.answer(subject)
-    retelling = inquiry.retell(subject, why)
-    answer = WhyAnswer(question_number, stepper.branch.number, position, subject, why, retelling)
-    if answer.explains_failure:
-        controller.snapshot_maker.failure_explanations[stepper.branch] = why
-    controller.report("answered", answer)
-
-
-def _explain_headline(
-    controller: RunController, inquiry: Inquiry, question_number: int, position: int
-) -> None:
-    """Report what has led to a step. If that would only repeat the headline, show a note."""
-    subject = inquiry.find_headline_subject()
-    if subject is not None:
-        why = inquiry.answer(subject)
+    if is_about_headline:
         retelling = inquiry.retell_headline(subject, why)
-        if retelling.steps or why.problem or controller.snapshot_maker.shows_code:
-            branch = controller.stepper.branch.number
-            answer = WhyAnswer(
-                question_number, branch, position, subject, why, retelling, explains_headline=True
-            )
-            controller.report("answered", answer)
+        if not (retelling.steps or why.problem or controller.snapshot_maker.shows_code):
+            controller.show_note(_NOTHING_TO_ADD)
             return
-    controller.show_note("Nothing to add to the headline. Click a value or an arrow to ask why")
+    else:
+        retelling = inquiry.retell(subject, why)
+    branch = stepper.branch
+    answer = WhyAnswer(
+        question_number, branch.number, position, subject, why, retelling, is_about_headline
+    )
+    if answer.explains_failure:
+        controller.snapshot_maker.failure_explanations[branch] = why
+    controller.report("answered", answer)
 
 
 def _translate_shown_names(controller: RunController, text: str) -> str:
