@@ -310,9 +310,13 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
 
   // Asking why
 
-  /** Ask why the message of the current answer was sent. With Shift, or without such a message, offer all questions. */
+  /**
+   * Explain the failure, or ask why the message of the current answer was sent. With Shift, or without either of these,
+   * offer all questions.
+   */
   override handleWhyKey(event: KeyboardEvent): void {
-    if (!this.opening.canAct) {
+    const opensFailure = this.step.is_focused && this.whyCard.hidesFailureExplanation && !event.shiftKey;
+    if (!this.opening.canAct || opensFailure) {
       super.handleWhyKey(event);
       return;
     }

@@ -45,6 +45,11 @@ export class WhyCard {
     return this.answers.at(-1);
   }
 
+  /** Whether the card is closed, and would show the explanation of the failure. */
+  get hidesFailureExplanation(): boolean {
+    return !this.isOpen && this.currentAnswer !== undefined && !this.canGoBack;
+  }
+
   private get canGoBack(): boolean {
     return this.answers.length > this.permanentAnswerCount;
   }

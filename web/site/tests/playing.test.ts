@@ -35,5 +35,9 @@ test("a run that a search has found goes on with its own program, although that 
     await student.text("#said"),
     /Deadlock: .* forever.*the program may still be correct/i,
   );
+
+  await student.player.locator("#next").press("End");
+  await student.page.keyboard.press("y");
+  await student.player.locator("#why", { hasText: "Device 2 crashes" }).waitFor();
   assert.deepEqual(student.errors, []);
 });
