@@ -257,7 +257,7 @@ def _distinguishing_words(class_names: Sequence[str]) -> list[list[str]]:
 
 
 def row(devices: Sized) -> Positions:
-    """Place the devices side by side. Their annotations then form a table below them."""
+    """Place the devices side by side. More than six are shown as a `column`."""
     return tuple(((index + 0.5) / len(devices), 0.5) for index in range(len(devices)))
 
 

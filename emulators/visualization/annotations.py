@@ -11,8 +11,7 @@ To add a kind of annotation:
    Choose the name with care: a key that resembles it is rejected as a misspelling from then on.
 2. Draw it in `draw_annotation_value`, in network/annotation_tiles.py. Without a branch there, only
    its `Mark.text` is drawn. The HTML player receives finished shapes, and needs no change.
-3. If it is a line of text, list it in `_choose_table_height` in network/row_table.py. Otherwise,
-   fit it into the lecture view's table: `draw_column_value` and `draw_note` in
+3. Unless it is a line of text, fit it into the tables: `draw_column_value` and `draw_note` in
    network/table_rows.py, and `_measure_annotation` in network/table_survey.py. It then also needs
    a description in words, in `_describe_annotation` in network/cards.py.
 4. Describe it in the docstring of `Device.appearance`, and run ``python3 docs`` to update the

@@ -136,16 +136,13 @@ def _annotate_device(device: object) -> Marks:
 
 
 def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
-    """Return the positions of the devices: a row, or a column if they show lists of values.
+    """Return the positions of the devices, which form a column.
 
     For many devices, the result is empty, which leaves them to the default layout.
     """
     from emulators.api.lectures import layout
 
-    if len(devices) > _MAX_DETAILED_DEVICES:
-        return ()
-    has_cells = any("cells" in _annotate_device(device) for device in devices)
-    return layout.column(devices) if has_cells else layout.row(devices)
+    return layout.column(devices) if len(devices) <= _MAX_DETAILED_DEVICES else ()
 
 
 # -- labels and captions

@@ -10,7 +10,7 @@ Subject      Drawn for the board by               Placed in the frame by
 ===========  ===================================  ===========================================
 devices      `stage`, `discs`                     `placement`
 annotations  `cards`                              `card_layout`, `detail_panel`
-tables       `row_table`, `column_table`          `table_layout`
+tables       `column_table`                       `table_layout`
 links        `links`, `pills`                     `link_layout`, `curves`, `link_labels`
 ===========  ===================================  ===========================================
 

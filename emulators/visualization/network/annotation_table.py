@@ -1,8 +1,4 @@
-"""A table shows the annotations of devices in a line, so that their values can be compared.
-
-`row_table` builds tables for devices that stand side by side, and `column_table` for devices that
-stand below each other. This module has what the two share.
-"""
+"""A table has a row for each device, so that the values of their annotations can be compared."""
 
 from __future__ import annotations
 
@@ -13,7 +9,7 @@ from msgspec import Struct
 
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import Shape, make_box
-from emulators.visualization.tiles import Rows, Tile
+from emulators.visualization.tiles import Tile
 
 
 class Spot(Struct, frozen=True, gc=False):
@@ -25,28 +21,25 @@ class Spot(Struct, frozen=True, gc=False):
 
 
 class Table(Struct, frozen=True):
-    """A table with a *strip* for each device: below its disc in a row, or beside it in a column."""
+    """A table with a *strip* for each device: the annotations beside its disc."""
 
-    is_row: bool
     legend: Tile
-    """The names of the annotations. In a column, it is as wide as the part of the table in use."""
+    """The names of the annotations. It is as wide as the part of the table in use."""
     size: tuple[float, float]
     """The width and height of one strip."""
     strips: tuple[tuple[Spot, ...], ...]
-    rests: tuple[tuple[Rows, ...], ...]
-    """For each device, the annotations that its strip leaves out, in ever shorter variants."""
     band: tuple[float, ...] = ()
     """The x and the width of the cells at which logs conflict, if a failure highlights them."""
     pitch: float = 0.0
-    """The height that each device of a column needs at least."""
+    """The height that each device needs at least."""
     radius: float = 0.0
-    """The radius that the discs of a column need at least."""
+    """The radius that the discs need at least."""
     folded: int = 0
     """A measure of how much the table leaves out. It is 0 if it shows everything."""
 
 
 class AnnotationKey(NamedTuple):
-    """Identifies the annotations of different devices that share a row or a column of a table."""
+    """Identifies the annotations of different devices that share a column of a table."""
 
     kind: str
     name: str = ""

@@ -45,14 +45,8 @@ from emulators.visualization.network.links import (
     build_routes,
     build_wait_links,
 )
-from emulators.visualization.network.row_table import build_row_tables
 from emulators.visualization.network.score_tile import draw_score
-from emulators.visualization.network.stage import (
-    LineDirection,
-    Stage,
-    build_stage,
-    find_line_direction,
-)
+from emulators.visualization.network.stage import Stage, build_stage, forms_column
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.tiles import Rows, Tile, draw_text, join_horizontally
 
@@ -83,7 +77,7 @@ class Board(Struct, frozen=True):
     trees: tuple[Tile, ...] = ()
     """The tree of blocks in several sizes. The first one that fits is shown."""
     hints: tuple[Tile, ...] = ()
-    """Further notes, which are shown only if annotations may be folded."""
+    """Further notes, which are shown only with cards."""
     score: Tile | None = None
     partition: Tile | None = None
     """The name of the partition that is in force."""
@@ -163,8 +157,7 @@ class BoardBuilder:
         views = _prepare_views(step)
         labels = tuple(view.label for view in views)
         stage = build_stage(step.network, labels)
-        direction = None if stage.is_crowd else find_line_direction(step.network, len(views))
-        has_table = direction is not None
+        has_table = not stage.is_crowd and forms_column(step.network, len(views))
 
         detailed_views = views if len(views) <= MAX_DETAILED_DEVICES else ()
         logs = _collect_logs(detailed_views)
@@ -174,10 +167,6 @@ class BoardBuilder:
         context = AnnotationContext(labels, focus_indices)
         faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
-
-        # A row of devices that does not fit becomes a column.
-        row_tables = build_row_tables(faces, context) if direction is LineDirection.ROW else ()
-        column_tables = self._column_tables.build(step) if has_table else ()
 
         summaries: tuple[Rows, ...] = ()
         if stage.is_crowd:
@@ -192,7 +181,7 @@ class BoardBuilder:
             legend=() if stage.is_crowd else _draw_legend(logs),
             links=build_wait_links(step) + arrows.permanent_links,
             routes=arrows.routes,
-            tables=row_tables + column_tables,
+            tables=self._column_tables.build(step) if has_table else (),
             trees=draw_trees(step.blocks),
             hints=_draw_hints(faces),
             partition=_draw_partition_name(step, labels),

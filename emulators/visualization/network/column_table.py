@@ -1,4 +1,4 @@
-"""Builds the tables in which the devices stand below each other, with a column for each annotation.
+"""Builds the tables, which have a row for each device and a column for each annotation.
 
 `table_survey` finds out what the columns need, and `table_plan` shares a width among them. This
 module fills a plan with the values of one step.
@@ -6,7 +6,6 @@ module fills a plan with the values of one step.
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
@@ -55,7 +54,6 @@ from emulators.visualization.network.table_survey import (
 from emulators.visualization.tiles import (
     LINE_HEIGHT,
     ROW_GAP,
-    Rows,
     Tile,
     draw_text,
     fit_text,
@@ -147,13 +145,6 @@ class _AlignedLogs(NamedTuple):
     """Where the logs first differ. It is set only if the step focuses on a failure."""
 
 
-class _Strip(NamedTuple):
-    """The entries of a device's row, and variants of the notes that did not fit into it."""
-
-    spots: tuple[Spot, ...]
-    omissions: tuple[Rows, ...]
-
-
 @lru_cache(maxsize=256)
 def _fill_table(
     plan: TablePlan,
@@ -178,11 +169,9 @@ def _fill_table(
     radius = round(max(_MIN_RADIUS, label_width / 2 + _LABEL_MARGIN), 2)
     row_height = ROW_HEIGHTS[plan.lines]
     return Table(
-        is_row=False,
         legend=_draw_headings(current_columns, strips),
         size=(plan.width, row_height),
-        strips=tuple(strip.spots for strip in strips),
-        rests=tuple(strip.omissions for strip in strips),
+        strips=tuple(strips),
         band=_find_conflict_band(current_columns),
         pitch=round(max(row_height, 2 * radius) + ROW_GAP, 2),
         radius=radius,
@@ -216,7 +205,7 @@ def _find_conflict_band(columns: dict[PlannedColumn, _AlignedLogs | None]) -> tu
 
 
 def _draw_headings(
-    columns: dict[PlannedColumn, _AlignedLogs | None], strips: Sequence[_Strip]
+    columns: dict[PlannedColumn, _AlignedLogs | None], strips: Sequence[Sequence[Spot]]
 ) -> Tile:
     """Draw the line of headings, as a tile that is as wide as the part of the table in use."""
     shapes: list[Shape] = []
@@ -228,7 +217,7 @@ def _draw_headings(
         width = heading.width if column.key.kind == "cells" else column.width
         used_width = column.left + width
     for strip in strips:
-        for spot in strip.spots:
+        for spot in strip:
             used_width = max(used_width, spot.x + spot.tile.width)
     return Tile(round(used_width, 2), LINE_HEIGHT, tuple(shapes))
 
@@ -258,11 +247,10 @@ def _draw_strip(
     context: AnnotationContext,
     cell_layouts: tuple[CellLayout | None, ...],
     is_focused: bool,
-) -> _Strip:
+) -> tuple[Spot, ...]:
     """Draw the row of one device. `cell_layouts` has an entry for each column, for its logs."""
     keys = [column.key for column in plan.columns]
     spots = []
-    omitted_notes: list[Rows] = []
     for column, cell_layout in zip(plan.columns, cell_layouts, strict=True):
         key, x, width = column
         if key == NAME_COLUMN:
@@ -271,7 +259,7 @@ def _draw_strip(
             tile = draw_statuses(row, width, plan.lines, with_name=NAME_COLUMN not in keys)
         elif key == NOTE_COLUMN:
             annotations = [mark for mark in row.marks if get_annotation_key(mark) not in keys]
-            tile, omitted_notes = draw_notes(row, annotations, width, plan.lines, context)
+            tile = draw_notes(row, annotations, width, plan.lines, context)
         else:
             annotation = find_annotation(row.marks, key)
             if annotation is None:
@@ -284,7 +272,7 @@ def _draw_strip(
         if tile.shapes:
             y = (ROW_HEIGHTS[plan.lines] - tile.height) / 2
             spots.append(Spot(tile, round(x, 2), round(y, 2)))
-    return _Strip(tuple(spots), _list_shorter_variants(omitted_notes))
+    return tuple(spots)
 
 
 def _draw_cells(
@@ -295,12 +283,3 @@ def _draw_cells(
         layout = lay_out_cells((annotation,), width, lines)
         return draw_aligned_cells(annotation, layout, width, is_focused=False)
     return draw_aligned_cells(annotation, shared_layout, width, is_focused)
-
-
-def _list_shorter_variants(notes: Sequence[Rows]) -> tuple[Rows, ...]:
-    """Return the rows of all notes, then of all but the last, and so on down to the first."""
-    variants = []
-    for count in range(len(notes), 0, -1):
-        rows = itertools.chain.from_iterable(notes[:count])
-        variants.append(tuple(rows))
-    return tuple(variants)

@@ -12,7 +12,6 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.layout_canvas import Segment, Sheet, crosses
 from emulators.visualization.network.placement import MAX_DISCS
 from emulators.visualization.partitions import Groups, Partition, are_in_different_groups
@@ -45,28 +44,11 @@ _BORDER_SEARCH_STEPS = 40
 _FIRST_BORDER_STEP = 2
 """The search for a border skips the first steps, so that a lost arrow has some length."""
 
+_MIN_ARC_DEPTH = 3.5
+_ARC_DEPTH_PER_LENGTH = 0.5
+_ARC_FRAME_MARGIN = 2
 _NESTED_ARC_SHRINKAGE = 0.4
-"""How much flatter each further arc between the same two devices of a column is."""
-_MAX_NEIGHBOR_DISTANCE = 1.5
-"""Devices in a row are neighbors up to this distance, relative to the width of their strips."""
-
-
-class _ArcStyle(NamedTuple):
-    """How far the control point of an arc is from the line of discs."""
-
-    base_depth: float
-    depth_per_length: float
-    frame_margin: float
-
-    def compute_depth(self, length: float, free_space: float) -> float:
-        """Return the depth for discs that are `length` apart, and `free_space` from the frame."""
-        # A quadratic curve reaches only halfway to its control point.
-        max_depth = 2 * free_space - self.frame_margin
-        return min(max_depth, self.base_depth + self.depth_per_length * length)
-
-
-_COLUMN_ARC = _ArcStyle(base_depth=3.5, depth_per_length=0.5, frame_margin=2)
-_ROW_ARC = _ArcStyle(base_depth=2.5, depth_per_length=0.33, frame_margin=3)
+"""How much flatter each further arc between the same two devices of a table is."""
 
 
 class Curve(NamedTuple):
@@ -112,14 +94,14 @@ class CurveFinder:
         sheet: Sheet,
         centers: Sequence[Point],
         radius: float,
-        table: Table | None,
+        has_table: bool,
         groups: Groups,
     ) -> None:
         self._sheet = sheet
         self._centers = centers
         self._radius = radius
         self._end_distance = radius + _GAP_TO_DISC
-        self._table = table
+        self._has_table = has_table
         self._group_indices = Partition(groups).group_indices
 
     def find_curve(
@@ -142,8 +124,8 @@ class CurveFinder:
         if not 0 <= destination < len(self._centers):
             return self._make_stub(start)
         end = self._centers[destination]
-        if self._table is not None:
-            control = self._find_arc_control(self._table, start, end, len(used_controls))
+        if self._has_table:
+            control = self._find_arc_control(start, end, len(used_controls))
         elif avoids_discs:
             cards = self._sheet.written if avoids_cards else []
             control = self._find_detour_control(start, end, cards, used_controls)
@@ -176,33 +158,19 @@ class CurveFinder:
         Its `at` therefore takes a distance from the center, which may be greater than 1.
         """
         frame = self._sheet.frame
-        if self._table is None:
-            target = Point(frame.center.x + _CENTER_NUDGE.x, frame.center.y + _CENTER_NUDGE.y)
-        elif self._table.is_row:
-            target = Point(center.x, frame.y)
-        else:
+        if self._has_table:
             target = Point(frame.x, center.y)
+        else:
+            target = Point(frame.center.x + _CENTER_NUDGE.x, frame.center.y + _CENTER_NUDGE.y)
         return Curve(center, center.move_towards(target, 0.5), center.move_towards(target, 1))
 
-    def _find_arc_control(
-        self, table: Table, start: Point, end: Point, earlier_arrow_count: int
-    ) -> Point:
-        """Return the control point of an arc to the left of a column of discs, or above a row.
-
-        The first link between two neighbors in a row is straight.
-        """
-        frame = self._sheet.frame
-        length = math.dist(start, end)
-        middle = start.interpolate(end, 0.5)
-        if not table.is_row:
-            depth = _COLUMN_ARC.compute_depth(length, free_space=start.x - frame.x)
-            depth /= 1 + _NESTED_ARC_SHRINKAGE * earlier_arrow_count
-            return Point(start.x - depth, middle.y)
-        strip_width, _ = table.size
-        if earlier_arrow_count == 0 and length <= _MAX_NEIGHBOR_DISTANCE * strip_width:
-            return middle
-        depth = _ROW_ARC.compute_depth(length, free_space=start.y - frame.y)
-        return Point(middle.x, start.y - depth)
+    def _find_arc_control(self, start: Point, end: Point, earlier_arrow_count: int) -> Point:
+        """Return the control point of an arc to the left of the discs of a table."""
+        # A quadratic curve reaches only halfway to its control point.
+        max_depth = 2 * (start.x - self._sheet.frame.x) - _ARC_FRAME_MARGIN
+        depth = min(max_depth, _MIN_ARC_DEPTH + _ARC_DEPTH_PER_LENGTH * math.dist(start, end))
+        depth /= 1 + _NESTED_ARC_SHRINKAGE * earlier_arrow_count
+        return Point(start.x - depth, start.interpolate(end, 0.5).y)
 
     def _find_detour_control(
         self, start: Point, end: Point, cards: Sequence[Box], used_controls: Sequence[Point]

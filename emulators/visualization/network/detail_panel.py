@@ -1,7 +1,7 @@
 """A panel beside or below the network, for annotations that have no space next to their device.
 
-It repeats the discs of the most important devices, with the annotations that a crowd or a table has
-left out. `fillPanel` in web/player/src/network_cards.ts does the same for a page.
+It repeats the discs of the most important devices, with the annotations that a crowd has left out.
+`fillPanel` in web/player/src/network_cards.ts does the same for a page.
 """
 
 from __future__ import annotations
@@ -17,8 +17,6 @@ from emulators.visualization.network.placement import DISC_RIM
 from emulators.visualization.shapes import Box, Point, Size
 from emulators.visualization.tiles import Rows
 
-PANEL_HEIGHT = 3.9
-"""The height of a panel that shows one device below the network."""
 _MIN_WIDE_PANEL = 14
 """In a wider panel, the annotations stand in a line beside the disc. Otherwise they stand below."""
 _DISC_PADDING = 0.2

@@ -20,7 +20,7 @@ from emulators.visualization.network.board import Board
 from emulators.visualization.network.card_layout import LARGE_FRAME_WIDTH, CardLayout
 from emulators.visualization.network.cards import MAX_SMALL_NETWORK
 from emulators.visualization.network.crowd_summary import SUMMARY_WIDTH
-from emulators.visualization.network.detail_panel import PANEL_HEIGHT, fill_panel
+from emulators.visualization.network.detail_panel import fill_panel
 from emulators.visualization.network.device_picture import HEAL_BUTTON, DevicePicture
 from emulators.visualization.network.discs import scale_disc
 from emulators.visualization.network.layout_canvas import Piece, Sheet
@@ -55,6 +55,7 @@ _HEAL_BUTTON_OVERHANG = 0.2
 """How far the button may reach into the margin."""
 
 _MIN_ASPECT_FOR_SIDE_PANEL = 0.9
+_BOTTOM_PANEL_HEIGHT = 7.8
 _LARGE_SIDE_PANEL_WIDTH = 12.8
 _SIDE_PANEL_GAP = 0.6
 _SUMMARY_HEIGHT_SHARE = 0.6
@@ -136,7 +137,7 @@ class NetworkPicture(DevicePicture):
             self._lay_out_with_table(self._table)
 
         self.links = LinkLayout(
-            sheet, self.centers, self.radius, self._table, pills, stage.token, groups=stage.groups
+            sheet, self.centers, self.radius, self.is_table, pills, stage.token, groups=stage.groups
         )
         self._draw_links(flights, rows, together)
         self.pieces = self.draw_at_time(time)
@@ -168,27 +169,22 @@ class NetworkPicture(DevicePicture):
     # -- The two kinds of layout
 
     def _lay_out_with_table(self, table: Table) -> None:
-        """Place the notes, the table with its devices, and a panel for what the table omits."""
+        """Place the notes, and the table with its devices."""
         sheet = self._sheet
         board = self._board
         self.folded = table.folded
         if not has_comfortable_gutter(table, sheet.frame):
             self.is_cramped = True
         if measure_spare_height(board, table, sheet.frame) >= 0:
-            self._put_notes(has_hints=any(table.rests))
+            self._put_notes(has_hints=False)
         else:  # The table takes over the line of notes.
             sheet.frame = sheet.frame._replace(height=sheet.frame.height + LINE_HEIGHT)
             if board.legend:
                 self.folded += 1
 
-        centers, self._table_radius, panel = place_table(sheet, board, table)
+        centers, self._table_radius = place_table(sheet, board, table)
         self._put_devices(centers)
         put_strips(sheet, table, self.centers, self.radius)
-        if panel:
-            omissions = {
-                device: table.rests[device] for device in self._front if table.rests[device]
-            }
-            fill_panel(sheet, board, panel, omissions)
 
     def _lay_out_with_cards(self) -> None:
         """Place the notes, the devices with their cards, and for a crowd a panel with details."""
@@ -258,9 +254,8 @@ class NetworkPicture(DevicePicture):
         """Take the box for a panel off the frame: at the right, or at the bottom of a tall one."""
         left, top, width, height = self._sheet.frame
         if width <= _MIN_ASPECT_FOR_SIDE_PANEL * height:
-            panel_height = 2 * PANEL_HEIGHT
-            self._sheet.frame = Box(left, top, width, height - panel_height)
-            return Box(left, top + height - panel_height, width, panel_height)
+            self._sheet.frame = Box(left, top, width, height - _BOTTOM_PANEL_HEIGHT)
+            return Box(left, top + height - _BOTTOM_PANEL_HEIGHT, width, _BOTTOM_PANEL_HEIGHT)
         if width > LARGE_FRAME_WIDTH:
             panel_width = _LARGE_SIDE_PANEL_WIDTH
         else:
@@ -313,14 +308,10 @@ class NetworkPicture(DevicePicture):
 
     def _put_channels(self) -> None:
         """Draw the channels, and remember them and the cut links for `find_channel_at`."""
-        channels = self._stage.channels
-        if self._table is None:
-            self._clickable_links = channels + self._stage.cuts
-        elif self._table.is_row:  # A row shows only the channels between neighbors.
-            channels = tuple(link for link in channels if abs(link.source - link.destination) == 1)
-            self._clickable_links = channels
-        else:  # A column shows none.
+        if self.is_table:  # Its channels would all lie on one line.
             return
+        channels = self._stage.channels
+        self._clickable_links = channels + self._stage.cuts
         for link in channels:
             ends = (*self.centers[link.source], *self.centers[link.destination])
             self._sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))

@@ -14,7 +14,6 @@ from typing import NamedTuple
 
 from emulators.visualization.abbreviation import ELLIPSIS
 from emulators.visualization.drawing import Shape, make_box, make_centered_text
-from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.curves import Curve
 from emulators.visualization.network.layout_canvas import Piece, Segment, Sheet, crosses
 from emulators.visualization.network.links import Link
@@ -59,8 +58,7 @@ _ANIMATED_SHARE = 0.7
 
 
 # How far a pill may move up or down from its message, in the order in which that is tried.
-_UPWARD_SHIFTS = [-_SHIFT_STEP * step for step in range(_FAR_SHIFT_COUNT)]
-_FAR_SHIFTS = [sign * shift for shift in _UPWARD_SHIFTS for sign in (1, -1)]
+_FAR_SHIFTS = [sign * _SHIFT_STEP * step for step in range(_FAR_SHIFT_COUNT) for sign in (-1, 1)]
 _CLOSE_SHIFTS = _FAR_SHIFTS[: 2 * _CLOSE_SHIFT_COUNT]
 
 
@@ -86,11 +84,10 @@ class _Search(NamedTuple):
 class LinkLabeler:
     """Writes labels and pills on a sheet. They avoid the `arrow_lines` wherever they can."""
 
-    def __init__(self, sheet: Sheet, table: Table | None) -> None:
+    def __init__(self, sheet: Sheet, has_table: bool) -> None:
         self.arrow_lines: list[Segment] = []
         self._sheet = sheet
-        self._has_table = table is not None
-        self._is_column = table is not None and not table.is_row
+        self._has_table = has_table
         self._leader_obstacles = [box.inflate(-_LEADER_TOLERANCE) for box in sheet.taken]
         self._written_labels: set[str] = set()
 
@@ -141,12 +138,7 @@ class LinkLabeler:
 
     def _list_searches(self) -> list[_Search]:
         """Return the attempts to place a pill. Only the last one may cover arrows."""
-        if self._is_column:
-            shift_lists = [_CLOSE_SHIFTS, _FAR_SHIFTS]
-        elif self._has_table:
-            shift_lists = [_UPWARD_SHIFTS]
-        else:
-            shift_lists = [_CLOSE_SHIFTS]
+        shift_lists = [_CLOSE_SHIFTS, _FAR_SHIFTS] if self._has_table else [_CLOSE_SHIFTS]
         searches = [_Search(shifts, self.arrow_lines) for shifts in shift_lists]
         searches.append(_Search(_FAR_SHIFTS, avoided_lines=[]))
         return searches
@@ -154,7 +146,7 @@ class LinkLabeler:
     def _try_pill(self, variant: Saying, spot: MessageSpot, search: _Search) -> bool:
         """Put a pill by its curve, or else apart with a leader line. Return whether it fitted."""
         size = _measure_pill(variant)
-        if not self._is_column:
+        if not self._has_table:
             shares = [spot.share, spot.share - _PILL_SHARE_STEP, spot.share + _PILL_SHARE_STEP]
             box = self._find_box_near(spot.curve, shares, _PILL_GAPS, size, search.avoided_lines)
             if box is not None:
@@ -209,12 +201,7 @@ class LinkLabeler:
     def _find_box_apart(self, anchor: Point, size: Size, search: _Search) -> Box | None:
         """Return a free box above or below a point, which a leader line from there can reach."""
         sideways = size.width / 2 + _SIDEWAYS_GAP
-        if self._is_column:
-            x_offsets = [-sideways, 0]
-        elif self._has_table:
-            x_offsets = [0]
-        else:
-            x_offsets = [0, sideways, -sideways]
+        x_offsets = [-sideways, 0] if self._has_table else [0, sideways, -sideways]
         for y_offset, x_offset in itertools.product(search.shifts, x_offsets):
             center = Point(anchor.x + x_offset, anchor.y + y_offset)
             box = Box.around(center, *size).clamp_to(self._sheet.frame)

@@ -15,7 +15,6 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.visualization.drawing import Shape, get_device_color
-from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.curves import Curve, CurveFinder
 from emulators.visualization.network.discs import draw_loss_cross
 from emulators.visualization.network.layout_canvas import Piece, Sheet
@@ -71,7 +70,7 @@ class MessagePath(NamedTuple):
 class LinkLayout:
     """Draws links and messages on a sheet, between discs with the given `centers` and `radius`.
 
-    `table` is the table that the discs stand in, if any. `pills` returns the label for the message
+    With `has_table`, the discs stand beside a table. `pills` returns the label for the message
     of an event, given its row. `token` is the drawing for a message that carries a held item, and
     `groups` are those of the current partition.
     """
@@ -81,7 +80,7 @@ class LinkLayout:
         sheet: Sheet,
         centers: Sequence[Point],
         radius: float,
-        table: Table | None,
+        has_table: bool,
         pills: Callable[[int], Pill],
         token: Sequence[Shape],
         *,
@@ -89,11 +88,11 @@ class LinkLayout:
     ) -> None:
         self._sheet = sheet
         self._device_count = len(centers)
-        self._has_table = table is not None
+        self._has_table = has_table
         self._get_pill = pills
         self._token = token
-        self._curves = CurveFinder(sheet, centers, radius, table, groups)
-        self._labeler = LinkLabeler(sheet, table)
+        self._curves = CurveFinder(sheet, centers, radius, has_table, groups)
+        self._labeler = LinkLabeler(sheet, has_table)
         self._flight_offset = 0 if self._has_table else _FLIGHT_OFFSET
         self._cross_positions: list[Point] = []
         self._controls_by_pair: dict[frozenset[int], list[Point]] = {}

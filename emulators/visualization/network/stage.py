@@ -5,7 +5,6 @@ they are, and which channels connect them. Consecutive steps usually share one.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from enum import Enum, auto
 from functools import lru_cache
 
 from msgspec import Struct
@@ -61,24 +60,15 @@ class Stage(Struct, frozen=True):
         return not self.room
 
 
-class LineDirection(Enum):
-    """The direction of a straight line of devices, whose annotations can be shown as a table."""
-
-    ROW = auto()
-    COLUMN = auto()
-
-
 @lru_cache(maxsize=16)
-def find_line_direction(network: Network, device_count: int) -> LineDirection | None:
-    """Return whether the devices stand in a row or in a column, or None if they do neither."""
+def forms_column(network: Network, device_count: int) -> bool:
+    """Return whether the devices stand in a column, or in a row that is too long for cards."""
     if device_count < 2 or network.ring:
-        return None
+        return False
     places = _get_places(network, device_count)
-    if len({y for _, y in places}) == 1:
-        return LineDirection.ROW
-    if len({x for x, _ in places}) == 1:
-        return LineDirection.COLUMN
-    return None
+    is_column = len({x for x, _ in places}) == 1
+    is_row = len({y for _, y in places}) == 1
+    return is_column or (is_row and device_count > MAX_SMALL_NETWORK)
 
 
 def _get_places(network: Network, device_count: int) -> Positions:
@@ -92,15 +82,15 @@ def build_stage(network: Network, labels: tuple[str, ...]) -> Stage:
     """Return the stage for devices with the given labels."""
     device_count = len(labels)
     places = _get_places(network, device_count)
-    direction = find_line_direction(network, device_count)
+    is_column = forms_column(network, device_count)
     partition = combine_splits(network.splits, device_count)
-    # Devices in a line get positions on a circle too, for a frame in which no table fits.
-    if direction is not None:
+    # Devices in a column get positions on a circle too, for a frame in which no table fits.
+    if is_column:
         places = tuple(_round_position(x, y) for x, y in circle(device_count))
 
     return Stage(
         places=places if network.ring else _center_on_origin(places),
-        radius=_choose_radius(labels, direction),
+        radius=_choose_radius(labels, is_column),
         channels=build_channel_links(replace(network, places=places)),
         room=_choose_card_size(device_count),
         ring=network.ring,
@@ -109,12 +99,12 @@ def build_stage(network: Network, labels: tuple[str, ...]) -> Stage:
     )
 
 
-def _choose_radius(labels: Sequence[str], direction: LineDirection | None) -> float:
+def _choose_radius(labels: Sequence[str], is_column: bool) -> float:
     if len(labels) > MAX_MEDIUM_NETWORK:
         usual_radius = _CROWD_RADIUS
     elif len(labels) > MAX_SMALL_NETWORK:
         usual_radius = _MEDIUM_NETWORK_RADIUS
-    elif direction is LineDirection.COLUMN:
+    elif is_column:
         usual_radius = _SMALL_COLUMN_RADIUS
     else:
         usual_radius = _SMALL_NETWORK_RADIUS

@@ -240,10 +240,10 @@ def draw_notes(
     width: float,
     lines: int,
     context: AnnotationContext,
-) -> tuple[Tile, list[Rows]]:
+) -> Tile:
     """Draw the `annotations` that have no column, and the row's own text, into the last column.
 
-    Return that tile and the notes that did not fit. Changed annotations are left out last.
+    Those that do not fit are only counted. Changed annotations are left out last.
     """
     notes = [
         _Note(draw_note(annotation, width, context), annotation.changed)
@@ -257,14 +257,13 @@ def draw_notes(
     # Show ever fewer of the most important notes until they fit, but in their original order.
     for count in range(len(notes), -1, -1):
         visible_notes = [notes[index].rows for index in sorted(by_importance[:count])]
-        omitted_notes = [notes[index].rows for index in sorted(by_importance[count:])]
-        tile = _fit_notes(visible_notes, len(omitted_notes), width, lines)
+        tile = _fit_notes(visible_notes, len(notes) - count, width, lines)
         if tile is None and count == 1:
             # One note without the count of the others says more than the count alone.
             tile = _fit_notes(visible_notes, omitted_count=0, width=width, lines=lines)
         if tile is not None:
-            return tile, omitted_notes
-    return Tile(), [note.rows for note in notes]
+            return tile
+    return Tile()
 
 
 def _fit_notes(notes: Sequence[Rows], omitted_count: int, width: float, lines: int) -> Tile | None:

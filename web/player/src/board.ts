@@ -34,19 +34,15 @@ export interface Card {
 
 /** The annotations of all devices, aligned as a table. */
 export interface Table {
-  /** Whether the devices stand side by side. Otherwise they form a column. */
-  is_row: boolean;
   /** The headings. */
   legend: Tile;
   /** The size of the strip that holds one device's annotations. */
   size: Size;
   /** The content of each device's strip. */
   strips: PlacedTile[][];
-  /** For each device, the variants of the annotations that its strip has no room for. */
-  rests: CardVariant[][];
   /** The highlighted part of all strips, if any. */
   band: [left: number, width: number] | [];
-  /** The minimum distance from one device of a column to the next. */
+  /** The minimum distance from one device to the next. */
   pitch: number;
   /** The minimum radius of the discs. */
   radius: number;
@@ -145,7 +141,7 @@ export interface Board {
   score: Tile | null;
   /** The name of the partition that is in force. */
   partition: Tile | null;
-  /** The legend, the notes and the hints share the bottom line. Hints appear only if annotations are left out. */
+  /** The legend, the notes and the hints share the bottom line. Hints appear only with cards. */
   legend: Tile[];
   notes: Tile[];
   hints: Tile[];

@@ -11,7 +11,6 @@ import {
   type Box, createBoxAround, crosses, findNearestPoint, growBox, interpolate, measureDistance, moveInto, type Point,
   type Segment, type Size,
 } from "./geometry";
-import type { Formation } from "./link_routing";
 import type { Sheet } from "./sheet";
 
 /** Among freely placed devices, wider pills are a last resort. */
@@ -28,14 +27,8 @@ const CURRENT_PILL_GAPS: Gap[] = ["on", 0.3, 0.9];
 const IN_TRANSIT_PILL_GAPS: Gap[] = [1.2];
 
 /** The vertical offsets that are tried for a pill with a leader line, the smallest first. */
-const UPWARD_SHIFTS = range(0, 60).map((step) => -0.7 * step);
-const FAR_SHIFTS = UPWARD_SHIFTS.flatMap((shift) => [shift, -shift]);
+const FAR_SHIFTS = range(0, 60).flatMap((step) => [-0.7 * step, 0.7 * step]);
 const NEAR_SHIFTS = FAR_SHIFTS.slice(0, 18);
-const PREFERRED_SHIFTS: Record<Formation, number[][]> = {
-  row: [UPWARD_SHIFTS],
-  column: [NEAR_SHIFTS, FAR_SHIFTS],
-  free: [NEAR_SHIFTS],
-};
 
 /** A message that has been drawn, and needs a pill. */
 export interface DrawnMessage {
@@ -58,7 +51,7 @@ export class LinkLabeler {
   private readonly obstacles: Box[];
   private readonly writtenLabels = new Set<string>();
 
-  constructor(private readonly sheet: Sheet, private readonly formation: Formation) {
+  constructor(private readonly sheet: Sheet, private readonly isTable: boolean) {
     this.obstacles = sheet.occupiedBoxes.map((box) => growBox(box, -0.3));
   }
 
@@ -91,8 +84,7 @@ export class LinkLabeler {
 
   /** Put the pill of a message of the current step: near its curve, else farther away, else in a corner. */
   labelCurrentMessage(message: DrawnMessage, avoidedLines: Segment[]): void {
-    const { formation } = this;
-    const variants = message.pill.sayings.filter(({ width }) => formation !== "free" || width <= MAX_PILL_WIDTH);
+    const variants = message.pill.sayings.filter(({ width }) => this.isTable || width <= MAX_PILL_WIDTH);
     // A complete text that is far away is better than a shortened one nearby.
     const completeVariants = variants.filter(({ text }) => !text.endsWith("…"));
     const otherVariants = variants.filter((variant) => !completeVariants.includes(variant));
@@ -108,8 +100,9 @@ export class LinkLabeler {
    */
   private placeCurrentPill(message: DrawnMessage, variants: PillVariant[], avoidedLines: Segment[]): boolean {
     const { curve, share } = message;
-    const shares = this.formation === "column" ? [] : [share, share - 0.15, share + 0.15];
-    const searches: LeaderSearch[] = PREFERRED_SHIFTS[this.formation].map((shifts) => ({ shifts, avoidedLines }));
+    const shares = this.isTable ? [] : [share, share - 0.15, share + 0.15];
+    const preferredShifts = this.isTable ? [NEAR_SHIFTS, FAR_SHIFTS] : [NEAR_SHIFTS];
+    const searches: LeaderSearch[] = preferredShifts.map((shifts) => ({ shifts, avoidedLines }));
     searches.push({ shifts: FAR_SHIFTS, avoidedLines: [] });
     for (const search of searches) {
       for (const variant of variants) {
@@ -164,7 +157,7 @@ export class LinkLabeler {
   /** Find a free box that a leader line can reach from a message, and draw that line. Return null if there is none. */
   private connectToDistantBox({ curve, share, color }: DrawnMessage, size: Size, search: LeaderSearch): Box | null {
     // A card may block the line from the first point, so a second one starts farther back.
-    const shares = this.formation === "free" ? [share, share / 2] : [share];
+    const shares = this.isTable ? [share] : [share, share / 2];
     for (const anchor of shares.map((anchorShare) => getPointOnCurve(curve, anchorShare))) {
       for (const box of this.listBoxesAround(anchor, size, search.shifts)) {
         if (this.sheet.isFree(box, search.avoidedLines) && this.isUnobstructed(createLeader(anchor, box))) {
@@ -176,10 +169,10 @@ export class LinkLabeler {
     return null;
   }
 
-  /** Yield boxes that are shifted vertically from a point, and to its sides where the formation has space for that. */
+  /** Yield boxes that are shifted vertically from a point, and to its sides where there is space for that. */
   private *listBoxesAround([x, y]: Point, [width, height]: Size, verticalShifts: number[]): Generator<Box> {
     const aside = width / 2 + 1;
-    const horizontalShifts = { row: [0], column: [-aside, 0], free: [0, aside, -aside] }[this.formation];
+    const horizontalShifts = this.isTable ? [-aside, 0] : [0, aside, -aside];
     for (const dy of verticalShifts) {
       for (const dx of horizontalShifts) {
         yield moveInto(createBoxAround([x + dx, y + dy], width, height), this.sheet.frame);

@@ -66,8 +66,8 @@ export class LinkLayout {
     private readonly getPill: (row: number) => Pill,
     private readonly tokenShapes: Shape[],
   ) {
-    this.labeler = new LinkLabeler(sheet, router.formation);
-    this.isTable = router.formation !== "free";
+    this.labeler = new LinkLabeler(sheet, router.isTable);
+    this.isTable = router.isTable;
     this.inTransitOffset = this.isTable ? 0 : IN_TRANSIT_OFFSET;
   }
 

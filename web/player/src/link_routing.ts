@@ -3,7 +3,6 @@
  * The Python counterpart is `emulators/visualization/network/curves.py`.
  */
 
-import type { Table } from "./board";
 import { minBy } from "./collections";
 import { approximateCurve, type Curve, getPointOnCurve } from "./curves";
 import {
@@ -29,9 +28,6 @@ const STUB_LENGTH = 2.8;
 /** A curve is searched for the border of a partition in this many steps. */
 const BORDER_SEARCH_STEPS = 40;
 
-/** How the devices stand: in a table of either direction, or spread over the frame. */
-export type Formation = "row" | "column" | "free";
-
 export interface RouteOptions {
   /**
    * For an arrow, the control points of the earlier arrows between the same devices. An arrow keeps away from those and
@@ -43,7 +39,6 @@ export interface RouteOptions {
 }
 
 export class LinkRouter {
-  readonly formation: Formation;
   /** The radius that a device takes up. In a tight column, its disc is drawn smaller than that. */
   readonly radius: number;
   private readonly centers: Point[];
@@ -52,13 +47,11 @@ export class LinkRouter {
   constructor(
     private readonly sheet: Sheet,
     discs: DeviceDiscs,
-    private readonly table: Table | undefined,
+    readonly isTable: boolean,
     private readonly groups: number[][],
   ) {
     this.centers = discs.centers;
     this.radius = discs.radius;
-    if (table) this.formation = table.is_row ? "row" : "column";
-    else this.formation = "free";
   }
 
   hasDevice(device: number): boolean {
@@ -118,43 +111,27 @@ export class LinkRouter {
    * `getPointOnCurve(ray, d)` is the point at distance `d` in that direction.
    */
   private createRayIntoOpenSpace(center: Point): Curve {
-    const [x, y] = center;
-    const [left, top] = this.sheet.frame;
+    const [, y] = center;
+    const [left] = this.sheet.frame;
     const [middleX, middleY] = getCenter(this.sheet.frame);
-    const targets: Record<Formation, Point> = {
-      row: [x, top],
-      column: [left, y],
-      // The offset gives a direction to a device that stands exactly in the middle.
-      free: [middleX + 0.01, middleY + 0.02],
-    };
-    const target = targets[this.formation];
+    // The offset gives a direction to a device that stands exactly in the middle.
+    const target: Point = this.isTable ? [left, y] : [middleX + 0.01, middleY + 0.02];
     return { start: center, control: moveTowards(center, target, 0.5), end: moveTowards(center, target, 1) };
   }
 
   private chooseControlPoint(start: Point, end: Point, options: RouteOptions): Point {
     const { earlierControls, allowsDetour = true } = options;
-    if (this.table) return this.chooseArcControlPoint(this.table, start, end, earlierControls?.length ?? 0);
+    if (this.isTable) return this.chooseArcControlPoint(start, end, earlierControls?.length ?? 0);
     return allowsDetour ? this.findDetour(start, end, earlierControls) : interpolate(start, end, 0.5);
   }
 
-  /**
-   * Return the control point of an arc to the left of a column, or above a row. The longer an arc is, the farther it
-   * bulges, as far as the frame allows. The first arrow between neighbors in a row is straight.
-   */
-  private chooseArcControlPoint(table: Table, start: Point, end: Point, earlierArrowCount: number): Point {
-    const [startX, startY] = start;
-    const [middleX, middleY] = interpolate(start, end, 0.5);
-    const [frameLeft, frameTop] = this.sheet.frame;
-    const length = measureDistance(start, end);
-    if (!table.is_row) {
-      const bulge = Math.min(2 * (startX - frameLeft) - 2, 3.5 + 0.5 * length);
-      return [startX - bulge / (1 + 0.4 * earlierArrowCount), middleY];
-    }
-    const [stripWidth] = table.size;
-    const areNeighbors = length <= 1.5 * stripWidth;
-    if (areNeighbors && earlierArrowCount === 0) return [middleX, middleY];
-    const bulge = Math.min(2 * (startY - frameTop) - 3, 2.5 + 0.33 * length);
-    return [middleX, startY - bulge];
+  /** Return the control point of an arc to the left of a table. A longer arc bulges farther, if the frame allows. */
+  private chooseArcControlPoint(start: Point, end: Point, earlierArrowCount: number): Point {
+    const [startX] = start;
+    const [, middleY] = interpolate(start, end, 0.5);
+    const [frameLeft] = this.sheet.frame;
+    const bulge = Math.min(2 * (startX - frameLeft) - 2, 3.5 + 0.5 * measureDistance(start, end));
+    return [startX - bulge / (1 + 0.4 * earlierArrowCount), middleY];
   }
 
   /** Return the control point of the best curve that touches no other disc. If there is none, the curve is straight. */

@@ -22,8 +22,8 @@ const PICTURE_MARGIN = 0.3;
 const NOTE_GAP = 1;
 /** The share of the height that a tree of blocks may take. */
 const MAX_TREE_SHARE = 0.3;
-/** The height of the panel below a table. The panel below a crowd is twice as high. */
-const PANEL_HEIGHT = 3.9;
+/** The height of the panel below a crowd. */
+const PANEL_HEIGHT = 7.8;
 const LARGE_SIDE_PANEL_WIDTH = 12.8;
 const SIDE_PANEL_GAP = 0.6;
 const SUMMARY_WIDTH = 10.8;
@@ -32,10 +32,8 @@ const SUMMARY_HEIGHT_SHARE = 0.6;
 const MIN_SUMMARY_HEIGHT = 13;
 /** The height to keep free above a column for the label of a message. */
 const PILL_HEIGHT = 1.9;
-/** The minimum height above a row of devices, for arcs and a message. */
-const SPACE_ABOVE_ROW = 2.6;
 /** The gap between a disc and its strip of a table. */
-const STRIP_GAP = 0.5;
+const STRIP_GAP = 0.6;
 /** The most extra space between two devices of a column. */
 const MAX_EXTRA_PITCH = 4;
 /** The width in front of a column, for arcs and messages. */
@@ -91,7 +89,7 @@ export class NetworkPicture implements DeviceDiscs {
     else this.putCards(arrangement);
     if (arrangement.ring) this.drawRing(arrangement.ring);
 
-    this.router = new LinkRouter(this.sheet, arrangement, this.table, stage.groups);
+    this.router = new LinkRouter(this.sheet, arrangement, this.table !== undefined, stage.groups);
     this.drawLinks(options);
   }
 
@@ -140,8 +138,7 @@ export class NetworkPicture implements DeviceDiscs {
       x += board.partition.width + NOTE_GAP;
     }
     const notes = [...board.legend, ...board.notes];
-    const mayHideAnnotations = !table || table.rests.some((variants) => variants.length > 0);
-    if (mayHideAnnotations) notes.push(...board.hints);
+    if (!table) notes.push(...board.hints);
     const [frameLeft, , frameWidth] = sheet.frame;
     for (const note of notes) {
       if (x + note.width > frameLeft + frameWidth) continue;
@@ -166,47 +163,21 @@ export class NetworkPicture implements DeviceDiscs {
   /** Return how much of the frame's height a table leaves free. It is negative if the table is too high or too wide. */
   private measureSpareHeight(table: Table): number {
     const [, , frameWidth, frameHeight] = this.sheet.frame;
-    const [stripWidth, stripHeight] = table.size;
+    const [stripWidth] = table.size;
     const deviceCount = table.strips.length;
     const discSize = 2 * this.board.stage.radius;
-    if (table.is_row) {
-      if (table.legend.width + deviceCount * stripWidth > frameWidth) return -Infinity;
-      return frameHeight - SPACE_ABOVE_ROW - discSize - stripHeight;
-    }
     if (stripWidth + discSize + MIN_ARC_WIDTH > frameWidth) return -Infinity;
     return frameHeight - TEXT_LINE_HEIGHT - deviceCount * table.pitch;
   }
 
-  /** Position the devices of a table. Spare height goes to a panel below it, and to a message above a column. */
+  /** Put the headings of a table, shrink the discs to fit, and position them. Spare height is left for a message. */
   private arrangeInTable(table: Table): Arrangement {
-    const spareHeight = this.measureSpareHeight(table);
-    const [left, top, width, frameHeight] = this.sheet.frame;
-    let height = frameHeight;
-    if (spareHeight >= PANEL_HEIGHT + 2 * PILL_HEIGHT) {
-      height -= PANEL_HEIGHT;
-      this.panel = [left, top + height, width, PANEL_HEIGHT];
-    }
-    const pillHeight = !table.is_row && spareHeight >= PILL_HEIGHT ? PILL_HEIGHT : 0;
-    const area: Box = [left, top + pillHeight, width, height - pillHeight];
-    const centers = table.is_row ? this.arrangeInRow(table, area) : this.arrangeInColumn(table, area);
-    return { centers, radius: this.board.stage.radius, ring: null };
-  }
-
-  /** Put the headings of a table whose devices stand side by side, and return the centers of the devices. */
-  private arrangeInRow({ legend, strips, size }: Table, [left, top, width, height]: Box): Point[] {
-    const { radius } = this.board.stage;
-    const [stripWidth, stripHeight] = size;
-    const tableLeft = left + (width - legend.width - strips.length * stripWidth) / 2;
-    // The row stands a little above the middle, unless its strips need more space.
-    const y = top + Math.min(0.42 * height, height - stripHeight - radius - STRIP_GAP);
-    this.sheet.putTile(legend, tableLeft, y + radius + STRIP_GAP);
-    return strips.map((_, device) => [tableLeft + legend.width + (device + 0.5) * stripWidth, y]);
-  }
-
-  /** Put the headings of a table whose devices form a column, shrink the discs to fit, and return their centers. */
-  private arrangeInColumn(table: Table, [left, top, width, height]: Box): Point[] {
     const { sheet } = this;
     const { radius } = this.board.stage;
+    const [left, frameTop, width, frameHeight] = sheet.frame;
+    const pillHeight = this.measureSpareHeight(table) >= PILL_HEIGHT ? PILL_HEIGHT : 0;
+    const top = frameTop + pillHeight;
+    const height = frameHeight - pillHeight;
     const [stripWidth] = table.size;
     const maxPitch = (height - TEXT_LINE_HEIGHT) / table.strips.length;
     const pitch = Math.min(table.pitch + MAX_EXTRA_PITCH, maxPitch);
@@ -220,28 +191,23 @@ export class NetworkPicture implements DeviceDiscs {
     }
     sheet.putTile(table.legend, tableLeft, tableTop);
 
-    const x = tableLeft - radius - 0.6;
-    return table.strips.map((_, device) => [x, tableTop + TEXT_LINE_HEIGHT + (device + 0.5) * pitch]);
+    const x = tableLeft - radius - STRIP_GAP;
+    const centers = table.strips.map((_, device): Point => [x, tableTop + TEXT_LINE_HEIGHT + (device + 0.5) * pitch]);
+    return { centers, radius, ring: null };
   }
 
-  /**
-   * Put each device's strip, which holds its annotations, below or beside its disc. For the foreground devices, the
-   * annotations that do not fit into the strip are shown in the panel.
-   */
+  /** Put each device's strip, which holds its annotations, beside its disc. */
   private putTableStrips(table: Table): void {
     const { sheet, board } = this;
     const [width, height] = table.size;
-    const distance = board.stage.radius + STRIP_GAP;
     for (const [device, [centerX, centerY]] of this.centers.entries()) {
-      const left = table.is_row ? centerX - width / 2 : centerX + distance + 0.1;
-      const top = table.is_row ? centerY + distance : centerY - height / 2;
+      const left = centerX + board.stage.radius + STRIP_GAP;
+      const top = centerY - height / 2;
       for (const { tile, x, y } of table.strips[device]!) {
         sheet.foreground.push({ shapes: tile.shapes, at: [left + x, top + y], owner: device });
       }
       sheet.occupiedBoxes.push([left, top, width, height]);
     }
-    const entries = this.foregroundDevices.map((device) => ({ device, variants: table.rests[device]! }));
-    fillPanel(sheet, board, this.panel, entries.filter(({ variants }) => variants.length > 0));
   }
 
   // Devices spread over the frame
@@ -262,9 +228,8 @@ export class NetworkPicture implements DeviceDiscs {
       this.panel = [left + width - panelWidth, top, panelWidth, height];
       this.sheet.frame = [left, top, width - panelWidth - SIDE_PANEL_GAP, height];
     } else {
-      const panelHeight = 2 * PANEL_HEIGHT;
-      this.panel = [left, top + height - panelHeight, width, panelHeight];
-      this.sheet.frame = [left, top, width, height - panelHeight];
+      this.panel = [left, top + height - PANEL_HEIGHT, width, PANEL_HEIGHT];
+      this.sheet.frame = [left, top, width, height - PANEL_HEIGHT];
     }
   }
 
@@ -323,14 +288,11 @@ export class NetworkPicture implements DeviceDiscs {
     this.sheet.background.unshift({ shapes: [...areas, ...borders] });
   }
 
-  /** Draw the channels. A row shows only those between neighbors, and a column shows none. */
+  /** Draw the channels. A table shows none. */
   private drawChannels(): void {
     const { table, centers } = this;
-    const { channels } = this.board.stage;
-    if (table && !table.is_row) return;
-    for (const { source, destination, pen } of channels) {
-      const areNeighbors = Math.abs(source - destination) === 1;
-      if (table && !areNeighbors) continue;
+    if (table) return;
+    for (const { source, destination, pen } of this.board.stage.channels) {
       const line: Shape = { ...pen, kind: "line", at: [...centers[source]!, ...centers[destination]!] };
       this.sheet.background.push({ shapes: [line], link: [source, destination] });
     }
