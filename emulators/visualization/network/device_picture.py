@@ -12,9 +12,6 @@ from emulators.visualization.network.timer_rings import draw_timer_ring
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import Tile
 
-_POINTER_SIZE = 0.3
-"""The side of the square around the mouse pointer that has to touch a piece."""
-
 
 def _draw_button(text: str, width: float, height: float) -> Tile:
     outline = make_box(
@@ -66,13 +63,6 @@ class DevicePicture:
             if shapes:
                 rings.append(Piece(shapes, self.centers[timer.device]))
         return self._sheet.back + rings + self._sheet.front
-
-    def find_pieces_at(self, point: Point) -> list[Piece]:
-        """Return the devices and messages at a point, the frontmost first."""
-        pointer = Box.around(point, _POINTER_SIZE, _POINTER_SIZE)
-        return [
-            piece for piece in reversed(self.pieces) if piece.box and piece.box.overlaps(pointer)
-        ]
 
     def iter_annotation_areas(self) -> Iterator[AnnotationArea]:
         """Yield the clickable area of each annotation in the picture, the frontmost first."""

@@ -137,15 +137,16 @@ class NetworkPicture(DevicePicture):
             self._lay_out_with_table(self._table)
 
         self.links = LinkLayout(
-            sheet, self.centers, self.radius, self.is_table, pills, stage.token, groups=stage.groups
+            sheet,
+            self.centers,
+            self.radius,
+            bool(self._table),
+            pills,
+            stage.token,
+            groups=stage.groups,
         )
         self._draw_links(flights, rows, together)
         self.pieces = self.draw_at_time(time)
-
-    @property
-    def is_table(self) -> bool:
-        """Whether the devices stand in a table, where all their links run close together."""
-        return self._table is not None
 
     def is_free(self, box: Box) -> bool:
         """Return whether a box is inside the frame, and covers no device and no text."""
@@ -308,7 +309,7 @@ class NetworkPicture(DevicePicture):
 
     def _put_channels(self) -> None:
         """Draw the channels, and remember them and the cut links for `find_channel_at`."""
-        if self.is_table:  # Its channels would all lie on one line.
+        if self._table:  # Its channels would all lie on one line.
             return
         channels = self._stage.channels
         self._clickable_links = channels + self._stage.cuts

@@ -38,9 +38,6 @@ _SIGN_SIZE = 1.3
 _MAX_LABEL_WIDTH = 10.0
 _LABEL_PADDING = 0.5
 _LABEL_DISTANCE = 0.8
-_MAX_LEGEND_WIDTH = 19.0
-_LEGEND_SIGN_WIDTH = 1.4
-_LEGEND_GAP = 0.4
 
 _LOSS_CROSS = tuple(draw_loss_cross(ORIGIN, "bad"))
 
@@ -102,30 +99,22 @@ class Traffic:
             share = min(_MAX_SHARE, max(_MIN_SHARE, progress))
             messages.append(_draw_message(journey.row, curve, share, ink))
             if share < _MAX_SHARE:
-                text = _abbreviate(journey.row.text, is_legend=self._picture.is_table)
+                text = _abbreviate(journey.row.text)
                 anchors_by_text.setdefault(text, _LabelAnchor(curve.at(share), ink))
         return list(guide_lines.values()), self._draw_labels(anchors_by_text) + messages
 
     def _draw_labels(self, anchors_by_text: Mapping[str, _LabelAnchor]) -> list[Piece]:
-        """Label the first few distinct messages, as far as there is space.
-
-        In a table the messages run too close together, so their texts form a legend above it.
-        """
-        is_legend = self._picture.is_table
+        """Label the first few distinct messages, as far as there is space."""
         taken_boxes: list[Box] = []
         pieces = []
         for text, (position, ink) in islice(anchors_by_text.items(), _MAX_LABELS):
             if not text:
                 continue
             width = measure_text(text) + _LABEL_PADDING
-            if is_legend:
-                candidates = [_place_legend_entry(width, taken_boxes)]
-            else:
-                candidates = _list_label_boxes(position, width)
+            candidates = _list_label_boxes(position, width)
             if box := self._find_free_box(candidates, taken_boxes):
                 taken_boxes.append(box)
-                draw = _draw_legend_entry if is_legend else _draw_label
-                pieces.append(draw(text, box, ink))
+                pieces.append(_draw_label(text, box, ink))
         return pieces
 
     def _find_free_box(self, candidates: Sequence[Box], label_boxes: Sequence[Box]) -> Box | None:
@@ -133,12 +122,6 @@ class Traffic:
             if self._picture.is_free(box) and not any(box.overlaps(other) for other in label_boxes):
                 return box
         return None
-
-
-def _place_legend_entry(text_width: float, earlier_entries: Sequence[Box]) -> Box:
-    """Return the box of the next entry in the line at the top of the picture."""
-    left = sum(box.width + _LEGEND_GAP for box in earlier_entries) + _LEGEND_GAP
-    return Box(left, _LEGEND_GAP, text_width + _LEGEND_SIGN_WIDTH, LINE_HEIGHT)
 
 
 def _list_label_boxes(position: Point, width: float) -> list[Box]:
@@ -159,14 +142,10 @@ def _draw_message(event: EventRow, curve: Curve, share: float, ink: str) -> Piec
     box = Box.around(position, _SIGN_SIZE, _SIGN_SIZE)
     if has_held_item(event.marks):
         return Piece(draw_token(0, 0), position, box, row=event.row)
-    triangle = _draw_triangle(position, curve.at(share + _DIRECTION_PROBE), ink)
-    return Piece([triangle], box=box, row=event.row)
-
-
-def _draw_triangle(position: Point, target: Point, ink: str) -> Shape:
-    tip = position.move_towards(target, distance=0.7)
+    tip = position.move_towards(curve.at(share + _DIRECTION_PROBE), distance=0.7)
     corners = compute_arrow_head(tip, position, _SIGN_SIZE)
-    return Shape("polygon", flatten_points(corners), ink="surface", fill=ink, width=0.06)
+    triangle = Shape("polygon", flatten_points(corners), ink="surface", fill=ink, width=0.06)
+    return Piece([triangle], box=box, row=event.row)
 
 
 def _draw_label(text: str, box: Box, ink: str) -> Piece:
@@ -174,15 +153,7 @@ def _draw_label(text: str, box: Box, ink: str) -> Piece:
     return Piece([background, make_centered_text(text, *box.center)])
 
 
-def _draw_legend_entry(text: str, box: Box, ink: str) -> Piece:
-    x, y = box.center
-    sign_position = Point(x - box.width / 2 + _LEGEND_SIGN_WIDTH / 2, y)
-    sign = _draw_triangle(sign_position, box.center, ink)
-    return Piece([sign, make_centered_text(text, x + _LEGEND_SIGN_WIDTH / 2, y)])
-
-
 @lru_cache(maxsize=256)
-def _abbreviate(text: str, is_legend: bool) -> str:
-    """Return the longest version of a message's text that fits into a label or the legend."""
-    max_width = _MAX_LEGEND_WIDTH if is_legend else _MAX_LABEL_WIDTH
-    return list_abbreviations(text, max_width, measure_text)[0]
+def _abbreviate(text: str) -> str:
+    """Return the longest version of a message's text that fits into a label."""
+    return list_abbreviations(text, _MAX_LABEL_WIDTH, measure_text)[0]

@@ -7,7 +7,6 @@ method can be called without a window.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -128,8 +127,6 @@ class Session(QObject):
         self.history = EventIndex()
         """The events of the current branch, up to the current position."""
         self.names: Names = {}
-        self.miniatures: dict[int, Snapshot] = {}
-        """The latest snapshot of each branch, by its number, for its preview."""
         self.is_running = False
         self.is_busy = False
         self.searched_states: int | None = None
@@ -506,7 +503,6 @@ class Session(QObject):
         self._update_history(snapshot)
         self.snapshot = snapshot
         self.names = collect_device_names(snapshot.devices)
-        self.miniatures[snapshot.branch] = replace(snapshot, events=(), branches=(), output="")
 
         if self.selected_row >= len(self.events):
             self.select(NO_SELECTION)
@@ -537,7 +533,6 @@ class Session(QObject):
         if replaces_earlier_run or self.is_reference != was_reference:
             self.show_code(not self.is_reference)
         self.set_filter(StepFilter(broadcasts=self.step_filter.broadcasts))
-        self.miniatures.clear()
         self.playback.forget_run()
         self.select(NO_SELECTION)
         self.select_device(NO_SELECTION)

@@ -2,39 +2,29 @@
 
 from __future__ import annotations
 
-from PyQt6.QtCore import QSize, Qt
-from PyQt6.QtGui import QColor, QFont, QPainter, QPixmap, QResizeEvent, QShowEvent
+from PyQt6.QtCore import Qt
+from PyQt6.QtGui import QColor, QFont
 from PyQt6.QtWidgets import (
     QFrame,
     QHBoxLayout,
     QHeaderView,
-    QLabel,
-    QSizePolicy,
     QTreeWidget,
     QTreeWidgetItem,
     QWidget,
 )
 
 from emulators.visualization.description import EventRow
-from emulators.visualization.network.board import BoardBuilder
-from emulators.visualization.network.layout import NetworkPicture
-from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.network.pills import Pill
 from emulators.visualization.sentences import format_event_row
 from emulators.window.model.comparison import RunComparison
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import NO_BRANCH, BranchView, Snapshot
 from emulators.window.views.branch_comparison import align_events
-from emulators.window.views.network_canvas import paint_pieces
 from emulators.window.views.open_questions import HIDDEN_TEXT, has_pending_question
 from emulators.window.widgets.buttons import FlatButton
 from emulators.window.widgets.item_views import TallRows
 from emulators.window.widgets.qt_helpers import describe_widget
-from emulators.window.widgets.theme import MARGIN, Theme
+from emulators.window.widgets.theme import MARGIN
 
-_MINIATURE_SIZE = QSize(260, 170)
-_MINIATURE_WIDTH_IN_EM = 26
-_MIN_WIDTH_FOR_MINIATURE = 700
 _RIGHT_MARGIN = 4
 
 _TITLE_COLUMN = 0
@@ -45,7 +35,7 @@ _BRANCH_NUMBER_ROLE = Qt.ItemDataRole.UserRole
 
 
 class HistoryView(QWidget):
-    """Shows the tree of branches, a miniature of one, and the events of two side by side.
+    """Shows the tree of branches, and the events of two side by side.
 
     A click on a branch goes to its end.
     """
@@ -62,15 +52,6 @@ class HistoryView(QWidget):
         )
         self.tree.setHeaderLabels(["Branch", "Steps"])
         self.tree.setSelectionMode(QTreeWidget.SelectionMode.ExtendedSelection)
-        self.tree.setMouseTracking(True)
-
-        self.miniature = QLabel(self)
-        describe_widget(
-            self.miniature, "Miniature", "The last view of the branch under the pointer"
-        )
-        self.miniature.setFixedWidth(_MINIATURE_SIZE.width())
-        self.miniature.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
-        self.miniature.setAlignment(Qt.AlignmentFlag.AlignCenter)
 
         self.compare_button = FlatButton(
             "Compare", "Select two branches to put them side by side", self
@@ -104,23 +85,19 @@ class HistoryView(QWidget):
         layout.addWidget(self.tree, stretch=2)
         layout.addWidget(self.comparison_list, stretch=3)
         layout.addWidget(self.compare_button, alignment=Qt.AlignmentFlag.AlignTop)
-        layout.addWidget(self.miniature)
 
     def _connect_signals(self) -> None:
-        self.tree.itemEntered.connect(lambda item, column: self._preview(item))
-        self.tree.currentItemChanged.connect(lambda item, previous_item: self._preview(item))
         self.tree.itemClicked.connect(self._on_item_clicked)
         self.tree.itemActivated.connect(lambda item, column: self._go_to_branch(item))
         self.tree.itemSelectionChanged.connect(self._update_compare_button)
         self.compare_button.clicked.connect(self.compare)
         self.session.moved.connect(self._on_moved)
         self.session.compared.connect(self._show_comparison)
-        self.session.theme_changed.connect(lambda theme: self.show_miniature(self._current_branch))
 
     # -- the tree
 
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Update the tree and the miniature. The items are kept while the branches are the same."""
+        """Update the tree. The items are kept while the branches are the same."""
         old_numbers = [branch.number for branch in self._branches]
         new_numbers = [branch.number for branch in snapshot.branches]
         if new_numbers != old_numbers:
@@ -131,8 +108,6 @@ class HistoryView(QWidget):
         self._update_compare_button()
         if has_pending_question(snapshot):  # A comparison might give away the answer.
             self.comparison_list.hide()
-        if self.isVisible():
-            self.show_miniature(snapshot.branch)
 
     def _rebuild_tree(self, snapshot: Snapshot) -> None:
         self.tree.clear()
@@ -175,34 +150,6 @@ class HistoryView(QWidget):
             if branch.number == number:
                 self.session.request("go_to_branch", number, branch.steps)
 
-    # -- the miniature
-
-    def showEvent(self, event: QShowEvent | None) -> None:  # noqa: N802
-        """Update the miniature, which is not kept up to date while the view is hidden."""
-        self.show_miniature(self._current_branch)
-        super().showEvent(event)
-
-    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Fit the miniature to the new height, or hide it if the view is too narrow."""
-        super().resizeEvent(event)
-        self.miniature.setVisible(self.width() >= _MIN_WIDTH_FOR_MINIATURE)
-        self.show_miniature(self._current_branch)
-
-    def _preview(self, item: QTreeWidgetItem | None) -> None:
-        if item is not None:
-            self.show_miniature(_get_branch_number(item))
-
-    def show_miniature(self, number: int) -> None:
-        """Show a small picture of the last known state of the branch with this number."""
-        snapshot = self.session.miniatures.get(number)
-        is_spoiler = number != self._current_branch and has_pending_question(self.session.snapshot)
-        if snapshot is None or is_spoiler:
-            self.miniature.clear()
-            return
-        max_size = _MINIATURE_SIZE.boundedTo(self.size())
-        size = _MINIATURE_SIZE.scaled(max_size, Qt.AspectRatioMode.KeepAspectRatio)
-        self.miniature.setPixmap(render_miniature(snapshot, self.session.theme, self.font(), size))
-
     # -- the comparison
 
     def _update_compare_button(self) -> None:
@@ -242,21 +189,3 @@ def _get_branch_number(item: QTreeWidgetItem) -> int:
 
 def _format_event_cell(event: EventRow | None) -> str:
     return "" if event is None else f"{event.row}  {format_event_row(event)}"
-
-
-def render_miniature(
-    snapshot: Snapshot, theme: Theme, font: QFont, size: QSize = _MINIATURE_SIZE
-) -> QPixmap:
-    """Return a small picture of the network at a snapshot. Its messages have no labels."""
-    em = size.width() / _MINIATURE_WIDTH_IN_EM
-    size_in_em = (_MINIATURE_WIDTH_IN_EM, size.height() / em)
-    no_events = ()
-    board = BoardBuilder().build(snapshot.step, no_events, len(snapshot.waiting))
-    flights = [Flight(message.source, message.destination, row=0) for message in snapshot.waiting]
-    picture = NetworkPicture(board, size_in_em, flights, lambda row: Pill())
-
-    pixmap = QPixmap(size)
-    pixmap.fill(QColor(theme.surface))
-    with QPainter(pixmap) as painter:
-        paint_pieces(painter, picture.pieces, theme, font, em)
-    return pixmap

@@ -18,7 +18,9 @@ from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.open_questions import has_open_question, list_later_captions
 from emulators.window.views.timeline import TimelineRow
 from emulators.window.widgets.buttons import FlatButton
+from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
 from emulators.window.widgets.labels import shorten_label
+from emulators.window.widgets.qt_helpers import affects_text_layout
 from emulators.window.widgets.theme import MARGIN
 
 Wordings = tuple[str, ...]
@@ -29,6 +31,7 @@ _LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "moment": "Next key mom
 _RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo", "clients": "Live", "lecture": "Lecture view"}
 _CONTINUE_LABEL = "Continue live"
 _PAUSE_LABEL = "Pause"
+_BUTTON_ROW_WIDTH_IN_EM = 60
 _MAX_FILTER_NAME_LENGTH = 24
 _BUTTON_KEYS_HINT = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
 
@@ -41,7 +44,8 @@ _BOTTOM_MARGIN = 8
 class Footer(QWidget):
     """The timeline, and below it the buttons.
 
-    While the user types a condition for "Run until", its field replaces the hint.
+    While the user types a condition for "Run until", its field replaces the hint and the buttons
+    on the right.
     """
 
     def __init__(self, session: Session, actions: Actions, parent: QWidget | None = None) -> None:
@@ -100,14 +104,17 @@ class Footer(QWidget):
             button_row.addWidget(self.buttons[name])
         button_row.addWidget(self.hint, stretch=1)
         button_row.addWidget(self.until_field, stretch=1)
-        button_row.addWidget(self.remote_indicator)
         for name in _RIGHT_BUTTONS:
             button_row.addWidget(self.buttons[name])
+
+        slider_row = QHBoxLayout()
+        slider_row.addWidget(self.timeline, stretch=1)
+        slider_row.addWidget(self.remote_indicator)
 
         layout = QVBoxLayout(self)
         layout.setContentsMargins(MARGIN, _ROW_SPACING, MARGIN, _BOTTOM_MARGIN)
         layout.setSpacing(_ROW_SPACING)
-        layout.addWidget(self.timeline)
+        layout.addLayout(slider_row)
         layout.addLayout(button_row)
 
     def _connect_signals(self) -> None:
@@ -138,7 +145,17 @@ class Footer(QWidget):
         has_audience = self._is_lecture_view or self.session.is_presented
         for name, button in self.buttons.items():
             is_left_out = has_audience and name == "why" and not is_at_failure
-            button.setVisible(self._actions[name].isVisible() and not is_left_out)
+            is_replaced = name in _RIGHT_BUTTONS and not self.until_field.isHidden()
+            button.setVisible(self._actions[name].isVisible() and not (is_left_out or is_replaced))
+
+    def event(self, event: QEvent | None) -> bool:
+        """Keep the font of the buttons small enough for all of them to fit side by side."""
+        if affects_text_layout(event):
+            max_size = max(MIN_LEGIBLE_SIZE, self.width() // _BUTTON_ROW_WIDTH_IN_EM)
+            font = resize_font(self.font(), min(self.fontInfo().pixelSize(), max_size))
+            for button in self.buttons.values():
+                button.setFont(font)
+        return super().event(event)
 
     def _update_live_button(self, snapshot: Snapshot) -> None:
         button = self.buttons["clients"]
@@ -153,9 +170,8 @@ class Footer(QWidget):
     def ask_until(self) -> None:
         """Show the field for a condition in place of the hint, and give it the keyboard focus."""
         self.hint.hide()
-        # In a narrow window, the widest button gives its space to the field.
-        self.buttons["moment"].setVisible(self.hint.width() > self.buttons["moment"].width())
         self.until_field.show()
+        self._update_visible_buttons()
         self.until_field.setFocus()
 
     def run_until(self) -> None:
@@ -175,7 +191,7 @@ class Footer(QWidget):
     def _close_until_field(self) -> None:
         self.until_field.hide()
         self.hint.show()
-        self.buttons["moment"].show()
+        self._update_visible_buttons()
 
     # -- the hint
 

@@ -146,13 +146,18 @@ def test_the_cells_of_a_set_have_no_indices():
     assert "3" not in texts(picture_of(step))
 
 
-def test_in_a_row_names_stand_once_and_values_below_their_devices():
+def test_a_short_row_stands_side_by_side_with_its_links():
     picture = picture_of(step_of([{"values": {"promised": f"#{at}"}} for at in range(5)], "row"))
+    first, second = picture.centers[:2]
+    assert {center.y for center in picture.centers} == {first.y}
+    assert {f"#{at}" for at in range(5)} <= set(texts(picture))
+    assert picture.find_channel_at(first.interpolate(second, 0.5)) == (0, 1)
+
+
+def test_a_long_row_becomes_a_table():
+    picture = picture_of(step_of([{"values": {"promised": f"#{at}"}} for at in range(7)], "row"))
+    assert len({center.x for center in picture.centers}) == 1
     assert texts(picture).count("promised") == 1
-    for index, center in enumerate(picture.centers):
-        assert box_of(shapes(picture, text=f"#{index}")[0]).center.x == pytest.approx(
-            center.x, abs=0.1
-        )
 
 
 def test_devices_and_cards_stay_where_they_are_from_step_to_step():
@@ -209,7 +214,10 @@ def test_a_token_that_has_arrived_is_not_on_its_arrow():
 def test_a_token_is_seen_on_its_way():
     picture = picture_of(step_of([{}] * 3), [event("send", holds="token")], [Flight(0, 2, 0)])
     (hexagon,) = (shape for shape in shapes(picture, kind="polygon") if len(shape.at) == 12)
-    assert picture.find_pieces_at(Point(hexagon.at[0], hexagon.at[1] - 0.6))[0].row == 0
+    middle = Point(hexagon.at[0], hexagon.at[1] - 0.6)
+    assert [piece.row for piece in picture.pieces if piece.box and piece.box.contains(middle)] == [
+        0
+    ]
 
 
 def test_close_nodes_of_a_ring_move_just_enough():

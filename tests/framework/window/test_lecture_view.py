@@ -47,7 +47,15 @@ def token_run(app):
 @pytest.mark.slow
 def test_a_live_run_opens_with_few_buttons_and_f4_switches_to_the_full_view(opened):
     shown = opened(actions=LIVE)
-    assert buttons(shown) == {"◀ Back", "Next ▶", "Next key moment", "Play", "Undo"}
+    assert buttons(shown) == {
+        "◀ Back",
+        "Next ▶",
+        "Next key moment",
+        "Play",
+        "Undo",
+        "Live",
+        "Lecture view",
+    }
     press(shown, Key.Key_F4)
     assert not shown.area.is_lecture_view
     assert "Why?" in buttons(shown)
@@ -199,8 +207,6 @@ def what_lies_ahead(shown):
         shown.failure.text,
         shown.menus["Edit"].actions()[0].text(),
     ]
-    kinds = shown.panels.events.kind
-    texts += map(kinds.itemText, range(kinds.count()))
     branches = shown.panels.history.tree.findItems(
         "", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive
     )

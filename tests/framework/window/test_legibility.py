@@ -93,16 +93,32 @@ def test_the_full_view_fits_at_scale_2_with_whole_words_on_its_tabs(opened, is_f
 
 
 @pytest.mark.slow
-def test_a_notice_leaves_the_history_free_and_its_picture_is_whole(opened):
+def test_a_notice_leaves_the_history_free(opened):
     shown = opened()
-    shown.show_side(False)  # Beside the code, History is too narrow for its picture.
+    shown.show_side(False)
     shown.show_panel("History")
     shown.session.noted.emit("A long remark. " * 20)
     resize(shown, HALL)
-    history = shown.panels.history
     assert not area_of(shown.banner).intersects(area_of(shown.lists))
-    assert history.rect().contains(history.miniature.geometry())
-    assert history.miniature.rect().contains(history.miniature.pixmap().rect())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [SCALED, HALL], ids=["scale 2", "1280x720"])
+@pytest.mark.parametrize("view", [None, "lecture", "present"])
+def test_the_footer_fits_with_its_longest_labels(opened, size, view):
+    shown = opened()
+    if view:
+        shown.actions_table[view].setChecked(True)
+    footer = shown.footer
+    footer.remote_indicator.show()
+    footer.buttons["why"].show()
+    footer.buttons["clients"].is_primary = True
+    footer.buttons["clients"].setText("Continue live")
+    resize(shown, size)
+    assert footer.minimumSizeHint().width() <= size.width()
+    footer.ask_until()
+    settled(shown.session)
+    assert footer.until_field.width() > size.width() / 3
 
 
 OPEN_PANE = {

@@ -6,18 +6,15 @@ import pytest
 from PyQt6.QtCore import Qt
 
 from emulators.base.time_units import ROUND
-from emulators.runs.run import RunConfig
 from emulators.window.views.menus import SpeedMenu
 from tests.framework.window.mouse_gestures import choose, device, right_click
 from tests.framework.window.window_helpers import (
-    SOLUTIONS,
     go_to,
     press,
     sending,
     settled,
     show_network,
     wait,
-    window,
 )
 
 BOTH = sending((0, 1, "one"), (2, 3, "two"))
@@ -68,17 +65,6 @@ def test_messages_of_a_round_fly_side_by_side_between_its_steps(opened):
     playback.pass_time(0.5)
     wait(lambda: shown.session.snapshot.position == 4)
     assert shares(shown) == []
-
-
-@pytest.mark.slow
-def test_above_a_table_the_texts_of_messages_are_a_legend_with_their_signs():
-    shown = window(RunConfig(18, "Replication", "async", 6, seed=1, exercises=SOLUTIONS))
-    go_to(show_network(shown), 8)
-    play(shown)
-    pieces = [[shape.kind for shape in piece.shapes] for piece in shown.network.list_pieces()]
-    assert shown.session.close()
-    assert shown.network.picture.is_table
-    assert ["polygon", "text"] in pieces
 
 
 @pytest.mark.slow

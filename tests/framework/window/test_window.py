@@ -199,13 +199,9 @@ def test_events_can_be_narrowed(shown, session):
     settled(session)
     view = shown.panels.events
     assert view.filtered.rowCount() == len(session.events)
-    view.kind.setCurrentText("receive")
-    received = [event for event in session.events if event.kind == "receive"]
-    assert view.filtered.rowCount() == len(received)
-    view.device.setCurrentIndex(1)
-    assert 0 < view.filtered.rowCount() < len(received)
-    view.kind.setCurrentIndex(0)
-    view.device.setCurrentIndex(0)
+    view.text.setText("receive")
+    view._apply_filter()
+    assert view.filtered.rowCount() == sum(event.kind == "receive" for event in session.events)
     view.text.setText("hello(text=3) TO device 2")
     view._apply_filter()
     assert view.filtered.rowCount() == 1
@@ -225,8 +221,6 @@ def test_the_history_travels_and_compares(shown, session):
     shown.show_panel("History")
     root = history.tree.topLevelItem(0)
     assert root.child(0).text(0).startswith("● drop message")
-    history.show_miniature(1)
-    assert not history.miniature.pixmap().isNull()
     history._go_to_branch(root)
     settled(session)
     assert (session.snapshot.branch, session.snapshot.position) == (1, 6)
