@@ -174,6 +174,8 @@ def _limit_aspect_ratio(size: Size, stage: Stage) -> Size:
     """Shorten the longer side of an area, so that a circle in it does not look squashed."""
     width = max(1.0, size.width)
     height = max(1.0, size.height)
+    if all(y == 0 for _, y in stage.places):  # A row has no height.
+        return Size(width, height)
     max_width = max(_MAX_WIDTH_TO_HEIGHT * height, _WIDTH_PER_DEVICE * len(stage.places))
     return Size(min(width, max_width), min(height, _MAX_HEIGHT_TO_WIDTH * width))
 

@@ -145,7 +145,7 @@ class Footer(QWidget):
         has_audience = self._is_lecture_view or self.session.is_presented
         for name, button in self.buttons.items():
             is_left_out = has_audience and name == "why" and not is_at_failure
-            is_replaced = name in _RIGHT_BUTTONS and not self.until_field.isHidden()
+            is_replaced = name in _RIGHT_BUTTONS and self.hint.isHidden()
             button.setVisible(self._actions[name].isVisible() and not (is_left_out or is_replaced))
 
     def event(self, event: QEvent | None) -> bool:
@@ -170,8 +170,8 @@ class Footer(QWidget):
     def ask_until(self) -> None:
         """Show the field for a condition in place of the hint, and give it the keyboard focus."""
         self.hint.hide()
+        self._update_visible_buttons()  # This comes first, or the field would widen the window.
         self.until_field.show()
-        self._update_visible_buttons()
         self.until_field.setFocus()
 
     def run_until(self) -> None:

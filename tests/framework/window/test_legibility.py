@@ -118,6 +118,7 @@ def test_the_footer_fits_with_its_longest_labels(opened, size, view):
     assert footer.minimumSizeHint().width() <= size.width()
     footer.ask_until()
     settled(shown.session)
+    assert shown.size() == size
     assert footer.until_field.width() > size.width() / 3
 
 

@@ -136,10 +136,11 @@ function listSpreadSizes(stage: Stage, frame: Box): Size[] {
   return sizes;
 }
 
-/** Shrink a size until it is roughly square. Neither side is less than 1. */
+/** Shrink a size until it is roughly square, unless the devices stand in a row. Neither side is less than 1. */
 function limitAspectRatio([rawWidth, rawHeight]: Size, stage: Stage): Size {
   const width = Math.max(1, rawWidth);
   const height = Math.max(1, rawHeight);
+  if (stage.places.every(([, y]) => y === 0)) return [width, height];
   const maxWidth = Math.max(MAX_WIDTH_TO_HEIGHT * height, WIDTH_PER_DEVICE * stage.places.length);
   return [Math.min(width, maxWidth), Math.min(height, MAX_HEIGHT_TO_WIDTH * width)];
 }
