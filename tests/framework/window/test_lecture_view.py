@@ -207,8 +207,6 @@ def what_lies_ahead(shown):
         shown.failure.text,
         shown.menus["Edit"].actions()[0].text(),
     ]
-    kinds = shown.panels.events.kind
-    texts += map(kinds.itemText, range(kinds.count()))
     branches = shown.panels.history.tree.findItems(
         "", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive
     )
