@@ -147,7 +147,9 @@ class RunController(RunNavigator):
         self.report("acted", outcome.action.kind)
 
         is_visible = stepper.position != old_position or len(stepper.trace) != old_event_count
-        if should_confirm and not is_visible:
+        if outcome.action.kind == "live":
+            notes.append("The run is live: go on, and right-click a device whenever you like")
+        elif should_confirm and not is_visible:
             notes.insert(0, outcome.format_confirmation(self._read_device_names()))
         if notes:
             self.show_note(". ".join(notes))
