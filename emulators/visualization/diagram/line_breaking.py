@@ -12,7 +12,7 @@ from functools import lru_cache
 from emulators.visualization.drawing import measure_text
 
 LABEL_LINE_HEIGHT = 1.2
-_MAX_LABEL_WIDTH = 20.0
+MAX_LABEL_WIDTH = 20.0
 _MAX_LABEL_LINES = 3
 
 _WORD = re.compile(r"(?:\[[-\d, ]{1,20}\]|\S)+")
@@ -23,7 +23,7 @@ _WORD = re.compile(r"(?:\[[-\d, ]{1,20}\]|\S)+")
 def list_wrappings(text: str, max_width: float, bold: bool, is_one_line: bool) -> list[list[str]]:
     """Return the ways to write a label: in as few lines as possible, and in two narrow ones."""
     max_lines = 1 if is_one_line else _MAX_LABEL_LINES
-    width = min(_MAX_LABEL_WIDTH, max_width)
+    width = min(MAX_LABEL_WIDTH, max_width)
     lines = wrap_lines(text, width, max_lines, bold)
     if not lines:
         return []
