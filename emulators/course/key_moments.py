@@ -65,9 +65,9 @@ class Turn(NamedTuple):
 class KeyMoments:
     """Finds the key moments of a run. Extend it, and pass your class as `Picture.key_moments`.
 
-    A key moment's sentence stays visible until the next one, except beside a failure. Each run gets
-    a new instance, which sees every turn from the start, so it can remember earlier turns in its
-    attributes. Keep both methods quick, since they also run during a jump.
+    A key moment's sentence stays visible until the next one, a failure, or an action of the user.
+    Each run gets a new instance, which sees every turn from the start, so it can remember earlier
+    turns in its attributes. Keep both methods quick, since they also run during a jump.
 
     The program may be any student's. Read it with `peek`, describe only what the turn proves, and
     otherwise say nothing.

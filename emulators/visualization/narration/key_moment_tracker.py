@@ -14,7 +14,7 @@ from bisect import bisect_right, insort
 from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -22,12 +22,16 @@ from emulators.base.errors import Unresponsive
 from emulators.course.key_moments import KeyMoments, Turn
 from emulators.course.layout import LectureLayout
 from emulators.events.event_text import shorten
-from emulators.events.model import Event, RawEvent, as_event
+from emulators.events.model import Event, RawEvent, as_event, is_caused_by_user
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, KeyMoment, Step
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
-from emulators.visualization.narration.headline import compose_key_moment_aside
+from emulators.visualization.narration.headline import (
+    ACTION_KINDS,
+    compose_key_moment_aside,
+    mark_as_earlier,
+)
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.sentences import collect_device_names, highlight_devices
 
@@ -35,6 +39,13 @@ _Result = TypeVar("_Result")
 
 _NEW_SITUATION_KINDS = frozenset({"request", "crash", "restart", "partition", "heal"})
 """After these events, a class wants to hear again about a topic that it has had enough of."""
+
+
+class _Moment(NamedTuple):
+    """A sentence of the lecture, and the steps of the turn that it is about."""
+
+    text: str
+    turn: range
 
 
 class _OpenTurn:
@@ -76,12 +87,16 @@ class KeyMomentTracker:
         self._state_by_device: dict[int, Any] = {}
         """What the lecture has read from each device at the end of its last turn."""
         self._crashed_devices: frozenset[int] = frozenset()
-        self._text_by_step: dict[int, str] = {}
+        self._moment_by_step: dict[int, _Moment] = {}
         """The lecture's sentences, including the repeats that are no key moments."""
         self._count_by_topic: Counter[str] = Counter()
         self._requests_in_a_row = 0
-        self._steps_led_by_crash: set[int] = set()
-        """The steps whose key moment is not their headline, because a crash has followed it."""
+        self._new_situation_steps: list[int] = []
+        """The steps with an event that may make an earlier key moment false, in ascending order."""
+        self._action_by_step: dict[int, Event] = {}
+        """The latest action that the user has added to each step."""
+        self._steps_led_by_action: set[int] = set()
+        """The steps whose headline is such an action, since the lecture has no sentence for it."""
 
     def watch(self, run: Simulation) -> None:
         """Begin to follow a run whose devices are constructed."""
@@ -108,28 +123,33 @@ class KeyMomentTracker:
         """Return whether a device has had an event since its last turn ended."""
         return device in self._open_turns
 
-    def note_event(self, event: RawEvent, step: int) -> None:
+    def note_event(self, raw_event: RawEvent, step: int) -> None:
         """Add an event of a step to the turn of its device."""
-        kind, _, device, _ = event
+        kind, _, device, _ = raw_event
         if kind == "idle":  # A device that was paused in the middle of its turn may never go on.
             self.end_all_turns()
         if self._finder is None:
             return
+        event = as_event(raw_event)
+        is_action = kind in ACTION_KINDS and is_caused_by_user(raw_event, self._run.is_user_acting)
+        if is_action and kind == "crash" and device in self._open_turns:
+            self._end_turn(device)  # A restart would replace the device that has worked.
+        if is_action:
+            self._action_by_step[step] = event
+            self._steps_led_by_action.add(step)
+        if is_action or kind in _NEW_SITUATION_KINDS:
+            self._new_situation_steps.append(step)
         if kind in _NEW_SITUATION_KINDS or self._run.is_user_acting:
             self._reopen_topics(is_request=kind == "request")
         if type(device) is not int:
             return
         if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.
             self.end_all_turns()
-        if kind == "crash" and self._run.is_user_acting:
-            if device in self._open_turns:  # A restart would replace the device that has worked.
-                self._end_turn(device)
-            self._steps_led_by_crash.add(step)
 
         if device not in self._open_turns:
             self._open_turns[device] = _OpenTurn()
         turn = self._open_turns[device]
-        turn.events.append(as_event(event))
+        turn.events.append(event)
         turn.steps.append(step)
         if kind == "crash":
             self._crashed_devices |= {device}
@@ -177,8 +197,11 @@ class KeyMomentTracker:
         limit = max(self._finder.max_per_topic, self._requests_in_a_row)
         for event, text, *topics in self._finder.describe(finished_turn):
             step = turn.find_step(event)
-            self._text_by_step[step] = shorten(text)
-            self._steps_led_by_crash.discard(step)
+            steps = range(turn.steps[0], turn.steps[-1] + 1)
+            self._moment_by_step[step] = _Moment(shorten(text), steps)
+            action = self._action_by_step.get(step)
+            if action is event or action is turn.events[0]:
+                self._steps_led_by_action.discard(step)
             self._count_by_topic.update(topics)
             is_repeat = any(self._count_by_topic[topic] > limit for topic in topics)
             if not is_repeat and self._find_latest_key_step(step) != step:
@@ -201,20 +224,28 @@ class KeyMomentTracker:
         if key_step is None:
             return step
         names = collect_device_names(step.devices)
-        key_sentence = highlight_devices(self._text_by_step[key_step], names)
-        step = replace(step, key_moment=KeyMoment(key_sentence, key_step))
-        if step.number not in self._text_by_step or step.number in self._steps_led_by_crash:
+        if not self._is_outdated(key_step, step.number):
+            key_sentence = highlight_devices(self._moment_by_step[key_step].text, names)
+            step = replace(step, key_moment=KeyMoment(key_sentence, key_step))
+        moment = self._moment_by_step.get(step.number)
+        if moment is None:
             return step
         if key_step != step.number and self._has_violation_at(step.number):
             return step  # Beside the failure, a repeat would read as if the algorithm had worked.
 
-        sentence = highlight_devices(self._text_by_step[step.number], names)
+        sentence = highlight_devices(moment.text, names)
+        step = replace(step, changes_mark=True, is_inner=False)
+        if step.number in self._steps_led_by_action:
+            return replace(step, above=mark_as_earlier(sentence, names))
+        if step.number not in self._action_by_step:
+            step = replace(step, above=compose_key_moment_aside(step, self._rows, moment.turn))
         if step.broadcast is not None:
             step = replace(step, broadcast=replace(step.broadcast, sentence=sentence))
-        return replace(
-            step,
-            sentence=sentence,
-            above=compose_key_moment_aside(step, self._rows),
-            changes_mark=True,
-            is_inner=False,
-        )
+        return replace(step, sentence=sentence)
+
+    def _is_outdated(self, key_step: int, step: int) -> bool:
+        """Return whether an action or a fault up to `step` may have made a key moment false."""
+        if step > key_step and key_step in self._steps_led_by_action:
+            return True
+        changes = self._new_situation_steps
+        return bisect_right(changes, key_step) < bisect_right(changes, step)

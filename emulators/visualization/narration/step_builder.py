@@ -29,7 +29,7 @@ from emulators.visualization.narration.event_sentences import (
     NETWORK_CHANGE_KINDS,
     describe_broadcast,
 )
-from emulators.visualization.narration.headline import compose_headline
+from emulators.visualization.narration.headline import compose_headline, find_action
 from emulators.visualization.narration.headline_draft import HeadlineDraft
 from emulators.visualization.narration.rows import EventRowBuilder
 from emulators.visualization.narration.scene import Scene
@@ -189,7 +189,7 @@ class StepBuilder:
             sentence=headline,
             above=aside,
             network=self._scene.surroundings.network,
-            broadcast=_build_broadcast(draft),
+            broadcast=_build_broadcast(draft, headline),
             time=self._run.scheduler.now,
             requests=self._controls.list_requests(),
             is_live=self._run.is_live,
@@ -240,8 +240,9 @@ def _compose_sentences(number: int, draft: HeadlineDraft) -> tuple[Sentence, Sen
     return headline or (Part("Nothing has happened yet"),), aside
 
 
-def _build_broadcast(draft: HeadlineDraft) -> Broadcast | None:
+def _build_broadcast(draft: HeadlineDraft, headline: Sentence) -> Broadcast | None:
     series = draft.send_series
     if not series.is_broadcast:
         return None
-    return Broadcast(describe_broadcast(draft), rows=tuple(send.row for send in series.sends))
+    sentence = describe_broadcast(draft) if find_action(draft.events) is None else headline
+    return Broadcast(sentence, rows=tuple(send.row for send in series.sends))

@@ -161,5 +161,6 @@ def _add_message_actions(menu: QMenu, session: Session, serial: int) -> None:
     """Add an item for each thing that the user can do with the message that has this number."""
     for kind, title in _MESSAGE_ACTION_TITLES.items():
         if not session.find_refusal(kind, serial):
-            add_item(menu, title, partial(session.request, "act", kind, serial))
+            request = ("deliver",) if kind == "pick" else ("act", kind)
+            add_item(menu, title, partial(session.request, *request, serial))
     add_item(menu, "Why was it sent?", partial(session.ask, subjects.message(serial)))

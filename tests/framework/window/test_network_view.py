@@ -116,16 +116,14 @@ def test_hovering_tells_everything(at):
 def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
     shown = at(4, sending(*((n, (n + 2) % 4, "Hello") for n in range(4))), 4)
     session = shown.session
-    for text, kind in (
-        ("Deliver this message next", "pick"),
-        ("Hold back", "delay"),
-        ("Lose", "lose"),
-    ):
+    for text, kind in (("Hold back", "delay"), ("Lose", "lose")):
         choose(shown, text, message(shown, 1))
         assert (session.events[-1].kind, session.events[-1].message) == (kind, 1)
     QTest.mouseClick(shown.network, LEFT, pos=message(shown, 3))
     settled(session)
     assert (session.events[-1].kind, session.events[-1].message) == ("receive", 3)
+    choose(shown, "Deliver this message next", message(shown, 2))
+    assert (session.events[-1].kind, session.events[-1].message) == ("receive", 2)
     for text, kind in (("Crash", "crash"), ("Restart", "restart")):
         choose(shown, text, device(shown, 3))
         last = next(event for event in reversed(session.events) if event.kind != "lose")

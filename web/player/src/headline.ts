@@ -81,8 +81,9 @@ function formatKeyMoment({ key_moment: keyMoment, number, failure, sentence, is_
   if (!keyMoment || failure?.step === number) return "";
   if ((isEnd || failure) && keyMoment.step < number) return "";
   const text = formatSentence(keyMoment.sentence);
-  const isHeadline = keyMoment.step === number && text === formatSentence(sentence);
-  return isHeadline ? "This is a key moment." : `Step ${keyMoment.step}: ${text}`;
+  if (keyMoment.step === number && text === formatSentence(sentence)) return "This is a key moment.";
+  // At its own step, a key moment that an action has displaced is in the aside.
+  return keyMoment.step < number || isEnd ? `Step ${keyMoment.step}: ${text}` : "";
 }
 
 /** Show the caption of a step, or else its aside. A question is shown with its answer only if `showsAnswer` is set. */
