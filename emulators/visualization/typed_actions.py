@@ -90,19 +90,18 @@ def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
                 trial.do(f"crash {device}", as_shown=True)
             except UsageError:  # The action itself will report that.
                 return True
+            if shown.key_moment is not None:
+                key_step = shown.key_moment.step
+                moment = lookahead.describe_step(config, trial, key_step, hurried=True).key_moment
+                if moment is None or moment.step != key_step:
+                    return False
             crashed = lookahead.describe_step(config, trial, shown.number, hurried=True)
-            if _get_key_step(crashed) < _get_key_step(shown):
-                return False
             return _read_values(crashed.devices[device]) == _read_values(shown.devices[device])
 
         if len(turn) == 1 or survives_crash(turn[0]):
             return stepper.position
         index = bisect_left(turn, True, lo=1, key=survives_crash)
         return turn[index].number if index < len(turn) else stepper.position
-
-
-def _get_key_step(step: Step) -> int:
-    return 0 if step.key_moment is None else step.key_moment.step
 
 
 def _read_values(view: DeviceView) -> list[str]:

@@ -25,9 +25,12 @@ def key_moments(config, *actions):
                 stepper.follow()
         sentences = []
         number = stepper.position
-        while moment := lookahead.describe_step(config, stepper, number, hurried=True).key_moment:
-            sentences.insert(0, to_plain_text(moment.sentence))
-            number = moment.step - 1
+        while number >= 0:
+            moment = lookahead.describe_step(config, stepper, number).key_moment
+            if moment is not None:  # After an action, there is none until the next one.
+                sentences.insert(0, to_plain_text(moment.sentence))
+                number = moment.step
+            number -= 1
         return sentences
 
 

@@ -133,6 +133,7 @@ def test_a_restart_is_drawn_after_the_messages_that_were_lost_before_it():
     ("action", "headline"),
     [
         ("pick 22", "Transfer 100 from node 1 to node 0 comes next"),
+        ("end", "The run continues to its end"),
         ("release", "You release what was held back"),
     ],
 )
