@@ -132,9 +132,9 @@ class KeyMomentTracker:
             return
         event = as_event(raw_event)
         is_action = kind in ACTION_KINDS and is_caused_by_user(raw_event, self._run.is_user_acting)
-        if is_action and kind == "crash" and device in self._open_turns:
-            self._end_turn(device)  # A restart would replace the device that has worked.
         if is_action:
+            if kind == "crash" and device in self._open_turns:
+                self._end_turn(device)  # A restart would replace the device that has worked.
             self._action_by_step[step] = event
             self._steps_led_by_action.add(step)
         if is_action or kind in _NEW_SITUATION_KINDS:

@@ -91,7 +91,10 @@ def test_a_crash_has_its_losses_and_the_earlier_event_below_it():
     with opened(7, "Bully", 4) as run:
         assert read(play(run, "z", "z", "crash 3")) == (
             "Device 3 crashes",
-            "2 messages are lost   ·   Before that: device 2 sends Answer to device 1",
+            (
+                "2 messages are lost   ·   Before that: device 2 sends Answer to device 1: "
+                "its own number is larger than 1"
+            ),
         )
         assert read(play(run, "z", "restart 3")) == ("Device 3 restarts", "")
 
