@@ -286,8 +286,9 @@ def _draft_loss_step(history: TraceHistory, losses: Sequence[TracedEvent]) -> St
     reasons = {format_fault_reason(envelope) for envelope in envelopes}
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)
-    if len(losses) > 1 and not history.gaps:  # The step before may show a similar one that arrived.
-        text += f", starting with {format_message(first_loss.envelope, MAX_MESSAGE_LENGTH)}"
+    if len(losses) > 1:  # The step before may show a similar one that arrived.
+        first_message = format_message(first_loss.envelope, MAX_MESSAGE_LENGTH)
+        text += ", from here on" if history.gaps else f", starting with {first_message}"
     return StepDraft(
         locate_event(first_loss),
         f"{text}.",

@@ -38,11 +38,7 @@ class Partition(Struct, frozen=True):
     @property
     def group_indices(self) -> dict[int, int]:
         """For each device that is in a group, the index of that group."""
-        group_indices = {}
-        for index, group in enumerate(self.groups):
-            for device in group:
-                group_indices[device] = index
-        return group_indices
+        return {device: index for index, group in enumerate(self.groups) for device in group}
 
     def omit_devices(self, devices: Sequence[int]) -> Partition:
         """Return the partition without some devices, except where they make up a whole group."""
@@ -90,15 +86,16 @@ def combine_splits(splits: tuple[Groups, ...], device_count: int) -> Partition:
     return Partition(groups, _find_cuts(splits, Partition(groups).group_indices))
 
 
-def _find_groups(splits: Iterable[Groups], device_count: int) -> Groups:
+def _find_groups(splits: Sequence[Groups], device_count: int) -> Groups:
     """Return the groups that the splits isolate from each other, in the order of their display.
 
+    Cut links alone make no groups while some device still reaches both sides.
     Groups of consecutive devices keep their order. Otherwise the smallest group comes first.
     """
     groups = combine_partitions(splits)
     member_count = sum(len(group) for group in groups)
-    is_single_cut_link = member_count == 2 and device_count > 2
-    if len(groups) < 2 or is_single_cut_link:
+    are_cut_links = all(sum(map(len, split)) == 2 for split in splits)
+    if len(groups) < 2 or (are_cut_links and member_count < device_count):
         return ()
     # Each group is sorted, so it has no holes if its ends are close enough together.
     are_consecutive = all(group[-1] - group[0] < len(group) for group in groups)

@@ -116,7 +116,10 @@ def _describe_route_changes(turn: Turn) -> Iterator[tuple[Event, str, str]]:
     for event in _list_message_events(turn, "RipMessage"):
         envelope = event.envelope
         if event.kind == "receive":
-            last_receipts[envelope.sender] = event
+            # A table that only repeats the previous one cannot be the cause of a change.
+            previous = last_receipts.get(envelope.sender)
+            if previous is None or previous.envelope.field("table") != envelope.field("table"):
+                last_receipts[envelope.sender] = event
         elif last_receipts:
             # Skip the routes that lead through the receiver, because a device may advertise those
             # with an infinite distance ("poisoned reverse").

@@ -204,8 +204,9 @@ class ShortestRoutes(Property):
         for device, neighbor in self._find_cut_links():
             row = tables.get(device, {}).get(neighbor)
             if device not in self._crashed_devices and get_distance(row) == 1:
-                reason = f"device {device} still routes to device {neighbor} over the cut link"
-                yield reason, _Diagnosis("", [about.value(device, "routing_table", neighbor)])
+                reason = f"device {device} still routes directly to device {neighbor}"
+                row_subject = about.value(device, "routing_table", neighbor)
+                yield reason, _Diagnosis("the link between them is cut", [row_subject])
 
         distances_from = cache(partial(compute_distances, network))
         for device, rows in tables.items():

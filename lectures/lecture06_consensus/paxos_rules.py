@@ -153,7 +153,7 @@ class ProposerRules(Property):
                 hint="rule 3: each number must be larger than any that the proposer has used "
                 "before",
                 about=about.message(prepare, "uid"),
-                notes=[f"tries {previous_number}", f"tries {number}"],
+                notes=[f"tries #{previous_number}", f"tries #{number}"],
             )
 
     def _record_prepare(self, prepare: Event) -> None:
@@ -319,7 +319,7 @@ class AcceptorRules(Property):
                 hint=f"rules {rule} and 8: once an acceptor has promised or accepted a number, "
                 "it ignores all smaller ones",
                 about=[about.message(answer), about.message(largest_answer)],
-                notes=[f"has {past_verb} {largest_number}", f"{verb} {number}"],
+                notes=[f"has {past_verb} #{largest_number}", f"{verb} #{number}"],
             )
 
     def _check_acceptance(self, acceptance: Event) -> None:
@@ -366,5 +366,5 @@ class AcceptorRules(Property):
                 about.message(promise, "prev_value"),
                 about.message(acceptance),
             ],
-            notes=[f"accepts {number}", "does not report it"],
+            notes=[f"accepts {value} (#{number})", "does not report it"],
         )

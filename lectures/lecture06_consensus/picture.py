@@ -151,7 +151,7 @@ def _place_devices(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 def _label_promise(promise: Any) -> str:
     if promise.prev_value is None:
         return f"Promise #{promise.uid}"
-    return f"Promise #{promise.uid} (accepted {promise.prev_value} under #{promise.prev_uid})"
+    return f"Promise #{promise.uid}, has {promise.prev_value} (#{promise.prev_uid})"
 
 
 def _compare_with_promise(_device: int, number: object, promised_number: object) -> str:

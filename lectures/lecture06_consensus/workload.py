@@ -93,7 +93,12 @@ def _start_proposer(device: object, value: int) -> None:
     """Make a device propose `value`: initialize its muted proposer again, and unmute it."""
     proposer = attribute(device, "proposer")
     application = _set_proposal(device, value)
+    # A proposer that has restarted must still know which numbers it has used.
+    stable_names = getattr(type(device), "stable", ())
+    stored = {name: getattr(device, name) for name in stable_names if hasattr(device, name)}
     type(proposer).__init__(proposer, proposer._network, application)
+    for name, stored_value in stored.items():
+        setattr(device, name, stored_value)
     del proposer.check_prepare  # Muting has hidden the method behind this instance attribute.
 
 

@@ -13,53 +13,47 @@ class MapReduceMoments(KeyMoments):
 
     def __init__(self) -> None:
         self._mappers: set[int] = set()
-        self._mapper_by_open_book: dict[str, int] = {}  # the first mapper, until it reports
+        self._finished_mappers: set[int] = set()
+        self._first_mapper_by_book: dict[str, int] = {}
         # The number of messages, by reducer and mapper.
         self._answer_counts: defaultdict[int, Counter[int]] = defaultdict(Counter)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
-        """Yield captions for a reducer's report, and for a map task that backs up a slow mapper."""
+        """Yield captions for a reducer's report, and for a map task that repeats an earlier one."""
         if turn.of_kind("restart"):
             self._answer_counts.pop(turn.actor, None)
+        if turn.received("ClientJobStartMessage"):  # A client that restarts submits its job anew.
+            self._finished_mappers.clear()
+            self._first_mapper_by_book.clear()
         for receipt in turn.received():
             sender = receipt.envelope.sender
             if receipt.envelope.is_a("MappingDoneMessage"):
-                self._close_books(sender)
+                self._finished_mappers.add(sender)
             elif sender in self._mappers:
                 self._answer_counts[turn.actor][sender] += 1
         for task in turn.sent("MapTaskMessage"):
-            mapper = task.envelope.destination
-            late_mapper = self._record_map_task(mapper, task.envelope.field("filenames"))
-            if late_mapper is not None:
-                cause = f"device {late_mapper} has not reported"
-                yield task, f"{cause}, so device {mapper} gets its books too", "backup"
+            if caption := self._describe_map_task(turn, task):
+                yield task, caption, "backup"
         for report in turn.sent("ReducingDoneMessage"):
             if caption := self._describe_report(turn):
                 yield report, caption, "report"
 
-    def _close_books(self, finished_mapper: int) -> None:
-        """Forget the books of a mapper that has reported."""
-        self._mapper_by_open_book = {
-            book: mapper
-            for book, mapper in self._mapper_by_open_book.items()
-            if mapper != finished_mapper
-        }
-
-    def _record_map_task(self, mapper: int, books: object) -> int | None:
-        """Record that a mapper is given books, and return the mapper that it backs up, if any.
-
-        A task is a backup task if all its books were first given to one other mapper, which has not
-        reported yet. For any other task, the result is None.
-        """
+    def _describe_map_task(self, turn: Turn, task: Event) -> str | None:
+        """Record a map task, and return a caption if all its books were first given to another."""
+        mapper = task.envelope.destination
+        books = task.envelope.field("filenames")
         self._mappers.add(mapper)
         if not isinstance(books, peek.COLLECTIONS):
             return None
-        first_mappers = set()
-        for book in books:
-            first_mapper = self._mapper_by_open_book.setdefault(str(book), mapper)
-            first_mappers.add(first_mapper)
-        is_backup = len(first_mappers) == 1 and mapper not in first_mappers
-        return first_mappers.pop() if is_backup else None
+        first_mappers = {self._first_mapper_by_book.setdefault(str(book), mapper) for book in books}
+        if len(first_mappers) != 1 or mapper in first_mappers:
+            return None
+        (first,) = first_mappers
+        if first not in self._finished_mappers:
+            return f"device {first} has not reported, so device {mapper} gets its books too"
+        if first in turn.crashed:
+            return f"device {first}'s results are lost, so device {mapper} maps its books again"
+        return f"device {mapper} maps the books of device {first} again"
 
     def _describe_report(self, turn: Turn) -> str:
         """Return a caption that says whether a reporting reducer has heard from all mappers.

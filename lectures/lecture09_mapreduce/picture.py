@@ -127,6 +127,7 @@ PICTURE = Picture(
         "partition": "{device} becomes the reducer of partition {value}",
         "results": "{device} has {value} results",
         "fetched": "{device} has fetched its partition from {value} mappers",
+        "top word": "{device} has added up its counts: {value}",
     },
     results={"result files": "{devices} got {count:result file}"},
     key_moments=MapReduceMoments,

@@ -160,8 +160,12 @@ class RaftMoments(KeyMoments):
             if new_entry.term == old_entry.term:
                 continue
             if self._committed_terms.get(index) != old_entry.term:
-                action = f"device {turn.actor} overwrites its uncommitted {old_entry}"
-                yield receipts[-1], f"{action} with the new leader's {new_entry}", "overwriting"
+                action = f"overwrites its uncommitted {old_entry} with"
+                if turn.before.is_leader and not turn.after.is_leader:
+                    action = f"steps down, and {action} {new_entry}"
+                else:
+                    action = f"{action} the new leader's {new_entry}"
+                yield receipts[-1], f"device {turn.actor} {action}", "overwriting"
             return  # Only the first conflict is worth a caption.
 
     def _describe_lost_entry(self, turn: Turn, loss: Event) -> _Captions:

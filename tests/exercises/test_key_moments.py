@@ -1,6 +1,7 @@
 """What the lectures say at the key moments of live runs, and when they say nothing."""
 
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 
@@ -154,6 +155,37 @@ def test_a_stale_leader_cannot_commit_and_loses_its_entry():
         "Server 0 steps down: it led term 1, and now sees term 2",
         "Server 0 overwrites its uncommitted X with the new leader's Y",
     ]
+
+
+@pytest.mark.slow
+def test_a_restarted_acceptor_reports_its_value():
+    first = ("request 0 propose 1", 60, "restart 0", "restart 1", "restart 2", "partition 3 4")
+    sentences = key_moments(solved(6, "PAXOS", "sync", 5), *first, "request 0 propose 9", 60)
+    assert sentences[-1].startswith("Device 0 adopts value 1, not its own 9")
+
+
+@pytest.mark.slow
+def test_a_restarted_proposer_takes_a_new_number():
+    first = ("request 0 propose 1", 3, "restart 0", "request 0 propose 9", 80)
+    assert key_moments(solved(6, "PAXOS", "sync", 5), *first) == [
+        "Value 9 is chosen: 3 of 5 devices have accepted it under #5"
+    ]
+
+
+@pytest.mark.slow
+def test_a_mapper_that_crashes_after_its_report_is_replaced(tmp_path):
+    settings = {"BOOKS_FOLDER": "tests/lectures/books", "RESULTS_FOLDER": str(tmp_path)}
+    config = replace(solved(9, "BackupMapReduceNetwork", "sync", 6), settings=settings)
+    sentences = key_moments(config, "request 0 start", 19, "crash 2", 100)
+    assert "Worker 2's results are lost, so worker 3 maps its books again" in sentences
+
+
+@pytest.mark.slow
+def test_bad_news_about_a_route_comes_before_the_detour():
+    sentences = key_moments(solved(2, "LinkFailureRip", "sync", 5), 150)
+    about_device_3 = [sentence for sentence in sentences if sentence.startswith("Device 3")]
+    assert "rises from 2 to 5" in about_device_3[-2]
+    assert "distance 3 beats 5" in about_device_3[-1]
 
 
 @pytest.mark.slow

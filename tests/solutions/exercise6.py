@@ -293,9 +293,33 @@ class Acceptor(given.Acceptor):
 
 
 class PAXOS(given.PAXOS):
-    """The template's device, with the proposer and the acceptor from this file."""
+    """The template's device, with the proposer and the acceptor from this file.
+
+    After a restart, the acceptor must keep its word, and the proposer must not reuse a number.
+    Both also hold the network, which cannot be stored, so properties pick out what has to survive.
+    """
+
+    stable = ("acceptor_state", "attempt_count")
 
     def __init__(self, index, number_of_devices, medium, application=None):
         super().__init__(index, number_of_devices, medium, application)
         self._proposer = Proposer(self._network, self._application)
         self._acceptor = Acceptor(self._network)
+
+    @property
+    def acceptor_state(self):
+        acceptor = self._acceptor
+        return acceptor._promised_id, acceptor._accepted_id, acceptor._accepted_value
+
+    @acceptor_state.setter
+    def acceptor_state(self, state):
+        acceptor = self._acceptor
+        acceptor._promised_id, acceptor._accepted_id, acceptor._accepted_value = state
+
+    @property
+    def attempt_count(self):
+        return self._proposer._attempts
+
+    @attempt_count.setter
+    def attempt_count(self, count):
+        self._proposer._attempts = count

@@ -101,7 +101,12 @@ class MapReduceWorker(template.MapReduceWorker):
     def appearance(self) -> dict:
         if self.role is not Role.REDUCER:
             return {}
-        return {"pips": {"fetched": (len(self.R_answers), self.R_number_mappers)}}
+        return {
+            "pips": {"fetched": (len(self.R_answers), self.R_number_mappers)},
+            "values": {
+                "top word": f"“{word}” × {count:,}" for word, count in self.R_result.most_common(1)
+            },
+        }
 
     def print_result(self) -> None:
         if self.role is Role.REDUCER:
@@ -146,17 +151,30 @@ class ShareDoneMessage(MappingDoneMessage):
         self.share = share
 
 
+@dataclass
+class FetchFailedMessage(MessageStub):
+    """Tells the master that `mapper` does not hand out the share that it has processed."""
+
+    mapper: int
+    share: int
+
+
 class BackupMaster(template.MapReduceMaster):
     """Reassigns a slow mapper's books to an idle mapper, as in section 3.6 of the paper.
 
     A share of the books is identified by the mapper it was first assigned to. The master
     announces each share only once, naming the mapper that finished it first. It is therefore
     harmless if two mappers process the same share.
+
+    The results of a mapper are on its own disk. If a reducer cannot fetch them, the share counts as
+    unfinished again, and another mapper repeats it (section 3.3). The task does not ask for this.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.open_shares: dict[int, list[str]] = {}  # unfinished share -> its books
+        self.finished_shares: dict[tuple[int, int], list[str]] = {}  # (mapper, share) -> its books
+        self.failed_mappers: set[int] = set()
         self.at_work: dict[int, int] = {}  # mapper -> the share it is working on
         self.quiet_rounds = 0
 
@@ -176,17 +194,27 @@ class BackupMaster(template.MapReduceMaster):
                 self.start_backup_tasks()
             self.medium.wait_for_next_round()
 
+    def handle_ingoing(self, ingoing: MessageStub) -> bool:
+        if not isinstance(ingoing, FetchFailedMessage):
+            return super().handle_ingoing(ingoing)
+        books = self.finished_shares.pop((ingoing.mapper, ingoing.share), None)
+        if books is not None:  # Otherwise, another reducer has already reported it.
+            self.failed_mappers.add(ingoing.mapper)
+            self.open_shares[ingoing.share] = books
+        return True
+
     def tell_reducers(self, mapper: int) -> None:
         self.quiet_rounds = 0
         share = self.at_work.pop(mapper)
         if share in self.open_shares:
-            del self.open_shares[share]
+            self.finished_shares[mapper, share] = self.open_shares.pop(share)
             for reducer in self.reducers:
                 self.medium.send(ShareDoneMessage(self.index, reducer, mapper, share))
 
     def start_backup_tasks(self) -> None:
         self.quiet_rounds = 0
         idle = [mapper for mapper in self.mappers if mapper not in self.at_work]
+        idle = [mapper for mapper in idle if mapper not in self.failed_mappers]
         for mapper, (share, books) in zip(idle, self.open_shares.items(), strict=False):
             self.at_work[mapper] = share
             self.medium.send(
@@ -201,6 +229,7 @@ class BackupWorker(MapReduceWorker):
         super().__init__(index, number_of_devices, medium)
         self.M_shares: dict[int, dict[int, Counter[str]]] = {}  # share -> partition -> counts
         self.R_shares_to_visit: list[ShareDoneMessage] = []
+        self.R_rounds_waited: Counter[tuple[int, int]] = Counter()  # by mapper and share
 
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
         if isinstance(ingoing, ShareDoneMessage):
@@ -216,8 +245,18 @@ class BackupWorker(MapReduceWorker):
         for notification in self.R_shares_to_visit:
             wanted = (notification.share, self.R_my_partition)
             self.medium.send(ReducerVisitMapperMessage(self.index, notification.mapper, wanted))
+            self.R_rounds_waited[notification.mapper, notification.share] = 0
         self.R_shares_to_visit.clear()
+        self.report_failed_fetches()
         super().reduce()
+
+    def report_failed_fetches(self) -> None:
+        for mapper, share in self.R_rounds_waited:
+            if share not in self.R_answers:
+                self.R_rounds_waited[mapper, share] += 1
+                if self.R_rounds_waited[mapper, share] == PATIENCE:
+                    master = template.MapReduceNetwork.master_index
+                    self.medium.send(FetchFailedMessage(self.index, master, mapper, share))
 
     def handle_visit(self, visit: ReducerVisitMapperMessage) -> None:
         share, partition = visit.partition

@@ -206,12 +206,9 @@ def draw_folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) 
 
     A `width` of 0 makes it as wide as its text needs. `lines` is its height in lines of text.
     """
+    text = f"1–{count}" if count > 1 else "…"  # A lone "1" would read as the cell's content.
     if mark.is_set:
         text = f"+{count}"
-    elif count > 1:
-        text = f"1–{count}"
-    else:
-        text = "1"
     if not width:
         width = measure_rounded(text) + _CELL_PADDING
     color = _LOG_COLOR if is_log(mark) else "muted"

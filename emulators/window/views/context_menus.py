@@ -54,6 +54,11 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
 
     if session.story is None and session.snapshot is not None:
         offers = list_offers(session.snapshot.step, view.index)
+        if not view.flags and not any(offer.request for offer in offers):
+            for refusal in session.snapshot.step.refusals:
+                if refusal.device == view.index and refusal.action.startswith("request "):
+                    add_note(menu, format_menu_text(capitalize_first(refusal.reason)))
+                    break
         for _, group in groupby(offers, key=lambda offer: offer.group):
             for offer in group:
                 _add_offer(menu, session, offer, parent)

@@ -8,7 +8,7 @@ from html import escape
 from math import ceil
 
 from PyQt6.QtCore import QEvent, QPoint, QSize, Qt
-from PyQt6.QtGui import QKeyEvent, QPainter, QPaintEvent
+from PyQt6.QtGui import QKeyEvent, QPainter, QPaintEvent, QTextDocument
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QTextBrowser, QWidget
 
 from emulators.base.outcomes import BAD, GOOD, NEUTRAL, OPEN, SIGNS
@@ -19,7 +19,7 @@ from emulators.window.model.snapshot import NO_STEP, Snapshot
 from emulators.window.views.open_questions import has_pending_question
 from emulators.window.views.rich_text import format_colored
 from emulators.window.widgets.buttons import FlatButton
-from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, measure_text_width, resize_font
+from emulators.window.widgets.fonts import measure_text_width, resize_font
 from emulators.window.widgets.keyboard import paint_focus_mark
 from emulators.window.widgets.paint_tools import make_color
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
@@ -30,7 +30,6 @@ _TOP_MARGIN = 4
 _GAP = 24
 _INDICATOR_PADDING_X = 6
 _INDICATOR_PADDING_Y = 3
-_MAX_LISTING_WIDTH = 60 * MIN_LEGIBLE_SIZE
 
 _LISTING_ORDER = (BAD, OPEN, GOOD, NEUTRAL)
 _PRELIMINARY_NOTE = "✓ means not violated so far. Some properties can only be checked at the end."
@@ -202,15 +201,16 @@ class PropertyListing(QTextBrowser):
         """Show a text below the right end of the widget `anchor`, keeping it inside the window."""
         window = anchor.window()
         assert window is not None
-        self.setFont(resize_font(anchor.font(), MIN_LEGIBLE_SIZE))
-        self.setHtml(html)
-
-        width = min(anchor.width() - 2 * MARGIN, _MAX_LISTING_WIDTH)
-        document = self.document()
-        assert document is not None
+        self.setFont(resize_font(anchor.font(), anchor.fontMetrics().height()))
+        # The popup's own document would be measured at the width that the popup had before.
+        document = QTextDocument(self)
+        document.setDefaultFont(self.font())
         document.setDocumentMargin(MARGIN / 2)
+        document.setHtml(html)
+        width = min(anchor.width() - 2 * MARGIN, ceil(document.idealWidth()) + MARGIN)
         document.setTextWidth(width - MARGIN)
         needed_height = ceil(document.size().height()) + 2 * self.frameWidth()
+        self.setDocument(document)
 
         top_left = QPoint(anchor.width() - MARGIN - width, anchor.height())
         max_height = window.height() - anchor.mapTo(window, top_left).y() - MARGIN

@@ -161,7 +161,7 @@ def test_a_run_goes_on_after_a_swap_in_the_middle_of_a_scenario():
 def test_a_route_over_a_link_that_is_still_cut_is_reported(cut, is_reported):
     rip = ("--lecture", 2, "--algorithm", "RipCommunication", "--devices", 5, "--type", "sync")
     out = command("--exercises", SOLUTIONS, *rip, "--cut", cut, "--max-rounds", 20).out
-    assert ("still routes to device 1 over the cut link" in out) == is_reported
+    assert ("still routes directly to device 1" in out) == is_reported
 
 
 DETOUR = """

@@ -37,7 +37,9 @@ LOG = {"role": "follower", "values": {"term": 1}, "cells": {"log": ([("A", "term
     ("splits", "devices", "name"),
     [
         ((SPLIT,), 5, "partition 1 2 | 0 3 4"),
-        (SIX_CUTS, 6, "partition 1 2 | 0 3 4"),
+        (SIX_CUTS, 5, "partition 1 2 | 0 3 4"),
+        (SIX_CUTS, 6, "6 cut links"),
+        ((((0,), (1,)), ((1,), (2,))), 5, "cut links 0–1, 1–2"),
         ((((0, 1, 2), (3, 4)), ((0,), (1, 2, 3, 4))), 5, "partition 0 | 1 2 | 3 4"),
         ((((3,), (4,)),), 5, "cut link 3–4"),
         ((((0,), (1,)),), 2, "partition 0 | 1"),

@@ -102,6 +102,14 @@ def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(faili
     assert failing.footer.slider.failure == failure.step
 
 
+def test_the_list_of_properties_is_no_higher_than_its_text(opened):
+    header = opened(checks=("termination", "deadlock")).header
+    header.open_listing()
+    assert header.listing.height() < 8 * header.listing.fontMetrics().height()
+    assert header.listing.verticalScrollBar().maximum() == 0
+    header.listing.close()
+
+
 def test_the_light_of_what_holds_opens_a_list_of_all_properties(opened):
     shown = opened(checks=("termination", "deadlock"))
     assert shown.header.indicator.text() == "✓ no violation so far"

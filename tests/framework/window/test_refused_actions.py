@@ -32,6 +32,13 @@ def test_a_request_that_would_be_refused_is_not_in_the_menu(paxos):
 
 
 @pytest.mark.slow
+def test_a_menu_without_its_requests_says_why(paxos):
+    go_to(paxos, 20)
+    menu = build_device_menu(paxos.session, paxos.session.get_device(0), paxos)
+    assert any("has already proposed" in action.text() for action in menu.actions())
+
+
+@pytest.mark.slow
 def test_the_steps_before_a_timeout_are_shown_and_the_run_stops_at_it(paxos, monkeypatch):
     monkeypatch.setattr(run_controller, "_APPROACH_SPEED", 25.0)
     session = paxos.session
