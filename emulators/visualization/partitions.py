@@ -89,14 +89,13 @@ def combine_splits(splits: tuple[Groups, ...], device_count: int) -> Partition:
 def _find_groups(splits: Sequence[Groups], device_count: int) -> Groups:
     """Return the groups that the splits isolate from each other, in the order of their display.
 
-    Cut links alone make no groups while some device still reaches both sides.
     Groups of consecutive devices keep their order. Otherwise the smallest group comes first.
     """
     groups = combine_partitions(splits)
     member_count = sum(len(group) for group in groups)
     are_cut_links = all(sum(map(len, split)) == 2 for split in splits)
     if len(groups) < 2 or (are_cut_links and member_count < device_count):
-        return ()
+        return ()  # Cut links make no partition while some device reaches both sides.
     # Each group is sorted, so it has no holes if its ends are close enough together.
     are_consecutive = all(group[-1] - group[0] < len(group) for group in groups)
     if not are_consecutive:

@@ -161,6 +161,14 @@ class ShortestRoutes(Property):
                 self._offers[link] = read_table(rows)
 
         wrong_row = next(self._find_wrong_rows(network, tables), None)
+        if wrong_row is not None and self._crashed_devices:
+            # Tables need not reflect a crash, but a route through a crashed device is no better.
+            network = {
+                device: [other for other in neighbors if other not in self._crashed_devices]
+                for device, neighbors in network.items()
+            }
+            self._route_count = 0
+            wrong_row = next(self._find_wrong_rows(network, tables), None)
         if wrong_row is None:
             return
         if self._allows_early_stop:

@@ -187,7 +187,7 @@ class WordCounts(Property):
         if files or counts:
             self._compare_counts(counts, self._count_books())
         else:
-            reason = "the client has received no results"
+            reason = "the client has no results"
             self._report(reason, self._locate_stall(), hint=self.describe_stall())
 
     def _compare_counts(self, actual: Counts, expected: Counts) -> None:

@@ -99,7 +99,9 @@ class RaftMoments(KeyMoments):
             yield event, self._explain_victory(turn), "victory"
         elif receipts and after.term > before.term:
             reason = f"it led term {before.term}, and now sees term {after.term}"
-            yield receipts[-1], f"device {turn.actor} steps down: {reason}", "stepping down"
+            causes = [event for event in receipts if event.envelope.field("term") == after.term]
+            event = causes[0] if causes else receipts[-1]
+            yield event, f"device {turn.actor} steps down: {reason}", "stepping down"
 
     def _explain_victory(self, turn: Turn) -> str:
         """Return the caption for a turn in which a server has become the leader.
@@ -127,17 +129,19 @@ class RaftMoments(KeyMoments):
         """
         term = turn.after.term
         confirmed_indices = self._confirmed_indices[turn.actor, term]
-        replies = turn.received("AppendReply")
-        for receipt in replies:
+        index = turn.after.commit_index
+        confirmations = []
+        for receipt in turn.received("AppendReply"):
             reply = receipt.envelope
             if reply.field("success") and reply.field("term") == term:
                 match_index = peek.whole(reply.field("match_index")) or 0
                 confirmed_indices[reply.sender] = max(confirmed_indices[reply.sender], match_index)
+                if match_index >= index:
+                    confirmations.append(receipt)
 
-        index = turn.after.commit_index
         entry = turn.after.last_committed_entry
         has_committed = turn.after.is_leader and index > turn.before.commit_index
-        if not has_committed or entry is None or not replies:
+        if not has_committed or entry is None or not confirmations:
             return
         followers = {server for server, last in confirmed_indices.items() if last >= index}
         # A wrong follower may confirm what it has not stored.
@@ -145,7 +149,7 @@ class RaftMoments(KeyMoments):
         server_count = len(turn.device.servers)
         if 2 * known_count > server_count:
             reason = f"it knows that {known_count} of {server_count} servers have it, a majority"
-            yield replies[-1], f"device {turn.actor} commits {entry}: {reason}", "commit"
+            yield confirmations[-1], f"device {turn.actor} commits {entry}: {reason}", "commit"
 
     def _describe_overwriting(self, turn: Turn) -> _Captions:
         """Yield a caption if a follower replaces an entry that no server has committed."""
@@ -165,7 +169,9 @@ class RaftMoments(KeyMoments):
                     action = f"steps down, and {action} {new_entry}"
                 else:
                     action = f"{action} the new leader's {new_entry}"
-                yield receipts[-1], f"device {turn.actor} {action}", "overwriting"
+                causes = [event for event in receipts if _carries_entry(event, new_entry)]
+                event = causes[0] if causes else receipts[-1]
+                yield event, f"device {turn.actor} {action}", "overwriting"
             return  # Only the first conflict is worth a caption.
 
     def _describe_lost_entry(self, turn: Turn, loss: Event) -> _Captions:
@@ -195,6 +201,11 @@ class RaftMoments(KeyMoments):
             reason = f"it reaches only {reachable_count} of {server_count} servers"
             action = f"device {loss.envelope.sender} cannot commit {entry} for now"
             yield loss, f"{action}: {reason}", "no majority"
+
+
+def _carries_entry(receipt: Event, entry: Entry) -> bool:
+    entries = receipt.envelope.field("entries")
+    return isinstance(entries, peek.COLLECTIONS) and entry in entries
 
 
 def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:

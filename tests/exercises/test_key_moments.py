@@ -158,6 +158,14 @@ def test_a_stale_leader_cannot_commit_and_loses_its_entry():
 
 
 @pytest.mark.slow
+def test_a_leader_steps_down_and_overwrites_in_one_sentence():
+    stale = (28, "request 0 submit X", 28, "partition 0 1", "request 0 submit Y", 90)
+    majority = ("request 4 submit Z", 22, "heal", 50)
+    sentences = key_moments(solved(18, "Replication", "sync", 6), *stale, *majority)
+    assert "Server 0 steps down, and overwrites its uncommitted Y with Z" in sentences
+
+
+@pytest.mark.slow
 def test_a_restarted_acceptor_reports_its_value():
     first = ("request 0 propose 1", 60, "restart 0", "restart 1", "restart 2", "partition 3 4")
     sentences = key_moments(solved(6, "PAXOS", "sync", 5), *first, "request 0 propose 9", 60)

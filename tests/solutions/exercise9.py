@@ -101,12 +101,11 @@ class MapReduceWorker(template.MapReduceWorker):
     def appearance(self) -> dict:
         if self.role is not Role.REDUCER:
             return {}
-        return {
-            "pips": {"fetched": (len(self.R_answers), self.R_number_mappers)},
-            "values": {
-                "top word": f"“{word}” × {count:,}" for word, count in self.R_result.most_common(1)
-            },
-        }
+        marks: dict = {"pips": {"fetched": (len(self.R_answers), self.R_number_mappers)}}
+        if self.R_result:
+            word, count = self.R_result.most_common(1)[0]
+            marks["values"] = {"top word": f"“{word}” × {count:,}"}
+        return marks
 
     def print_result(self) -> None:
         if self.role is Role.REDUCER:
@@ -261,6 +260,8 @@ class BackupWorker(MapReduceWorker):
     def handle_visit(self, visit: ReducerVisitMapperMessage) -> None:
         share, partition = visit.partition
         if visit.counts is None:
+            if share not in self.M_shares:  # The mapper has restarted since.
+                return
             counts = self.M_shares[share].get(partition, Counter())
             self.medium.send(
                 ReducerVisitMapperMessage(self.index, visit.source, visit.partition, counts)

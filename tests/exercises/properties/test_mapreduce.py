@@ -67,7 +67,7 @@ def test_the_word_that_is_most_wrong_is_named(judge):
 
 
 def test_no_results_are_no_word_counts(judge):
-    assert judge() == "the client has received no results"
+    assert judge() == "the client has no results"
 
 
 def test_a_client_that_asks_for_no_names_may_find_all_that_was_written(tmp_path, judge):

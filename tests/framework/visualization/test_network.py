@@ -133,6 +133,11 @@ def test_of_many_pointers_only_the_route_of_the_selected_device_is_drawn():
     assert (drawn(12), drawn(13)) == (11, 3)
 
 
+def test_a_single_folded_cell_does_not_read_as_an_entry():
+    said = texts(picture_of(step_of([{"cells": {"log": "XABCDEF"}}] * 2, "column")))
+    assert (said.count("…"), said.count("1")) == (2, 1)  # The "1" is a device.
+
+
 def test_long_logs_are_aligned_around_their_first_difference():
     logs = ["a" * 42 + "B" + "c" * 15, "a" * 42 + "X"]
     picture = picture_of(step_of([{"cells": {"log": log}} for log in logs], "column"))

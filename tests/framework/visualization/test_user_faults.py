@@ -93,6 +93,10 @@ def test_a_crash_comes_with_the_last_message_that_its_device_has_received():
     assert any("Requester 2 receives GRANT" in step.text for step in shown.why.steps)
 
 
+def test_a_route_through_a_crashed_device_is_not_called_the_shortest():
+    assert "but the shortest is 2" not in play(2, "RipCommunication", 5, (3, "crash 1")).headline
+
+
 def test_a_late_heal_names_the_devices_that_have_finished():
     assert any("0, 1 and 2 had finished" in step.text for step in play(*PARTITION).why.steps)
 
