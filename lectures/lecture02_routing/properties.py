@@ -161,6 +161,14 @@ class ShortestRoutes(Property):
                 self._offers[link] = read_table(rows)
 
         wrong_row = next(self._find_wrong_rows(network, tables), None)
+        if wrong_row is not None and self._crashed_devices:
+            # Tables need not reflect a crash, but a route through a crashed device is no better.
+            network = {
+                device: [other for other in neighbors if other not in self._crashed_devices]
+                for device, neighbors in network.items()
+            }
+            self._route_count = 0
+            wrong_row = next(self._find_wrong_rows(network, tables), None)
         if wrong_row is None:
             return
         if self._allows_early_stop:
@@ -204,8 +212,9 @@ class ShortestRoutes(Property):
         for device, neighbor in self._find_cut_links():
             row = tables.get(device, {}).get(neighbor)
             if device not in self._crashed_devices and get_distance(row) == 1:
-                reason = f"device {device} still routes to device {neighbor} over the cut link"
-                yield reason, _Diagnosis("", [about.value(device, "routing_table", neighbor)])
+                reason = f"device {device} still routes directly to device {neighbor}"
+                row_subject = about.value(device, "routing_table", neighbor)
+                yield reason, _Diagnosis("the link between them is cut", [row_subject])
 
         distances_from = cache(partial(compute_distances, network))
         for device, rows in tables.items():
