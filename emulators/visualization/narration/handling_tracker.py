@@ -86,6 +86,7 @@ class HandlingTracker:
         """
         cause = self._tracer.receipts.get(row.message)
         if cause is None or not frames:
+            self.finish_batch()  # The program does not get this message, so it is in no batch.
             return
         if has_baseline:
             self._batches.add_receipt(row, cause, frames)
