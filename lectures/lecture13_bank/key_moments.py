@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
 from lectures.lecture13_bank.nodes import Node, Observer, Record
@@ -43,11 +43,19 @@ class SnapshotMoments(KeyMoments):
         self._records: dict[int, dict[int, _RecordSummary]] = {}  # by snapshot, and then by node
         self._pending_captions: dict[int, str] = {}
         """By snapshot, the captions that wait until the observer has added the records up."""
+        self._asked_nodes: set[int] = set()
+        self._requested_transfers: set[int] = set()  # their serial numbers
+
+    def read(self, device: Any) -> int | None:
+        """Return how many random transfers a node has yet to make."""
+        count: int | None = peek.attribute(device, "transfers_left", int)
+        return count
 
     def describe(self, turn: Turn) -> Captions:
         """Yield the key moments of a node, or the totals that the observer has added up."""
         if isinstance(turn.device, Node):
             yield from self._describe_opening(turn)
+            yield from self._describe_requested_transfers(turn)
             records = peek.attribute(turn.device, "records", dict) or {}
             for snapshot, record in records.items():
                 yield from self._describe_record(turn, snapshot, record)
@@ -66,8 +74,26 @@ class SnapshotMoments(KeyMoments):
                 self._started_nodes.add(turn.actor)
                 if self._started_nodes == self._opening_balances.keys():
                     money = sum(self._opening_balances.values())
-                    caption = f"the bank is open, with a total of {money} in its nodes"
+                    caption = f"the bank is open: its nodes began with {money} in all"
                     yield receipt, caption, "opening"
+
+    def _describe_requested_transfers(self, turn: Turn) -> Captions:
+        """Yield captions for the user's transfers, which would get lost among the random ones."""
+        if turn.of_kind("request"):
+            self._asked_nodes.add(turn.actor)
+        is_live = peek.attribute(turn.device, "is_by_hand")
+        has_made_random_transfer = turn.before != turn.after
+        if turn.actor in self._asked_nodes and not is_live and not has_made_random_transfer:
+            for send in turn.sent("Transfer"):
+                self._requested_transfers.add(send.envelope.serial)
+                amount = send.envelope.field("amount")
+                transfer = f"your transfer of {amount} to device {send.envelope.destination}"
+                yield send, f"device {turn.actor} sends {transfer}", "requested transfer"
+        for receipt in turn.received("Transfer"):
+            if receipt.envelope.serial in self._requested_transfers:
+                amount = receipt.envelope.field("amount")
+                transfer = f"your transfer of {amount} from device {receipt.envelope.sender}"
+                yield receipt, f"device {turn.actor} receives {transfer}", "received transfer"
 
     def _describe_record(self, turn: Turn, snapshot: int, record: object) -> Captions:
         """Yield captions for what has changed in a node's record since its previous turn.

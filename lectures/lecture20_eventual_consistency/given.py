@@ -366,6 +366,11 @@ class StorageNode(Watched):
 
     lingers = 11
 
+    def appearance(self) -> dict[str, Any]:
+        """Show each value in a cell of its own, because it stands for a version of the cart."""
+        values = snapshot(self.value())
+        return {"cells": {"versions": set(values)}} if isinstance(values, Elements) else {}
+
     def print_result(self) -> None:
         """Print the values."""
         print(f"Node {self.index} shows {snapshot(self.value())}")

@@ -282,13 +282,17 @@ class ReplicaMoments(KeyMoments):
 
 
 def _describe_siblings(turn: Turn) -> Captions:
-    """Yield a caption for each get of a client that returns more than one value."""
+    """Yield a caption for each get of a client that finds something, with its number of values."""
     for response in turn.of_kind("respond"):
         result = response.subject
-        if isinstance(result, Elements) and len(result) > 1:
-            siblings = words.listed([in_words(value) for value in result])
-            caption = f"device {turn.actor} reads {siblings}: the cart keeps them as siblings"
-            yield response, caption, "siblings"
+        if not isinstance(result, Elements) or not result:
+            continue
+        values = words.listed([in_words(value) for value in result])
+        if len(result) == 1:
+            yield response, f"device {turn.actor} reads a single version, {values}", "get"
+        else:
+            siblings = f"{len(result)} concurrent versions, {values}: they are siblings"
+            yield response, f"device {turn.actor} reads {siblings}", "siblings"
 
 
 def _describe_stand_in(turn: Turn) -> Captions:

@@ -140,13 +140,14 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
-    results={"value": "{devices} ended with {value}"},
+    results=dict.fromkeys(("value", "versions"), "{devices} ended with {value}"),
     key_moments=_create_key_moments,
     hidden_timers=("Watched._keep_looking", "Replica._use"),
     places=_arrange_devices,
     marks=_annotate_device,
     sentences={
         "value": "{device} now shows {value}",
+        "versions": "{device} stores {value}",
         "invoke:add": "{device} adds {value}",
         "invoke:remove": "{device} removes {value}",
         "invoke:increment": "{device} increments by {value}",

@@ -213,6 +213,26 @@ def test_a_set_in_which_the_remove_wins_is_not_said_to_keep_the_add(tmp_path):
     assert not any("wins" in moment or "won" in moment for moment in moments)
 
 
+DYNAMO = solved(20, "Dynamo", "sync", 7)
+
+
+def test_an_answer_that_comes_after_a_put_has_returned_is_described():
+    assert key_moments(DYNAMO, "request 5 put tea", 13) == [
+        "Client 5's put of tea returns: it is on 3 of 3 home nodes"
+    ]
+
+
+@pytest.mark.slow
+def test_siblings_can_be_merged_at_the_step_that_reads_them():
+    puts = ("partition 0 1 5 | 2 3 4 6", "request 5 put jam", 9, "request 6 put milk", 15)
+    merge = ("request 5 get", 11, "request 5 put eggs", 12, "request 6 get", 11)
+    assert key_moments(DYNAMO, *puts, "heal", 29, *merge)[-3:] == [
+        "Client 5 reads 2 concurrent versions, jam and milk: they are siblings",
+        "Client 5's put of eggs returns: it is on 3 of 3 home nodes",
+        "Client 6 reads a single version, eggs",
+    ]
+
+
 def test_paxos_suggests_the_value_that_a_device_prefers():
     config, stepper = in_steps(PAXOS)
     with closing(stepper), closing(Lookahead()) as lookahead:

@@ -117,3 +117,20 @@ def test_rip_says_that_a_route_is_the_last_only_if_it_is_new():
 def test_a_payload_after_a_restart_is_not_taken_for_its_earlier_namesake():
     sentences = list_key_moments(solved(5, "BasicMulticast", 3), 25, "restart 0")
     assert "Device 2 delivers 0#2 before 0#1, although that was sent first" in sentences
+
+
+def test_a_requested_transfer_is_followed_among_the_random_ones():
+    assert list_key_moments(solved(13, "Bank", 5), "request 1 transfer 100 0")[:3] == [
+        "Node 1 sends your transfer of 100 to node 0",
+        "Node 0 receives your transfer of 100 from node 1",
+        "The bank is open: its nodes began with 3000 in all",
+    ]
+
+
+@pytest.mark.slow
+def test_reliable_multicast_ignores_a_duplicate_and_relays_before_it_delivers():
+    crash = ("live", "request 0 multicast", 5, "drop 3", "drop 4", "crash 0")
+    assert list_key_moments(solved(5, "ReliableMulticast", 4), *crash, 5, "duplicate 7")[:2] == [
+        "Device 2 ignores the duplicate of 0#1: it has received it before",
+        "Device 2 delivers 0#1 because device 1 has relayed it",
+    ]

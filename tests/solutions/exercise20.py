@@ -227,6 +227,14 @@ class Node(StorageNode):
     def value(self) -> set[str]:
         return {version.value for version in self.versions}
 
+    def appearance(self) -> dict[str, Any]:
+        """Show each version with the clients' counters, which tell whether two are concurrent."""
+        first_client = len(HOME + STAND_INS)
+        cells = {
+            (held.value, ",".join(map(str, held.vector[first_client:]))) for held in self.versions
+        }
+        return {"cells": {"versions": cells}}
+
     def run(self) -> None:
         self.offer()
         while True:

@@ -18,6 +18,7 @@ from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.actions import Action
 from emulators.scenarios.workload import ClientRequest, StartedRequest, matches_selector
 from emulators.simulation.faults.early_timeouts import timeout_refusal
+from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.simulation.live import obstacles
 from emulators.simulation.live.program_access import make_server
 from emulators.simulation.live.requests import (
@@ -51,7 +52,7 @@ class _Job:
         self.follow_up: _Job | None = None
         """A second request to the same device, which is carried out right after this one.
 
-        The user can make it only at `step`, when the device has not yet done anything for this job.
+        The user can make it only at a step of the device, where the picture may show this job done.
         """
 
     def execute(self, device: object) -> object:
@@ -100,13 +101,13 @@ class ClientController(Observer):
     def has_queued_request(self) -> bool:
         """Whether a request of the user is about to start, and only waits for its device to run.
 
-        This includes a request that is queued behind another request that has just started.
+        This includes a request that is queued behind another one, whose device is acting.
         """
         for index, job in self._jobs.items():
             is_queued = job.step is None and not job.is_stalled
             if is_queued and not self._is_finishing_automatic_operation(index):
                 return True
-            if job.follow_up is not None and self._has_just_started(job):
+            if job.follow_up is not None and self._is_acting(index):
                 return True
         return False
 
@@ -136,7 +137,7 @@ class ClientController(Observer):
         obstacle = (
             obstacles.explain_missed_start(self._run, request)
             or obstacles.explain_device_down(self._run, port, self._workload)
-            or self._explain_busy_device(port.index, request, self._step_count())
+            or self._explain_busy_device(port.index, request, self._is_acting(port.index))
         )
         if obstacle:
             raise UsageError(obstacle)
@@ -155,23 +156,24 @@ class ClientController(Observer):
         user sees such a step only by going back, and a new action there replaces that request.
         """
         job = self._jobs.get(index)
-        if job is None or self._is_finishing_automatic_operation(index):
-            return self._explain_busy_device(index, request, step)
+        if job is None:
+            return ""
         has_started = job.step is not None and job.step <= step
-        if has_started or job.is_stalled:
-            return self._explain_busy_device(index, request, step)
+        if has_started or job.is_stalled or self._is_finishing_automatic_operation(index):
+            is_acting = job.step == step or step > self._step_count()
+            return self._explain_busy_device(index, request, is_acting)
         return ""
 
-    def _explain_busy_device(self, index: int, request: ClientRequest, step: int) -> str:
+    def _explain_busy_device(self, index: int, request: ClientRequest, is_acting: bool) -> str:
         """Return an error message if an earlier request keeps a device from accepting `request`.
 
-        Return an empty string if the device is free at `step`. One request may be queued behind a
-        job that starts at that step, unless either is a request to enter the critical section.
+        Return an empty string if the device is free. One request may be queued behind the job of a
+        device that `is_acting`, unless either is a request to enter the critical section.
         """
         job = self._jobs.get(index)
         if job is None:
             return ""
-        accepts_follow_up = job.step == step and job.follow_up is None
+        accepts_follow_up = is_acting and job.step is not None and job.follow_up is None
         if accepts_follow_up and ENTER_REQUEST not in (request, job.request):
             return ""
         return f"device {index} is busy with your request to {job.description}"
@@ -376,6 +378,12 @@ class ClientController(Observer):
     def _has_just_started(self, job: _Job) -> bool:
         """Return whether the start of a job is the latest step of the run."""
         return job.step == self._step_count()
+
+    def _is_acting(self, index: int) -> bool:
+        """Return whether the run stands where a device starts its job, sends or receives."""
+        if index in self._jobs and self._has_just_started(self._jobs[index]):
+            return True
+        return find_interrupted_task(self._run.ports[index]) is not None
 
     def _is_finishing_automatic_operation(self, index: int) -> bool:
         """Return whether a client is switched off, but still awaits its last response."""

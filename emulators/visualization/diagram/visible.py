@@ -118,6 +118,8 @@ class VisibleEvents:
         grid = self.grid
         if span.device is not None and span.device not in grid.lanes:
             return False
+        if self.history.rows[span.start].is_quiet and not self.is_prominent(span):
+            return False
         if grid.is_fitted and span.kind == "operation":
             is_end_in_view = span.end is not None and grid.axis.is_in_view(span.end)
             return grid.axis.is_in_view(span.start) or is_end_in_view

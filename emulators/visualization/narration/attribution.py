@@ -282,6 +282,7 @@ def _plan_receipt_steps(
     plans: list[StepPlan] = []
     previous = StepPlan(FIRST_RECEIPT, FIRST_RECEIPT)
     first_unplanned = first_message
+    last_planned_segment = 0
     for message in range(first_message, last_message + 1):
         # Find the segments that have to be over for this message and all earlier ones to be done.
         last_segment = max(
@@ -292,7 +293,7 @@ def _plan_receipt_steps(
         if message < last_message and (involves_later_message or message >= last_group_start):
             continue  # The group does not end here.
 
-        new_segments = [index for index in finished_segments if index >= previous.state_checkpoint]
+        new_segments = [index for index in finished_segments if index > last_planned_segment]
         # The group also includes any earlier message that may have caused one of these effects.
         group_start = first_unplanned
         for index in new_segments:
@@ -302,14 +303,20 @@ def _plan_receipt_steps(
         # Until the last step of the group, the picture stays as it was.
         inner_plan = previous._replace(messages=group, is_inner=True)
         plans += [inner_plan] * (message - first_unplanned)
-        previous = _plan_end_of_group(segments, group, new_segments, previous)
+        has_last_effect = group.start == message and finished_segments == list(effects)
+        previous = _plan_end_of_group(segments, group, new_segments, previous, has_last_effect)
         plans.append(previous)
         first_unplanned = message + 1
+        last_planned_segment = last_segment
     return plans
 
 
 def _plan_end_of_group(
-    segments: Sequence[WorkSegment], group: range, work: Sequence[int], previous: StepPlan
+    segments: Sequence[WorkSegment],
+    group: range,
+    work: Sequence[int],
+    previous: StepPlan,
+    has_last_effect: bool,
 ) -> StepPlan:
     """Plan the last step of a group of messages, which shows their combined effect.
 
@@ -320,9 +327,8 @@ def _plan_end_of_group(
     state_checkpoint = previous.state_checkpoint
     if work:
         state_checkpoint = work[-1] + 1
-        last_message = segments[-1].received_count - 1
-        if group.start == last_message:
-            # The sends for the last message are the next steps, and they show the remaining work.
+        if has_last_effect:
+            # No later receipt changes anything, so this message's sends show its remaining work.
             turn_start = _find_turn(segments, work[0]).start
             own_sends = [send for send in sends if send > turn_start]
             state_checkpoint = min([state_checkpoint, *own_sends])

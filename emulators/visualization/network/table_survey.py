@@ -163,6 +163,9 @@ class TableSurvey:
         width = max(widths, default=0)
         demand = WidthDemand(minimum=min(width, _WRAP_WIDTH), preferred=width)
         column = self._ensure_column(STATUS_COLUMN, step_number)
+        if self._expects_growth and any(key.kind == "cells" for key in self.columns):
+            # Behind the cells, it would claim all the width that they have only reserved.
+            self.columns = {STATUS_COLUMN: column, **self.columns}
         column.in_one_line = column.in_one_line.combine(demand)
         column.in_two_lines = column.in_one_line  # A status is never wrapped.
 

@@ -15,13 +15,19 @@ from tests.framework.window.monkey import Monkey
 IS_LONG = bool(os.environ.get("ALL_COMBINATIONS"))
 """`bash .ci/run all` sets the variable."""
 SEED = os.environ.get("MONKEY_SEED", "1")
-LIVE_COMMANDS = {scene.lecture: scene.arguments for scene in read_scenes()}
+LIVE_COMMANDS = {str(scene.lecture): scene.arguments for scene in read_scenes()}
+# The scene of lecture 20 has no clients, which may return before their last answer arrives.
+LIVE_COMMANDS["Dynamo"] = [*LIVE_COMMANDS["20"], "--algorithm", "Dynamo", "--devices", "7"]
 if IS_LONG:
     MOVES = {"live": 520, "automatic": 360, "watch": 80}
     RUNS = [(lecture, mode) for lecture in LIVE_COMMANDS for mode in MOVES]
+    RUNS.remove(("Dynamo", "watch"))
 else:
     MOVES = {"live": 120, "automatic": 120, "watch": 60}
-    RUNS = [(0, "automatic"), (4, "automatic"), (6, "live"), (13, "live"), (18, "watch")]
+    RUNS = [
+        ("0", "automatic"), ("4", "automatic"), ("6", "live"), ("13", "live"), ("18", "watch"),
+        ("Dynamo", "live"),
+    ]  # fmt: skip
 
 
 @pytest.mark.slow
@@ -30,12 +36,12 @@ else:
 def test_random_moves_find_nothing(lecture, mode, monkeypatch, tmp_path):
     monkeypatch.chdir(ROOT)
     arguments = list(LIVE_COMMANDS[lecture])
-    if lecture == 9:  # its reducers write files, and so do those of tests that run meanwhile
+    if lecture == "9":  # its reducers write files, and so do those of tests that run meanwhile
         arguments += ["--set", f"RESULTS_FOLDER={tmp_path}"]
     if mode == "automatic":
         arguments.remove("--live")
     elif mode == "watch":
-        arguments = ["watch", "--lecture", str(lecture)]
+        arguments = ["watch", "--lecture", lecture]
 
     reports = []
 

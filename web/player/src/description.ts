@@ -97,6 +97,8 @@ export interface EventRow {
   begins_step?: boolean;
   /** Whether the user caused the event. */
   by_person?: boolean;
+  /** Whether this is an operation that is drawn only if it explains a failure. */
+  is_quiet?: boolean;
 }
 
 /** What becomes of a message. `flying` means still in transit, and `nobody` that its destination does not exist. */

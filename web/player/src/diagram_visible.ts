@@ -88,6 +88,7 @@ export class VisibleEvents {
   private showsSpan(span: Span): boolean {
     const { grid } = this;
     if (span.device !== null && !grid.hasLane(span.device)) return false;
+    if (this.eventIndex.getEvent(span.start).is_quiet && !this.isProminent(span)) return false;
     if (grid.isFitted && span.kind === "operation") {
       return grid.axis.showsRow(span.start) || grid.axis.showsRow(span.end);
     }
