@@ -306,8 +306,7 @@ class ClientController(Observer):
             self._open_operations.discard(port.index)
             self._replace_main_task_soon(port)
             scheduler.suspend()
-        job = self._jobs.get(port.index)
-        return job is not None and self._has_just_started(job)
+        return self._has_just_started(port.index)
 
     def allow_ending(self) -> None:
         """Let the devices finish once their requests are done."""
@@ -375,15 +374,14 @@ class ClientController(Observer):
                 self._workload.idle(port.device)
         self._finish(port)
 
-    def _has_just_started(self, job: _Job) -> bool:
-        """Return whether the start of a job is the latest step of the run."""
-        return job.step == self._step_count()
+    def _has_just_started(self, index: int) -> bool:
+        """Return whether the start of a device's job is the latest step of the run."""
+        return index in self._jobs and self._jobs[index].step == self._step_count()
 
     def _is_acting(self, index: int) -> bool:
         """Return whether the run stands where a device starts its job, sends or receives."""
-        if index in self._jobs and self._has_just_started(self._jobs[index]):
-            return True
-        return find_interrupted_task(self._run.ports[index]) is not None
+        is_interrupted = find_interrupted_task(self._run.ports[index]) is not None
+        return is_interrupted or self._has_just_started(index)
 
     def _is_finishing_automatic_operation(self, index: int) -> bool:
         """Return whether a client is switched off, but still awaits its last response."""

@@ -144,3 +144,12 @@ def test_any_run_is_truthful_and_going_back_leaves_no_trace(seed):
         (history.columns.positions, history.columns.rows_by_column, history.arrows, history.spans)
     )
     assert after == before
+
+
+def test_a_message_and_its_duplicate_arrive_at_the_point_from_which_the_answer_leaves():
+    sends = ("send", 1, 0, 1, "a"), ("send", 2, 0, 1, "a")
+    rows = list(story(2, *sends, ("receive", 1), ("receive", 2), ("send", 3, 1, 0, "b")).rows)
+    rows[1] = replace(rows[1], kind="duplicate")
+    history = EventIndex(2)
+    history.extend(rows)
+    assert history.columns.positions[2:] == [1, 1, 1]

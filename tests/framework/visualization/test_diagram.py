@@ -347,3 +347,10 @@ def test_the_label_of_a_broadcast_is_only_red_if_every_copy_is_lost(second_fate,
     sends = ("send", 1, 0, 1, "Hi"), ("send", 2, 0, 2, "Hi")
     frame, _ = drawn(story(3, *sends, ("lose", 1), (second_fate, 2), ("end", 0))).labels.shapes
     assert frame.ink == color
+
+
+def test_a_quiet_operation_has_a_bar_only_in_a_failure():
+    told = story(2, ("invoke", 1, "read"), ("respond", 1, "7"))
+    told = replace(told, rows=tuple(replace(row, is_quiet=True) for row in told.rows))
+    assert not any("read" in text for text in texts(drawn(told)))
+    assert "✗ read 7" in texts(drawn(failing(told, Focus((0, 1), (1,), (1,), 1))))

@@ -109,3 +109,11 @@ def test_whatever_the_marks_say_no_text_overlaps_or_leaves_the_table(count, card
         step = parted(busy(seed, count, "circle")[0], ((1,), (0, *range(2, count))))
         table = lane_table_of(LaneBoardBuilder().build(step), card, can_heal=True, selected=0)
         assert defects_of(table, table.size) == []
+
+
+def test_a_late_status_stands_before_a_log_that_has_space_to_grow():
+    log = {"cells": {"log": ([], 0)}}
+    early, late = LaneBoardBuilder(), LaneBoardBuilder()
+    late.build(step_of([log] * 3))
+    step = step_of([{**log, "role": "leader"}, log, log])
+    assert late.build(step).tables[0].legend.width == early.build(step).tables[0].legend.width

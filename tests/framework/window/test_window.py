@@ -391,3 +391,7 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
     shown.open_run(str(tmp_path / "small.jsonl"))
     assert any(box.isVisible() for box in shown.findChildren(QMessageBox))  # asks first
     assert len(session.snapshot.branches) == 2
+
+
+def test_the_headline_says_why_a_run_cannot_start(opened):
+    assert "Talker" in opened("").headline.text
