@@ -134,12 +134,17 @@ def seek_key_moment(
     with suppress_output():
         copy = stepper.new_emulator(narrator)
         narrator.watch(copy, picture)
+    copy.stop_condition = lambda: copy.is_idle
     try:
         is_over = False
         while not is_over and not (copy.is_live and copy.steps >= stepper.position + _MAX_STEPS):
             with suppress_output():
+                was_idle = copy.is_idle and copy.steps >= stepper.position
+                next_step = copy.steps + 1
                 copy.advance(copy.steps + _STEPS_PER_YIELD)
-                is_over = copy.ended or copy.is_waiting
+                # Devices that only count time never wait for the user. They pause again and again.
+                is_at_rest = was_idle and copy.is_idle and copy.steps == next_step
+                is_over = copy.ended or copy.is_waiting or is_at_rest
                 if is_over:
                     with copy.watchdog:
                         narrator.describe_pending_steps()

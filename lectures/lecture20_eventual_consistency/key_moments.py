@@ -282,13 +282,15 @@ class ReplicaMoments(KeyMoments):
 
 
 def _describe_siblings(turn: Turn) -> Captions:
-    """Yield a caption for each get of a client that finds something, with its number of values."""
+    """Yield a caption for each get of a client that returns, with its number of values."""
     for response in turn.of_kind("respond"):
         result = response.subject
-        if not isinstance(result, Elements) or not result:
+        if not isinstance(result, Elements):
             continue
         values = words.listed([in_words(value) for value in result])
-        if len(result) == 1:
+        if not result:
+            yield response, f"device {turn.actor} finds the cart empty", "get"
+        elif len(result) == 1:
             yield response, f"device {turn.actor} reads a single version, {values}", "get"
         else:
             siblings = f"{len(result)} concurrent versions, {values}: they are siblings"

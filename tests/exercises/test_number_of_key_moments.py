@@ -134,3 +134,9 @@ def test_reliable_multicast_ignores_a_duplicate_and_relays_before_it_delivers():
         "Device 2 ignores the duplicate of 0#1: it has received it before",
         "Device 2 delivers 0#1 because device 1 has relayed it",
     ]
+
+
+@pytest.mark.slow
+def test_the_search_ends_in_a_run_whose_devices_only_count_time():
+    moments = list_key_moments(solved(20, "Dynamo", 7), "live", "request 5 get")
+    assert moments == ["Client 5 finds the cart empty"]

@@ -394,4 +394,4 @@ def test_another_run_takes_the_place_of_this_one(shown, opened, session, tmp_pat
 
 
 def test_the_headline_says_why_a_run_cannot_start(opened):
-    assert "Talker" in opened("").headline.text
+    assert "exercise1.py is empty" in opened("").headline.text
