@@ -16,8 +16,9 @@ from emulators.base.usage_error import UsageError
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
 from emulators.runs.stepping.action_syntax import parse_action
+from emulators.runs.stepping.live_offer import competes_with_automatic_work
 from emulators.runs.stepping.shown_names import ShownNames
-from emulators.runs.stepping.stepper import Stepper
+from emulators.runs.stepping.stepper import GOES_ON_LIVE_NOTE, Stepper
 from emulators.scenarios.actions import Action
 from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.stand_ins.output_capture import suppress_output
@@ -41,10 +42,13 @@ class PerformedAction(NamedTuple):
         return f"Done: {with_names(self.description, device_names)}"
 
 
-def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedAction:
+def perform_action(
+    config: RunConfig, stepper: Stepper, line: str, requests_go_live: bool = False
+) -> PerformedAction:
     """Carry out a line such as ``crash 2``. Raises `UsageError` if that is not possible.
 
-    The stepper does not move on to the effect of the action. Call `Stepper.follow` for that.
+    The stepper does not move on to the effect of the action. Call `Stepper.follow` for that. With
+    `requests_go_live`, a request switches off the automatic work, in which it would get lost.
     """
     side_effect = None
     action = parse_action(line)
@@ -56,7 +60,14 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
             names = read_device_names(stepper.emulator, config.declared_lecture.picture)
             note = f"Device {action.subject} first finishes what was shown, up to step {step}"
             side_effect = with_names(note, names)
-    action = stepper.do(line, as_shown=True)
+    if requests_go_live and competes_with_automatic_work(stepper, action):
+        with stepper.rollback_on_error():
+            stepper.do("live", as_shown=True)
+            stepper.follow()
+            action = stepper.do(line, as_shown=True)
+        side_effect = GOES_ON_LIVE_NOTE
+    else:
+        action = stepper.do(line, as_shown=True)
     description = ShownNames(config, stepper).describe_action(action)
     note = side_effect or stepper.action_note
     return PerformedAction(action, description, [note] if note else [])

@@ -119,7 +119,7 @@ def _apply_action(handle: RunHandle, step: int, line: str, tell: UpdateCallback)
         names = ShownNames(config, stepper)
         if line.startswith("typed "):  # The page's buttons give indices, but a student types names.
             line = names.translate_command(line.removeprefix("typed "))
-        performed_action = perform_action(config, stepper, line)
+        performed_action = perform_action(config, stepper, line, requests_go_live=True)
         stepper.follow()
         opening_step = stepper.position
         reason_to_go_live = find_reason_to_go_live(stepper)

@@ -1,4 +1,4 @@
-"""Notices when the user has repaired a fault, but only a live run would let anybody react."""
+"""Notices when a scene needs a live run: after a repair, and before a request."""
 
 from __future__ import annotations
 
@@ -28,6 +28,20 @@ def find_reason_to_go_live(stepper: Stepper) -> str | None:
     if stepper.ended and run.stopped_by in ("rounds", "time") and can_go_on:
         return "The run has reached its limit"
     return None
+
+
+def competes_with_automatic_work(stepper: Stepper, action: Action) -> bool:
+    """Return whether an action is a request like those that the run still makes by itself.
+
+    That does not count if the run would have to start over to stop making them.
+    """
+    run = stepper.emulator
+    if action.kind != "request" or stepper.has_been_live or run.timing.is_scheduled:
+        return False
+    workload = run.workload()
+    if workload.needs_restart:
+        return stepper.position == 0
+    return workload.disables_automatic_work or action.method == "enter"
 
 
 def _has_repair(actions: Sequence[Action]) -> bool:

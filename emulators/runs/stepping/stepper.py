@@ -100,7 +100,7 @@ _MAX_STEPS_TO_EFFECT = 10_000
 _MAX_SET_UP_STEPS = 20_000
 """The number of steps after which `skip_set_up` gives up."""
 RESTART_NOTE = "The run starts over, without the work that the program generates by itself"
-_GOES_ON_LIVE_NOTE = "The run goes on live"
+GOES_ON_LIVE_NOTE = "The run goes on live"
 
 
 def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: ProgramCode) -> bool:
@@ -373,7 +373,7 @@ class Stepper:
         if not self.ended:
             return self._act_in_scene(action, as_shown)
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
-        with self._rollback_on_error():
+        with self.rollback_on_error():
             self.back()
             if self._is_at_takeover():  # The action drops the search, which has ended the live run.
                 self._fork(self.position, self.actions_leading_here())
@@ -391,10 +391,10 @@ class Stepper:
             if action.kind == "live":
                 return self.act("live", resumes=True)
             if self._needs_resumed_run(action):
-                with self._rollback_on_error():
+                with self.rollback_on_error():
                     self.act("live", resumes=True)
                     action = self.act(action.kind, action.subject, **action.details)
-                self.action_note = _GOES_ON_LIVE_NOTE
+                self.action_note = GOES_ON_LIVE_NOTE
                 return action
         return self.act(action.kind, action.subject, **action.details)
 
@@ -422,7 +422,7 @@ class Stepper:
         return would_come_back(self.emulator, port, workload)
 
     @contextmanager
-    def _rollback_on_error(self) -> Iterator[None]:
+    def rollback_on_error(self) -> Iterator[None]:
         """Return to the current branch and position if the block raises `UsageError`.
 
         This makes several actions atomic: if one is refused, the earlier ones are undone too.
@@ -468,7 +468,7 @@ class Stepper:
             return self._act_in_place_of_takeover(kind, subject, **details)
         if kind != "end" and self._is_back_at_pending_action():
             # The user went back to before a request or a timeout took effect. Replace that action.
-            with self._rollback_on_error():
+            with self.rollback_on_error():
                 position = self.position
                 self.undo()
                 with suppress_output():
@@ -479,16 +479,16 @@ class Stepper:
         try:
             return self._apply_action(kind, subject, **details)
         except NeedsLiveRun:
-            with self._rollback_on_error():
+            with self.rollback_on_error():
                 self.act("live")
-                self.action_note = self.action_note or _GOES_ON_LIVE_NOTE
+                self.action_note = self.action_note or GOES_ON_LIVE_NOTE
                 return self._apply_action(kind, subject, **details)
 
     def _start_over_live(self) -> Action:
         """Open a branch that is live from its start. At step 0, it keeps the actions so far."""
         has_begun = self.position > 0
         earlier_actions = [] if has_begun else self._actions_so_far()
-        with self._rollback_on_error():
+        with self.rollback_on_error():
             self._fork(0, [LIVE_FROM_START])
             for action in earlier_actions:
                 self.act(action.kind, action.subject, **action.details)
@@ -517,7 +517,7 @@ class Stepper:
         The search's schedule would no longer fit the changed run, so the action goes into a branch
         without that search.
         """
-        with self._rollback_on_error():
+        with self.rollback_on_error():
             self._fork(self.position, self.actions_leading_here())
             return self.act(kind, subject, **details)
 

@@ -158,7 +158,7 @@ class RunController(RunNavigator):
         """Carry out a typed action. If the stepper goes back for it, remove the later output."""
         old_position = self.stepper.position
         try:
-            return perform_action(self.config, self.stepper, line)
+            return perform_action(self.config, self.stepper, line, requests_go_live=True)
         except UsageError as error:
             raise UsageError(self._with_names(str(error))) from None
         finally:

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.api.scripts import RunConfig, in_steps
+from emulators.api.scripts import RunConfig, UsageError, in_steps
 from emulators.base.errors import UsageError
 from emulators.runs.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.live_offer import find_reason_to_go_live
@@ -13,6 +13,7 @@ from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.device_menu import list_offers
 from emulators.visualization.lookahead import Lookahead, build_current_result
+from emulators.visualization.typed_actions import perform_action
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 END = 10_000
@@ -133,6 +134,29 @@ def test_chord_refuses_a_join_that_the_automatic_client_has_asked_for():
 def test_starting_over_at_step_0_keeps_a_partition():
     _, stepper = play(PAXOS, "isolate 3 4", "request 0 propose 7")
     assert list_kinds(stepper) == ["live", "partition", "request"]
+
+
+@pytest.mark.parametrize(
+    ("config", "step", "line", "kinds"),
+    [
+        (reference(5, "COMulticast", 3), 4, "request 0 multicast", ["live", "request"]),
+        (reference(4, "RicartAgrawala", 3), 0, "request 0 enter", ["live", "request"]),
+        (BULLY, 0, "request 1 elect", ["live", "request"]),
+        (BULLY, 2, "request 3 elect", ["request"]),  # It would have to start over.
+        (reference(19, "TwoPhaseCommit", 4), 0, "request 1 close", ["request"]),  # It has no work.
+    ],
+)
+def test_a_request_in_the_window_switches_the_automatic_work_off(config, step, line, kinds):
+    config, stepper = play(config, step)
+    perform_action(config, stepper, line, requests_go_live=True)
+    assert list_kinds(stepper) == kinds
+
+
+def test_a_refused_request_does_not_make_the_run_live():
+    config, stepper = play(reference(2, "RipCommunication", 5))
+    with pytest.raises(UsageError, match="no route"):
+        perform_action(config, stepper, "request 0 send 2 hello", requests_go_live=True)
+    assert (list_kinds(stepper), stepper.is_live) == ([], False)
 
 
 def test_a_script_still_starts_over():
