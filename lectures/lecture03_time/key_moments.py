@@ -151,11 +151,22 @@ class _CorrectionNarrator:
         round_trips = self._round_trips.pop(turn.actor, [])
         correction = f"device {turn.actor} corrects its clock by {turn.after:+.3f} s"
         if len(round_trips) == 1:
-            caption = f"{correction}, after a round trip of {round_trips[0]:.3f} s"
+            round_trip = f"round trip of {round_trips[0]:.3f} s"
+            caption = f"{correction}, after a {round_trip}"
+            if abs(_measure_error(turn)) <= round_trips[0] / 2:
+                caption = f"{correction}: the error is at most half the {round_trip}"
             yield answers[-1], caption, "correction"
         elif round_trips:
             caption = f"{correction}, after {len(round_trips)} round trips to the server"
             yield answers[-1], caption, "correction"
+
+
+def _measure_error(turn: Turn) -> float:
+    """Return how many seconds a client's corrected clock is ahead at the end of its turn."""
+    true_time = turn.last.seconds
+    clock = peek.attribute(turn.device.medium, "clock")  # None if it shows the true time
+    own_time = true_time if clock is None else clock.at(true_time)
+    return float(own_time + turn.after - true_time)
 
 
 def _identify_exchange(event: Event) -> tuple[int, str]:

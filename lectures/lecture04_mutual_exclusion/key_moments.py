@@ -311,13 +311,28 @@ def _has_become_leader(turn: Turn) -> bool:
 
 
 def _describe_ring_election(turn: Turn) -> Moments:
-    """Yield a caption for the vote that makes a `ChangRoberts` device the leader."""
+    """Yield captions for the votes that a `ChangRoberts` device drops, or that make it leader."""
+    yield from _describe_dropped_candidates(turn)
     if not _has_become_leader(turn):
         return
     for receipt in turn.received("Vote"):
         if receipt.envelope.field("vote") == turn.actor:
             caption = f"device {turn.actor} becomes the leader: its own index has come back"
             yield receipt, caption, "leader"
+
+
+def _describe_dropped_candidates(turn: Turn) -> Moments:
+    """Yield a caption for each smaller candidate that a participant neither sends nor replaces."""
+    if not peek.attribute(turn.device, "participated", bool) or turn.of_kind("fail"):
+        return
+    sent_candidates = [send.envelope.field("vote") for send in turn.sent("Vote")]
+    for receipt in turn.received("Vote"):
+        candidate = peek.whole(receipt.envelope.field("vote"))
+        if candidate is None or candidate >= turn.actor or receipt.envelope.field("decided"):
+            continue
+        if candidate not in sent_candidates and turn.actor not in sent_candidates:
+            action = f"does not pass on the smaller candidate {candidate}"
+            yield receipt, f"device {turn.actor} already takes part, and {action}", "dropped"
 
 
 class _BullyNarrator:

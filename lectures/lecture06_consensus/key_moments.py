@@ -34,6 +34,8 @@ class _DeviceState(NamedTuple):
     promised_number: int | None
     preference: int | None
     decision: Any
+    known_values: frozenset[int]
+    """The values that a device of `FResilientConsensus` has heard of."""
 
 
 def _peek_number(event: Event) -> int | None:
@@ -45,6 +47,17 @@ def _peek_decision(device: object) -> Any:
     """Return the value that a device has decided, or None."""
     application = peek.attribute(device, "application")
     return peek.attribute(application, "decision")
+
+
+def _select_integers(values: object) -> frozenset[int]:
+    """Return the integers in a collection, or none if `values` is anything else."""
+    if not isinstance(values, peek.COLLECTIONS):
+        return frozenset()
+    return frozenset(value for value in values if isinstance(value, int))
+
+
+def _peek_known_values(device: object) -> frozenset[int]:
+    return _select_integers(peek.attribute(device, "v"))
 
 
 class ConsensusMoments(KeyMoments):
@@ -59,6 +72,7 @@ class ConsensusMoments(KeyMoments):
         self._chosen_values: set[str] = set()
         self._broadcast_counts: Counter[int] = Counter()  # by device
         self._has_named_king = False
+        self._proposals_in_transit: dict[int, Event] = {}  # the send, by serial number
 
     def read(self, device: Any) -> _DeviceState:
         """Return what a device has promised, prefers and has decided."""
@@ -68,6 +82,7 @@ class ConsensusMoments(KeyMoments):
             promised_number=peek.attribute(acceptor, "promised_id", int),
             preference=peek.attribute(proposer, "preference", int),
             decision=_peek_decision(device),
+            known_values=_peek_known_values(device),
         )
 
     def describe(self, turn: Turn) -> Moments:
@@ -81,11 +96,47 @@ class ConsensusMoments(KeyMoments):
             return
         if peek.is_a(turn.device, "King"):
             yield from self._describe_king(turn)
+        if peek.is_a(turn.device, "FResilientConsensus"):
+            yield from self._describe_relay(turn)
+            self._track_proposals(turn)
         has_just_decided = turn.before.decision is None and turn.after.decision is not None
         if has_just_decided and not self._has_named_king:
             caption = _explain_decision(turn)
             if caption:
                 yield turn.last, caption, f"decision for {turn.after.decision}"
+
+    def _track_proposals(self, turn: Turn) -> None:
+        for send in turn.sent("Propose"):
+            self._proposals_in_transit[send.envelope.serial] = send
+        for event in turn.received() + turn.of_kind("lose"):
+            self._proposals_in_transit.pop(event.envelope.serial, None)
+
+    def _describe_relay(self, turn: Turn) -> Moments:
+        """Yield a caption if a device relays a value that others would otherwise not hear of.
+
+        The caption is at the first send, where a crash can still hide the value from some devices.
+        """
+        sends = turn.sent("Propose")
+        if not sends:
+            return
+        sent_values = _select_integers(sends[0].envelope.field("value"))
+        relayed_values = sent_values & (turn.after.known_values - turn.before.known_values)
+        values_by_device = {
+            index: _peek_known_values(device)
+            for index, device in enumerate(turn.devices)
+            if index not in turn.crashed
+        }
+        for send in self._proposals_in_transit.values():
+            receiver = send.envelope.destination
+            if receiver in values_by_device:
+                values_by_device[receiver] |= _select_integers(send.envelope.field("value"))
+        for value in sorted(relayed_values):
+            unaware = [index for index, values in values_by_device.items() if value not in values]
+            if unaware:
+                action = f"device {turn.actor} relays the value {value}"
+                caption = f"{action}, which has not reached {words.devices(unaware)}"
+                yield sends[0], caption, f"relay of {value} to {unaware}"
+                return
 
     def _describe_king(self, turn: Turn) -> Moments:
         """Yield a caption if the king of a phase sends its value, with the votes that it has got.

@@ -46,6 +46,8 @@ class GfsMoments(KeyMoments):
     def __init__(self) -> None:
         self._attempts: Counter[tuple[int, str]] = Counter()  # by client and record
         self._unanswered_records: defaultdict[int, list[str]] = defaultdict(list)  # by client
+        self._unanswered_copies: dict[tuple[int, int, str], str] = {}
+        """The record that a primary has sent, by primary, replica and serial number."""
 
     def read(self, device: Any) -> _ReplicaState:
         """Return a device's copy of the chunk, and the servers that it believes to have one."""
@@ -63,6 +65,7 @@ class GfsMoments(KeyMoments):
             return
         yield from _describe_takeover(turn)
         yield from self._describe_duplicates(turn)
+        yield from self._describe_resends(turn)
         for answer in turn.sent("RecordAppendRspMessage"):
             record = self._pop_answered_record(answer)
             if record and answer.envelope.field("result") == "ok" and turn.after.servers:
@@ -90,6 +93,24 @@ class GfsMoments(KeyMoments):
             if 0 < count_before < count_after:
                 action = f"device {turn.actor} stores {strip_brackets(record)} again"
                 yield request, f"{action}, because device {client} has sent it again", "duplicate"
+
+    def _describe_resends(self, turn: Turn) -> Iterator[tuple[Event, str, str]]:
+        """Yield a caption if the primary repeats a record to a replica that has not answered."""
+        if turn.after.servers[:1] != (turn.actor,):
+            return
+        for receipt in turn.received():
+            serial = repr(receipt.envelope.field("serial"))
+            self._unanswered_copies.pop((turn.actor, receipt.envelope.sender, serial), None)
+        for send in turn.sent():
+            replica = send.envelope.destination
+            record = send.envelope.field("data")
+            if replica not in turn.after.servers[1:] or not isinstance(record, str):
+                continue
+            key = (turn.actor, replica, repr(send.envelope.field("serial")))
+            if self._unanswered_copies.get(key) == record:
+                action = f"device {turn.actor} sends {strip_brackets(record)} again"
+                yield send, f"{action}: it has no answer from device {replica}", "resend"
+            self._unanswered_copies[key] = record
 
     def _pop_answered_record(self, answer: Event) -> str:
         """Return the record that an answer is about, and remove it from the unanswered records.

@@ -123,7 +123,7 @@ PICTURE = Picture(
         "locations": "{device} notes that the chunk is on {devices}",
         "stored": "{device} learns that its record is stored",
     },
-    results={"records": "{devices} stored {count:record}"},
+    results={"records": "the chunk is on {devices}, with {count:record}"},
     key_moments=GfsMoments,
     labels={
         "File2ChunkReqMessage": _create_label("File2ChunkReq chunk {chunkindex} of {filename}"),

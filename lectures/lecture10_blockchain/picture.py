@@ -52,12 +52,12 @@ def _annotate_device(device: object) -> dict[str, Any]:
 
 
 def _annotate_client(client: object) -> dict[str, Any]:
-    """Show how many of a client's transactions are confirmed, once it has received a chain."""
+    """Show how many of a client's transactions were in the last chain that it has received."""
     confirmed_count = peek.attribute(client, "confirmed", int)
     transactions = peek.attribute(client, "sent", list)
     has_seen_chain = peek.attribute(client, "length_seen", int) != 0
     if confirmed_count is not None and transactions and has_seen_chain:
-        return {"pips": {"confirmed": (confirmed_count, len(transactions))}}
+        return {"pips": {"seen mined": (confirmed_count, len(transactions))}}
     return {}
 
 
@@ -106,8 +106,8 @@ def _compute_template_hash(block: Any) -> str:
 
 
 def _label_transaction(message: Any) -> str:
-    """Return a label such as "Payment 3", even if the payment is wrapped to add a signature."""
-    payment = re.search(r"payment (\d+) of client", str(message.transaction))
+    """Return a label such as "Payment 3 of client 1", even if a signature is wrapped around it."""
+    payment = re.search(r"payment (\d+ of client \d+)", str(message.transaction))
     return f"Payment {payment[1]}" if payment else f"Transaction {message.transaction!r}"
 
 
@@ -118,7 +118,7 @@ PICTURE = Picture(
     marks=_annotate_device,
     sentences={
         "chain": "{device} now has {value} in its chain",
-        "confirmed": "{device} has seen {value} transactions in the chain",
+        "seen mined": "{device} has seen {value} transactions in the chain",
     },
     results={"chain": "{devices} ended with a chain of {count:block}"},
     key_moments=ForkMoments,

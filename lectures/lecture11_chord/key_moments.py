@@ -9,6 +9,8 @@ from emulators.api.lectures import Event, KeyMoments, Turn, peek
 from lectures.lecture11_chord.saved_data import parse_items
 
 _REQUEST_CLASSES = ("PutMessage", "GetReqMessage")
+_GIVING_UP_PREFIX = "gives up on key "
+"""The start of the line that the workload logs if a lookup of the user times out."""
 
 
 class _NodeAddresses(NamedTuple):
@@ -66,6 +68,7 @@ class ChordMoments(KeyMoments):
         """Yield captions for what a node does with each request, and for the end of a join."""
         node = _peek_addresses(turn.device)
         if node is None:
+            yield from _describe_failed_lookups(turn)
             return
         unmatched_sends = turn.sent(*_REQUEST_CLASSES)
         for receipt in turn.received(*_REQUEST_CLASSES):
@@ -83,6 +86,12 @@ class ChordMoments(KeyMoments):
         for send in turn.sent("JoinDoneMessage"):
             key_range = f"the keys after {node.predecessor}, up to {node.address}"
             yield send, f"device {turn.actor} has joined the ring: it now owns {key_range}", "join"
+
+
+def _describe_failed_lookups(turn: Turn) -> Iterator[tuple[Event, str, str]]:
+    for line in turn.of_kind("log"):
+        if str(line.subject).startswith(_GIVING_UP_PREFIX):
+            yield line, f"device {turn.actor} {line.subject}: its lookup has timed out", "giving up"
 
 
 def _pop_forwarding_send(receipt: Event, sends: list[Event]) -> Event | None:

@@ -96,6 +96,12 @@ def _label_join_message(message: Any) -> str:
     return f"{kind} ({fields})" if fields else kind
 
 
+def _label_get_reply(reply: Any) -> str:
+    if reply.data in ("", None):
+        return f"GetRsp (nothing under key {reply.guid})"
+    return f"GetRsp {reply.data!r} (key {reply.guid})"
+
+
 def _create_key_moments() -> KeyMoments:
     """Create the source of captions, which is imported only when a run is drawn."""
     from lectures.lecture11_chord.key_moments import ChordMoments
@@ -121,7 +127,7 @@ PICTURE = Picture(
     labels={
         "PutMessage": "Put {data!r} (key {guid})",
         "GetReqMessage": lambda request: f"GetReq (key {request.guid})",
-        "GetRspMessage": "GetRsp {data!r} (key {guid})",
+        "GetRspMessage": _label_get_reply,
         "StartJoinMessage": "StartJoin",
         "JoinReqMessage": _label_join_message,
         "JoinRspMessage": _label_join_message,

@@ -47,6 +47,7 @@ class RpcMoments(KeyMoments):
     def __init__(self) -> None:
         self._call_counts: Counter[int] = Counter()  # by client
         self._calls_by_serial: dict[int, _CallId] = {}  # by the serial number of a request
+        self._last_request_times: dict[_CallId, int] = {}
         self._executions: Counter[tuple[int, _CallId]] = Counter()  # by server and call
         self._last_execution_lines: dict[int, str] = {}  # by server
         self._last_ping_times: dict[int, float] = {}  # by replica
@@ -60,7 +61,7 @@ class RpcMoments(KeyMoments):
         return None if view is None else peek.whole(view.primary)
 
     def describe(self, turn: Turn) -> _Captions:
-        """Yield captions for duplicates, calls that return, replicated calls and a new primary."""
+        """Yield captions for retries, duplicates, returns, replicated calls and a new primary."""
         for position, event in enumerate(turn.events):
             if event.kind == "receive" and event.envelope.is_a(*_REQUEST_CLASSES):
                 later_events = turn.events[position + 1 :]
@@ -71,6 +72,7 @@ class RpcMoments(KeyMoments):
                 yield from self._describe_replication(turn, event)
             else:
                 self._track_event(event, turn.actor)
+        yield from self._describe_retry(turn)
         is_view_server = not peek.has(turn.device, "store")
         if is_view_server:
             yield from self._describe_new_primary(turn)
@@ -91,6 +93,17 @@ class RpcMoments(KeyMoments):
                 self._calls_by_serial[event.envelope.serial] = call
         elif event.kind == "receive" and event.envelope.is_a("Ping"):
             self._last_ping_times[event.envelope.sender] = event.seconds
+
+    def _describe_retry(self, turn: Turn) -> _Captions:
+        """Yield a caption if a client repeats a call because time has passed, and nothing else."""
+        for send in turn.sent(*_REQUEST_CLASSES):
+            call = self._calls_by_serial.get(send.envelope.serial)
+            if call is None:
+                continue
+            has_waited = self._last_request_times.get(call, send.time) < send.time
+            self._last_request_times[call] = send.time
+            if has_waited and not turn.received():
+                yield send, f"device {turn.actor} times out, and sends its call again", "retry"
 
     def _describe_request(self, receipt: Event, reaction: Sequence[Event]) -> _Captions:
         """Yield a caption if a server receives a request for a call that it has already executed.

@@ -9,11 +9,13 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, KeyMoments, Turn, peek
+from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 from lectures.lecture18_raft.given import BaseServer
 from lectures.lecture18_raft.messages import Entry
 
 _Captions = Iterator[tuple[Event, str, str]]
+
+_MAX_LISTED_ENTRIES = 3
 
 
 class _ServerSummary(NamedTuple):
@@ -24,15 +26,22 @@ class _ServerSummary(NamedTuple):
     commit_index: int
     last_committed_entry: Entry | None
     uncommitted_entries: list[Any]
+    last_term: int
+    """The term of the last entry in the log."""
 
     @property
     def last_index(self) -> int:
         """The index of the last entry in the log."""
         return self.commit_index + len(self.uncommitted_entries)
 
+    @property
+    def log_end(self) -> tuple[int, int]:
+        """The term and the index of the last entry. A log with a smaller pair is behind."""
+        return self.last_term, self.last_index
+
 
 class RaftMoments(KeyMoments):
-    """Writes captions for the turns in which a server wins, steps down, commits or overwrites."""
+    """Writes captions for the turns in which a role or a log changes, or a vote is refused."""
 
     def __init__(self) -> None:
         self._voters: defaultdict[tuple[int, int], set[int]] = defaultdict(set)
@@ -43,6 +52,8 @@ class RaftMoments(KeyMoments):
         """The highest index that each follower has confirmed, by leader and term."""
         self._committed_terms: dict[int, int] = {}
         """The term of the committed entry at each index."""
+        self._missed_indices: Counter[tuple[int, int]] = Counter()
+        """The highest index that a follower is known to have missed, by follower and term."""
 
     def read(self, device: Any) -> _ServerSummary | None:
         """Return the state of a server, or None for any other device."""
@@ -57,13 +68,16 @@ class RaftMoments(KeyMoments):
             return
         for loss in turn.of_kind("lose"):
             yield from self._describe_lost_entry(turn, loss)
+        self._record_missed_entries(turn)
         if turn.of_kind("crash") or turn.of_kind("restart"):
             return
         self._record_votes(turn)
         self._record_commits(turn)
         yield from self._describe_role_change(turn)
+        yield from _describe_refused_votes(turn)
         yield from self._describe_commit(turn)
         yield from _describe_hasty_commit(turn)
+        yield from self._describe_repair(turn)
         yield from self._describe_overwriting(turn)
         yield from _describe_lost_commit(turn)
 
@@ -84,6 +98,19 @@ class RaftMoments(KeyMoments):
         entries = _peek_entries_after(turn.device, previous_index, limit=count)
         for index, entry in enumerate(entries, start=previous_index + 1):
             self._committed_terms[index] = getattr(entry, "term", 0)
+
+    def _record_missed_entries(self, turn: Turn) -> None:
+        """Record the entries that are lost on their way to a server, or that leave it a gap."""
+        for event in turn.of_kind("lose") + turn.received("AppendEntries"):
+            if not event.envelope.is_a("AppendEntries"):
+                continue
+            term = peek.whole(event.envelope.field("term")) or 0
+            index = peek.whole(event.envelope.field("prev_log_index")) or 0
+            entries = event.envelope.field("entries")
+            if event.kind == "lose" and isinstance(entries, peek.COLLECTIONS):
+                index += len(entries)
+            if index > max(turn.after.last_index, self._missed_indices[turn.actor, term]):
+                self._missed_indices[turn.actor, term] = index
 
     def _describe_role_change(self, turn: Turn) -> _Captions:
         """Yield a caption if a server becomes the leader, or steps down for a later term."""
@@ -150,6 +177,22 @@ class RaftMoments(KeyMoments):
         if 2 * known_count > server_count:
             reason = f"it knows that {known_count} of {server_count} servers have it, a majority"
             yield confirmations[-1], f"device {turn.actor} commits {entry}: {reason}", "commit"
+
+    def _describe_repair(self, turn: Turn) -> _Captions:
+        """Yield a caption if a follower gets entries that it has missed."""
+        last_index = turn.before.last_index
+        missed_count = self._missed_indices[turn.actor, turn.after.term] - last_index
+        if missed_count <= 0:
+            return
+        entries = _peek_entries_after(turn.device, last_index, limit=missed_count)
+        for receipt in turn.received("AppendEntries"):
+            if entries and _carries_entry(receipt, entries[-1]):
+                missed = f"{len(entries)} entries"
+                if len(entries) <= _MAX_LISTED_ENTRIES:
+                    missed = words.listed([str(entry) for entry in entries])
+                action = f"device {receipt.envelope.sender} repairs device {turn.actor}'s log"
+                yield receipt, f"{action}, which lacked {missed}", "repair"
+                return
 
     def _describe_overwriting(self, turn: Turn) -> _Captions:
         """Yield a caption if a follower replaces an entry that no server has committed."""
@@ -229,6 +272,23 @@ def _find_pending_entry(turn: Turn, loss: Event) -> tuple[int, Entry] | None:
     return summary.last_index, entry
 
 
+def _describe_refused_votes(turn: Turn) -> _Captions:
+    """Yield a caption for each vote that a server refuses to a candidate whose log is behind."""
+    own_end = min(turn.before.log_end, turn.after.log_end)
+    answers = {vote.envelope.destination: vote for vote in turn.sent("Vote")}
+    for receipt in turn.received("RequestVote"):
+        request = receipt.envelope
+        vote = answers.get(request.sender)
+        if vote is None or vote.envelope.field("granted"):
+            continue
+        if vote.envelope.field("term") != request.field("term"):
+            continue  # The request is outdated, so the logs do not matter.
+        candidate = _summarize_server(turn.devices[request.sender])
+        if candidate is not None and candidate.log_end < own_end:
+            action = f"device {turn.actor} refuses to vote for device {request.sender}"
+            yield vote, f"{action}, whose log is behind", "refused vote"
+
+
 def _describe_hasty_commit(turn: Turn) -> _Captions:
     """Yield a caption if a leader commits an entry in the very turn in which it appends it."""
     entry = turn.after.last_committed_entry
@@ -268,12 +328,15 @@ def _summarize_server(device: object) -> _ServerSummary | None:
     role = peek.attribute(device, "role")
     role_name = str(getattr(role, "name", role)).lower()  # The role may be an enum member.
     commit_index = peek.attribute(device, "commit_index", int) or 0
+    log = peek.attribute(device, "log", list)
+    last_term = getattr(log[-1], "term", None) if log else peek.attribute(device, "snapshot_term")
     return _ServerSummary(
         is_leader=role_name == "leader",
         term=term,
         commit_index=commit_index,
         last_committed_entry=_peek_entry(device, commit_index),
         uncommitted_entries=_peek_entries_after(device, commit_index),
+        last_term=peek.whole(last_term) or 0,
     )
 
 

@@ -122,7 +122,7 @@ PICTURE = Picture(
         "role is 'follower'": "it is only a follower",
         "role is 'candidate'": "it is a candidate",
         "*.term < term": "term {left} is older than term {right}",
-        "vote.granted is False": "the vote is a no",
+        "vote.granted is False": "",
         "submit(*) is False": "it is not the leader",
         "is_majority(*) is True": "it has a majority",
         "is_majority(*) is False": "it has no majority yet",

@@ -52,7 +52,10 @@ def _create_key_moments() -> KeyMoments:
 
 
 PICTURE = Picture(
-    results={"committed": "{devices} committed", "aborted": "{devices} aborted"},
+    results={
+        "committed": "{devices} committed",
+        "[ar]*ed": "{devices} {value}",  # "aborted" and "refused", which occur in the same run
+    },
     key_moments=_create_key_moments,
     places=_lay_out_devices,
     marks=_annotate_device,

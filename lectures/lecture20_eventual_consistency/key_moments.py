@@ -64,6 +64,9 @@ class ReplicaMoments(KeyMoments):
         self._updates: list[_ObservedUpdate] = []
         self._knowledge_by_replica: defaultdict[int, Knowledge] = defaultdict(frozenset)
         self._knowledge_by_message: dict[int, Knowledge] = {}
+        self._received_states: set[int] = set()  # The serial numbers of their originals.
+        # What a replica has heard from another, by receiver and sender.
+        self._knowledge_by_link: defaultdict[tuple[int, int], Knowledge] = defaultdict(frozenset)
         # A crash loses updates, and a student's own message may carry any. After either, the
         # knowledge above is only a guess, so there are no more captions.
         self._is_certain = True
@@ -72,22 +75,23 @@ class ReplicaMoments(KeyMoments):
         self._open_puts: dict[int, Any] = {}  # The value, by client.
 
     def read(self, device: Any) -> Any:
-        """Return the values that a stand-in node holds, or None for any other device.
+        """Return the value of a replica or a stand-in node, or None for any other device.
 
         The values at the start and the end of a turn become `Turn.before` and `Turn.after`.
         """
         is_stand_in = isinstance(device, StorageNode) and device.index in STAND_INS
-        return _peek_value(device) if is_stand_in else None
+        return _peek_value(device) if is_stand_in or isinstance(device, Replica) else None
 
     def describe(self, turn: Turn) -> Captions:
         """Yield the captions for a turn of a replica, a client or a stand-in."""
         if isinstance(turn.device, Replica):
+            yield from self._describe_redundant_states(turn)
             yield from self._describe_replica(turn)
         elif isinstance(turn.device, Shopper):
             yield from self._describe_puts(turn)
             yield from _describe_siblings(turn)
         elif isinstance(turn.before, Elements) and isinstance(turn.after, Elements):
-            yield from _describe_stand_in(turn)  # `read` returns elements only for a stand-in.
+            yield from _describe_stand_in(turn)  # `read` returns None for a home node.
 
     def _describe_puts(self, turn: Turn) -> Captions:
         """Yield a caption for each put that returns, with the number of its copies at home."""
@@ -126,6 +130,24 @@ class ReplicaMoments(KeyMoments):
                     last_merge = event
         if last_merge is not None and self._is_certain:
             yield from self._describe_merge(turn, last_merge, old_knowledge)
+
+    def _describe_redundant_states(self, turn: Turn) -> Captions:
+        """Yield a caption for each duplicated or overtaken state, and say what the replica shows.
+
+        If the value has changed, another state of the same turn may be the cause.
+        """
+        for receipt in turn.received("State"):
+            state = receipt.envelope
+            incoming = self._knowledge_by_message.get(state.original, frozenset())
+            is_duplicate = state.original in self._received_states
+            is_stale = incoming < self._knowledge_by_link[turn.actor, state.sender]
+            self._received_states.add(state.original)
+            self._knowledge_by_link[turn.actor, state.sender] |= incoming
+            if (is_duplicate or is_stale) and self._is_certain and turn.after is not None:
+                kind = "the same state again" if is_duplicate else "an outdated state"
+                verb = "still shows" if turn.after == turn.before else "shows"
+                outcome = f"{verb} {in_words(turn.after)}"
+                yield receipt, f"device {turn.actor} merges {kind}, and {outcome}", kind
 
     def _describe_operation(self, call: Event) -> Captions:
         """Record a call if it is an update, and yield a caption if that update is notable."""

@@ -14,11 +14,11 @@ from emulators.visualization.sentences import to_plain_text
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 
 
-def key_moments(config, *actions):
-    """Return the key moments of a live run. A number among the actions stands for so many steps."""
+def key_moments(config, *actions, is_live=True):
+    """Return the key moments of a run. A number among the actions stands for so many steps."""
     config, stepper = in_steps(config, operations=True)
     with closing(stepper), closing(Lookahead()) as lookahead:
-        for action in ("live", *actions):
+        for action in ("live", *actions) if is_live else actions:
             if isinstance(action, int):
                 stepper.go_to(stepper.position + action)
             else:
@@ -274,6 +274,79 @@ def test_siblings_can_be_merged_at_the_step_that_reads_them():
         "Client 5's put of eggs returns: it is on 3 of 3 home nodes",
         "Client 6 reads a single version, eggs",
     ]
+
+
+@pytest.mark.slow
+def test_raft_refuses_a_candidate_whose_log_is_behind_and_repairs_that_log():
+    commits = (10, "isolate 2", "request 0 submit X", 8, "request 0 submit Y", 5)
+    actions = (*commits, "crash 0", "heal", "timeout 2", 30)
+    assert key_moments(solved(18, "Replication", "sync", 4), *actions)[-3:] == [
+        "Server 1 refuses to vote for server 2, whose log is behind",
+        "Server 1 wins term 3 with the votes of 2 of 3 servers",
+        "Server 1 repairs server 2's log, which lacked X and Y",
+    ]
+
+
+def test_chang_roberts_does_not_pass_on_a_smaller_candidate():
+    config = RunConfig(4, "ChangRoberts", "sync", 3, 1, PROJECT_ROOT / "exercises")
+    assert key_moments(config, "request 0 elect", "request 2 elect", 20) == [
+        "Device 2 already takes part, and does not pass on the smaller candidate 1",
+        "Device 2 becomes the leader: its own index has come back",
+    ]
+
+
+@pytest.mark.slow
+def test_flooding_stops_at_a_relay_only_if_a_crash_has_hidden_the_value():
+    config = solved(6, "FResilientConsensus", "sync", 4)
+    relay = "Device 1 relays the value 1, which has not reached devices 2 and 3"
+    assert key_moments(config, 2, "crash 0", 30, is_live=False) == [relay]
+    assert key_moments(config, 50, is_live=False) == []
+
+
+@pytest.mark.slow
+def test_a_gfs_primary_resends_a_record_that_is_not_answered():
+    actions = ("lose ReplicateMessage to 3 for 1", "request 5 append A", 40)
+    assert key_moments(solved(8, "GfsNetwork", "sync", 6), *actions) == [
+        "Chunk server 2 sends A again: it has no answer from chunk server 3",
+        "Chunk server 2 confirms A, now that every replica has stored it",
+    ]
+
+
+def test_an_rpc_client_times_out_and_sends_its_call_again():
+    actions = ("lose Call for 0.3", "request 1 append x ha", 6)
+    assert key_moments(solved(17, "AtLeastOnce", "sync", 3), *actions) == [
+        "Client 1 times out, and sends its call again",
+        "Client 1 gets 'ha': server 0 has executed that call once",
+    ]
+
+
+def test_a_chord_client_gives_up_a_lookup_that_is_lost():
+    actions = ("crash 4", "request 0 get 42", 6)
+    moments = key_moments(solved(11, "ChordNetwork", "sync", 6), *actions)
+    assert moments[-1] == "Client 0 gives up on key 42: its lookup has timed out"
+
+
+COUNTER = solved(20, "SharedCounter", "sync", 2)
+STATE_IN_TRANSIT = ("request 0 increment 1", 3)
+
+
+def test_a_duplicated_state_changes_nothing():
+    moments = key_moments(COUNTER, *STATE_IN_TRANSIT, "duplicate 2", 6)
+    assert moments[-1] == "Device 1 merges the same state again, and shows 1"
+
+
+def test_an_outdated_state_changes_nothing():
+    actions = (*STATE_IN_TRANSIT, "hold 2", "request 0 increment 1", 12, "release", 6)
+    moments = key_moments(COUNTER, *actions)
+    assert moments[-1] == "Device 1 merges an outdated state, and still shows 2"
+
+
+@pytest.mark.parametrize("network", ["sync", "async"])
+def test_cristian_claims_its_bound_only_for_a_clock_that_keeps_it(network, tmp_path):
+    config = solved(3, "Cristian", network, 3)
+    assert "at most half the round trip" in key_moments(config, 12, is_live=False)[0]
+    config = edited(config, tmp_path, "answer.sent + round_trip / 2 - self.medium.now", "0.001")
+    assert "after a round trip" in key_moments(config, 12, is_live=False)[0]
 
 
 def test_paxos_suggests_the_value_that_a_device_prefers():

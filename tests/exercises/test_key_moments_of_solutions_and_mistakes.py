@@ -44,7 +44,7 @@ def mistake(lecture, name, folder):
         (2, "LinkFailureRip", 6, "distance to device 5 rises from 2 to 6"),
         (3, "WallClocks", 3, "although the send was stamped"),
         (3, "LamportClocks", 3, "clock jumps from 2 to 4: the message has stamp 3"),
-        (3, "Cristian", 3, "by -2.015 s, after a round trip of 0.160 s"),
+        (3, "Cristian", 3, "by -2.015 s: the error is at most half the round trip of 0.160 s"),
         (3, "Ntp", 3, "after 4 round trips to the server"),
         (5, "BasicMulticast", 3, "Device 1 delivers 0#9 before 0#8, although that was sent first"),
         (5, "FifoTOSEQMulticast", 3, "before 0#1, which came first: the sequencer decides"),

@@ -46,6 +46,20 @@ def test_a_chain_is_named_by_the_hash_of_its_last_block():
     assert names & {block.name[:4] for block in step.blocks}
 
 
+def test_a_payment_names_its_client():
+    _, labels = watch(10, "BlockchainNetwork", 4, 30)
+    assert {"Payment 1 of client 1", "Payment 1 of client 3"} <= set(labels)
+
+
 def test_a_monitors_token_shows_the_state_that_it_carries():
     _, labels = watch(14, "MonitorDevice", 3, 12)
     assert next(label for label in labels if "Token" in label).startswith("Token (state: 1")
+
+
+def test_an_empty_chord_reply_says_that_the_key_has_nothing():
+    config, stepper = in_steps(RunConfig(11, "ChordNetwork", "sync", 6, 1, SOLUTIONS))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.do("live")
+        stepper.do("request 0 get 42")
+        lookahead.describe_step(config, stepper, 8)
+        assert "GetRsp (nothing under key 42)" in [row.text for row in lookahead.rows]

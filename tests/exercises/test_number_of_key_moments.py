@@ -140,3 +140,21 @@ def test_reliable_multicast_ignores_a_duplicate_and_relays_before_it_delivers():
 def test_the_search_ends_in_a_run_whose_devices_only_count_time():
     moments = list_key_moments(solved(20, "Dynamo", 7), "live", "request 5 get")
     assert moments == ["Client 5 finds the cart empty"]
+
+
+@pytest.mark.parametrize(
+    ("config", "result"),
+    [
+        (solved(8, "GfsNetwork", 7), "the chunk is on 3 of 4 chunk servers, with 6 records"),
+        (
+            solved(19, "TwoPhaseCommit", 4, settings={"CLOSED": 2}),
+            "2 of 3 banks aborted; bank 2 refused",
+        ),
+    ],
+)
+def test_the_result_does_not_make_a_device_seem_to_have_failed(config, result):
+    config, stepper = in_steps(config, operations=True)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.go_to(1000)
+        step = lookahead.describe_step(config, stepper, stepper.position)
+    assert result in to_plain_text(step.sentence)
