@@ -43,9 +43,13 @@ from dataclasses import dataclass
 from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise4 import (
     COORDINATOR,
+    Bully,  # noqa: F401 (so that it can be run from this folder)
     Centralised,
+    ChangRoberts,  # noqa: F401 (so that it can be run from this folder)
     Coordinator,
     Maekawa,
+    NoLock,  # noqa: F401 (so that it can be run from this folder)
+    Pinger,  # noqa: F401 (so that it can be run from this folder)
     Requester,
     RicartAgrawala,
     State,

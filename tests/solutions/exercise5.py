@@ -9,7 +9,9 @@ from exercises.exercise5 import (
     BasicMulticast,  # noqa: F401 (so that it can be run from this folder)
     COMulticast,  # noqa: F401 (for the scene in docs/lectures/scenes.md)
     FifoGroupMulticast,
+    IPMulticast,  # noqa: F401 (so that it can be run from this folder)
     Order,
+    ReliableIPMulticast,  # noqa: F401 (so that it can be run from this folder)
     ReliableMulticast,
     TOSEQMulticast,
 )

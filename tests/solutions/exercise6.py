@@ -18,6 +18,7 @@ from exercises.exercise6 import (
     PrepareMessage,
     PromiseMessage,
     RequestAcceptMessage,
+    SingleByzantine,  # noqa: F401 (so that it can be run from this folder)
     VoteMessage,
     lie_to_all,
     most_common,
