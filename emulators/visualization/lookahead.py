@@ -108,12 +108,12 @@ class Lookahead:
         step = self._cached_steps[number]
         if is_current_step and not self._matches_real_run(step, stepper):
             return self._describe_without_copy(config, stepper)
-        if step.event >= 0 and self.rows[step.event].kind == "idle":
-            # A release has no event, so the narrator still takes the run to be waiting.
-            kinds = [action.kind for action in stepper.branch.actions if action.step == number]
-            if kinds and kinds[-1] == "release":
-                headline = (Part("You release what was held back"),)
-                step = structs.replace(step, sentence=headline, above=())
+        kinds = [action.kind for action in stepper.branch.actions if action.step == number]
+        if kinds and kinds[-1] == "release":  # It has no event, so the narrator cannot know of it.
+            headline = (Part("You release what was held back"),)
+            is_idle = step.event < 0 or self.rows[step.event].kind == "idle"
+            note = () if is_idle else step.sentence
+            step = structs.replace(step, sentence=headline, above=note)
         return apply_findings(step, self.findings)
 
     def keep_up(self, config: RunConfig, stepper: Stepper) -> None:

@@ -56,6 +56,8 @@ def perform_action(config: RunConfig, stepper: Stepper, line: str) -> PerformedA
             names = read_device_names(stepper.emulator, config.declared_lecture.picture)
             note = f"Device {action.subject} first finishes what was shown, up to step {step}"
             side_effect = with_names(note, names)
+    elif action.kind == "heal" and stepper.emulator.holds_messages:
+        side_effect = "Healing also releases what you held back"
     action = stepper.do(line, as_shown=True)
     description = ShownNames(config, stepper).describe_action(action)
     note = side_effect or stepper.action_note

@@ -9,6 +9,7 @@ import pytest
 from emulators.base.usage_error import UsageError
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import to_plain_text
+from emulators.visualization.typed_actions import perform_action
 from emulators.window.model.run_controller import RunController
 from tests.exercises.test_key_moments import solved
 
@@ -144,6 +145,19 @@ def test_letting_a_held_message_go_ends_the_waiting_headline(action, headline):
     with opened(13, "Bank", 5) as run:
         assert read(play(run, *HELD_TRANSFER))[0] == "Nothing happens until you act"
         assert read(play(run, action))[0] == headline
+
+
+def test_a_release_is_the_headline_of_a_run_that_is_not_waiting():
+    with opened(5, "COMulticast", 3) as run:
+        earlier_headline, _ = read(play(run, 3, "hold 3", 5))
+        assert read(play(run, "release 3")) == ("You release what was held back", earlier_headline)
+
+
+def test_healing_says_that_it_releases_held_messages():
+    with opened(5, "COMulticast", 3) as run:
+        play(run, 3, "hold 3", "isolate 1")
+        notes = perform_action(run.config, run.stepper, "heal").notes
+    assert notes == ["Healing also releases what you held back"]
 
 
 def test_a_key_moment_after_different_messages_does_not_name_the_last_one():
