@@ -185,7 +185,12 @@ class Inspector(QSplitter):
         self.code.fit_font(self.session.theme)
         line_number = None if location is None else location.line
         if line_number is None and snapshot.position == 0:
-            line_number = _find_class_line(source, snapshot.title)
+            for number, line in enumerate(source, start=1):
+                if line.startswith(f"class {snapshot.title}("):
+                    line_number = number
+                    break
+            else:  # The file imports the algorithm, and is about something else.
+                source = []
         self.code.show_source(source, line_number, self.session.theme)
 
     # -- the messages
@@ -222,13 +227,6 @@ class Inspector(QSplitter):
             html = escape(f"{message.text} {preposition} {peer_name}")
             lines.append(format_link(str(message.serial), html, self.session.theme.text))
         return "<br>".join(lines)
-
-
-def _find_class_line(source: Sequence[str], name: str) -> int | None:
-    for number, line in enumerate(source, start=1):
-        if line.startswith(f"class {name}("):
-            return number
-    return None
 
 
 def _get_loaded_source(snapshot: Snapshot, file: Path) -> list[str]:

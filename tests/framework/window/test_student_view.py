@@ -128,3 +128,9 @@ def test_the_old_run_goes_on_if_the_saved_file_cannot_be_loaded(opened, mistake)
     assert len(shown.session.snapshot.branches) == 1
     shown.changed_file.hide()
     save(shown, TALK + "corrected = True")
+
+
+@pytest.mark.slow
+def test_the_code_starts_empty_if_the_file_only_imports_the_algorithm(opened):
+    shown = opened("from exercises.demo import PingPong as Talker\n")
+    assert shown.inspector.code.toPlainText() == ""
