@@ -26,8 +26,8 @@ _LEADING_COLUMNS = 0.4
 """The margin before the first column in view, in columns."""
 _TRAILING_COLUMNS = 0.99
 """The margin after the last column, in columns. The messages in transit reach into it."""
-_MIN_COLUMNS_IN_VIEW = 5.4
-"""What fits at the usual zoom, however narrow the diagram is: four message delays and margins."""
+_MIN_COLUMNS_IN_VIEW = 5
+"""What fits at the usual zoom, however narrow the diagram is: four message delays."""
 _MIN_STRETCHED_COLUMNS = 2
 """The first column is as wide as it will be once its messages arrive, so that they do not move."""
 _SPARE_COLUMNS = 0.5
@@ -85,26 +85,22 @@ class ScrollingAxis:
         self.left, self.right = extent
         width = max(1.0, self.right - self.left)
         self._run_in_columns = max(_MIN_STRETCHED_COLUMNS, self.column_count) + _SPARE_COLUMNS
-        usual_width = min(_USUAL_COLUMN_WIDTH, width / _MIN_COLUMNS_IN_VIEW)
-        self.column_width = zoom * max(usual_width, width / self._run_in_columns)
+        capacity = max(_MIN_COLUMNS_IN_VIEW, math.floor(width / _USUAL_COLUMN_WIDTH + 0.5))
+        self.column_width = zoom * width / min(capacity + _SPARE_COLUMNS, self._run_in_columns)
         self._width_in_columns = width / self.column_width
 
         whole_columns = math.floor(self._width_in_columns - _LEADING_COLUMNS - _TRAILING_COLUMNS)
         self.max_first_column = max(0, self.column_count - 1 - whole_columns)
         if first_column is None:
-            first_column = self._follow_run(current_row)
+            first_column = self.max_first_column
+            if current_row >= 0:
+                current_column = position_to_column(self._layout.positions[current_row])
+                first_column = min(first_column, current_column)
         self.first_column = first_column
 
         self.columns: Sequence[int] = self._find_columns_in_view()
         self.is_dense = bool(self.columns) and self._has_too_many_rows()
         self.rows: Sequence[int] = () if self.is_dense else self._list_rows_in_view()
-
-    def _follow_run(self, current_row: int) -> int:
-        """Return the first column of a view that is as late as it can be with the current row."""
-        if current_row < 0:
-            return self.max_first_column
-        current_column = position_to_column(self._layout.positions[current_row])
-        return min(self.max_first_column, current_column)
 
     def _find_columns_in_view(self) -> range:
         first = position_to_column(self.x_to_position(self.left))

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from emulators.events.model import CHANNEL_FAULT_KINDS
 from emulators.visualization.diagram.axis import ScrollingAxis
 from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.grid import FOLDED_LANE, HEADING_HEIGHT, Grid
@@ -62,7 +63,11 @@ def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
         return
     rows = [visible.current_row]
     if not grid.is_fitted:
-        rows += _list_lane_rows(visible, visible.row_to_column(visible.current_row))
+        column = visible.row_to_column(visible.current_row)
+        for row in set(visible.rows).intersection(visible.history.columns.rows_by_column[column]):
+            event = visible.history.rows[row]
+            if event.device is not None and event.kind != "lose":  # It is drawn on a lane.
+                rows.append(row)
     xs = [grid.row_to_x(row) for row in rows]
 
     margin = clamp(0.2 * grid.axis.column_width, low=0.2, high=1.8)
@@ -70,14 +75,6 @@ def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
     right = min(grid.width, max(xs) + margin)
     band = Box(left, HEADING_HEIGHT, right - left, grid.bottom - HEADING_HEIGHT)
     yield Shape("box", (*band, _HIGHLIGHT_CORNER_RADIUS), fill="lit")
-
-
-def _list_lane_rows(visible: VisibleEvents, column: int) -> list[int]:
-    """Return the visible rows of a column whose events are drawn on a lane."""
-    history = visible.history
-    rows = set(visible.rows).intersection(history.columns.rows_by_column[column])
-    events = history.rows
-    return [row for row in rows if events[row].device is not None and events[row].kind != "lose"]
 
 
 def draw_strip(lines: Sequence[str], box: Box) -> Iterator[Shape]:
@@ -99,6 +96,7 @@ class _Heading(NamedTuple):
     left: float
     right: float
     column: int
+    row: int
     text: str
 
     @property
@@ -115,7 +113,7 @@ class _Heading(NamedTuple):
 def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
     """Yield the round or the starting time above each column that has room for it.
 
-    The heading of the current column comes first, so it always has room.
+    The current column comes first, so it always has room. Only the time of the step is bold.
     """
     grid = visible.grid
     if grid.strip and grid.strip_box.y < HEADING_HEIGHT:
@@ -127,20 +125,24 @@ def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
         current_column = visible.row_to_column(visible.current_row)
         columns.insert(0, current_column)
 
+    times = visible.history.times
     headings: dict[str, _Heading] = {}
     for column in columns:
-        is_current = column == current_column
-        text = _get_column_time(visible, column)
+        row = _find_heading_row(visible, column)
+        text = times[row]
+        is_current = column == current_column and text == times[visible.current_row]
         half_width = measure_text(text, is_current) / 2
         x = _find_heading_x(visible, column)
-        is_scrolled_away = x < grid.left and not is_current
+        is_scrolled_away = x < grid.left and column != current_column
         if text in headings or is_scrolled_away or 2 * half_width > grid.width:
             continue
+        if any(other.column < column and other.row > row for other in headings.values()):
+            continue  # Time would seem to run backward.
 
         min_x = half_width + _HEADING_EDGE_MARGIN
         max_x = grid.width - half_width - _HEADING_EDGE_MARGIN
         x = clamp(x, min_x, max_x)
-        heading = _Heading(x - half_width, x + half_width, column, text)
+        heading = _Heading(x - half_width, x + half_width, column, row, text)
         if all(heading.is_clear_of(other) for other in headings.values()):
             headings[text] = heading
             color = "text" if is_current else "muted"
@@ -157,19 +159,23 @@ def _find_heading_x(visible: VisibleEvents, column: int) -> float:
     return min(grid.row_to_x(row) for row in rows if grid.axis.is_in_view(row))
 
 
-def _get_column_time(visible: VisibleEvents, column: int) -> str:
-    """Return the round or the time of a column's first event on a lane, or else of its latest."""
+def _find_heading_row(visible: VisibleEvents, column: int) -> int:
+    """Return a column's current event on a lane, or else its first, or else its latest event."""
     history = visible.history
-    row_count = visible.grid.axis.row_count
-    # A partition before the first round has a negative position, and does not begin column 0.
     rows = history.columns.rows_by_column[column]
     heading_row = rows[0]
+    if visible.current_row in rows:
+        event = history.rows[visible.current_row]
+        # A fault is drawn on the arrow of its message, which may be much older.
+        if event.device is not None and event.kind not in CHANNEL_FAULT_KINDS:
+            return visible.current_row
     for row in rows:
-        if row < row_count and history.columns.positions[row] >= 0:
+        # A partition before the first round has a negative position, and does not begin column 0.
+        if row < visible.grid.axis.row_count and history.columns.positions[row] >= 0:
             heading_row = row
             if history.rows[row].device is not None:
                 break
-    return history.times[heading_row]
+    return heading_row
 
 
 def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:
@@ -196,7 +202,11 @@ def draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
         if span.device != device:
             continue
         if span.kind == "inside":
-            yield _draw_critical_section(grid, span, y)
+            left, right = grid.measure_span(span)
+            width = max(_MIN_CRITICAL_SECTION_WIDTH, right - left)
+            height = min(_MAX_CRITICAL_SECTION_HEIGHT, grid.spacing / 2)
+            box = Box(left, y - height / 2, width, height)
+            yield Shape("box", (*box, _CORNER_RADIUS), fill="inside", opacity=0.45)
         elif span.kind in ("crashed", "ended"):
             left, right = grid.measure_span(span)
             solid_end = max(solid_start, left)
@@ -207,14 +217,6 @@ def draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
     if solid_start < grid.width:
         line_width = _FOLDED_LANE_WIDTH if device == FOLDED_LANE else _LANE_WIDTH
         yield Shape("line", (solid_start, y, grid.width, y), color, width=line_width)
-
-
-def _draw_critical_section(grid: Grid, span: Span, lane_y: float) -> Shape:
-    left, right = grid.measure_span(span)
-    width = max(_MIN_CRITICAL_SECTION_WIDTH, right - left)
-    height = min(_MAX_CRITICAL_SECTION_HEIGHT, grid.spacing / 2)
-    box = Box(left, lane_y - height / 2, width, height)
-    return Shape("box", (*box, _CORNER_RADIUS), fill="inside", opacity=0.45)
 
 
 def draw_lane_names(grid: Grid, selected_device: int) -> Iterator[Shape]:

@@ -89,7 +89,11 @@ class EventLabeler:
         """Write all texts. The most important come first, so that they get the best places."""
         has_room = self._visible.has_room_for_labels
         self._write_legend()
-        unlabeled_bars = self._label_bars_inside()
+        unlabeled_bars = []
+        for bar in self._bars:
+            fits_inside = self._label_bar_inside(bar)
+            if not fits_inside:
+                unlabeled_bars.append(bar)
         self._write_failure_notes()
         self._message_labeler.label_prominent_messages()
         self._label_partitions()
@@ -122,15 +126,6 @@ class EventLabeler:
     def _format_bar(self, bar: OperationBar) -> str:
         text = format_operation(self._visible.history, bar.span, self._grid.axis.row_count)
         return f"✗ {text}" if bar.is_wrong else text
-
-    def _label_bars_inside(self) -> list[OperationBar]:
-        """Write each operation into its bar, and return the bars that are too small for that."""
-        unlabeled_bars = []
-        for bar in self._bars:
-            fits_inside = self._label_bar_inside(bar)
-            if not fits_inside:
-                unlabeled_bars.append(bar)
-        return unlabeled_bars
 
     def _label_bar_inside(self, bar: OperationBar) -> bool:
         """Try to write an operation into its bar, and return whether it fits."""
@@ -254,7 +249,11 @@ class EventLabeler:
             is_essential = len(seen_actions) < _MAX_ESSENTIAL_USER_ACTIONS or self._grid.is_fitted
             cost_limit = ESSENTIAL if is_essential else BOLD_ARROW_COST
             seen_actions.add((event.step, text))
-            self._labels.add(LabelRequest(text, _USER_ACTION_STYLE, places, cost_limit))
+            # The message is only named where that covers no arrow.
+            label = LabelRequest(text, _USER_ACTION_STYLE, places, ARROW_COST)
+            if self._labels.add(label) is None:
+                short_text = text.removesuffix(f" {event.text}") if event.message else text
+                self._labels.add(label._replace(text=short_text, cost_limit=cost_limit))
 
     def _label_snapshots(self, cuts: Cuts) -> None:
         grid = self._grid
@@ -267,7 +266,9 @@ class EventLabeler:
     def _label_crashes(self) -> None:
         grid = self._grid
         for span in self._visible.spans:
-            if span.kind != "crashed" or self._has_crash_label(span.start):
+            row = span.start
+            has_note = row in self._visible.focus.guilty or self._events[row].by_person
+            if span.kind != "crashed" or (has_note and row in self._points):
                 continue
             left, right = grid.measure_span(span)
             width = right - left
@@ -275,11 +276,6 @@ class EventLabeler:
                 x = left + min(_MAX_CRASH_LABEL_OFFSET, width / 2)
                 places = place_near(Point(x, grid.get_lane_y(span.device)), clearance=0.1)
                 self._labels.add(LabelRequest("crashed", LabelStyle("bad"), places))
-
-    def _has_crash_label(self, row: int) -> bool:
-        if row not in self._points:
-            return False
-        return row in self._visible.focus.guilty or self._events[row].by_person
 
     def _write_clocks(self) -> None:
         """Write at each point the logical clock of its selected event, or else of its last one."""

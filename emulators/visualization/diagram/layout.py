@@ -57,7 +57,9 @@ class Diagram:
         self._fanned_arrows = fans.collect_arrows_by_column(visible)
 
         # Drawing tells the placer what labels must avoid, so the labels have to come last.
-        self.labels = LabelPlacer(_compute_label_area(grid))
+        left = grid.left + _LABEL_AREA_MARGIN
+        width = grid.width - left - _LABEL_AREA_MARGIN
+        self.labels = LabelPlacer(Box(left, HEADING_HEIGHT, width, grid.bottom - HEADING_HEIGHT))
         self.shapes: list[Shape] = []
         self._draw_background(visible)
         self._draw_events(visible, cuts, bars)
@@ -180,13 +182,6 @@ class Diagram:
         if nearest is None or math.dist(nearest, click) > _CLICK_RADIUS:
             return None
         return nearest
-
-
-def _compute_label_area(grid: Grid) -> Box:
-    """Return the part of a diagram that is not reserved for lane names, headings or the strip."""
-    left = grid.left + _LABEL_AREA_MARGIN
-    width = grid.width - left - _LABEL_AREA_MARGIN
-    return Box(left, HEADING_HEIGHT, width, grid.bottom - HEADING_HEIGHT)
 
 
 def _measure_distance(point: Point, line: ArrowLine) -> float:

@@ -47,6 +47,7 @@ _MAX_ESSENTIAL_LABELS = 3
 _MAX_ATTEMPTS = 14
 _MAX_ATTEMPTS_IF_CROWDED = 8
 _GAP_TO_TIP = 0.36
+_GAP_TO_OTHER_TAIL = 0.6
 _GAP_TO_FAILURE_MARKER = 0.76
 
 
@@ -140,7 +141,11 @@ class MessageLabeler:
                 self._label(bundle, BOLD_ARROW_COST)
 
     def label_other_messages(self) -> None:
-        """Label the other messages, as far as there is room."""
+        """Label the other messages, as far as there is room away from the send points of others."""
+        for bundle in self._bundles:
+            x, y = bundle.lines[0].tail
+            ends = Point(x, y - _GAP_TO_OTHER_TAIL), Point(x, y + _GAP_TO_OTHER_TAIL)
+            self._labels.obstacles.append(Obstacle(*ends, ARROW_COST, bundle.text))
         for bundle in self._bundles:
             if bundle.lines[0].weight == ORDINARY:
                 self._label(bundle, ARROW_COST)

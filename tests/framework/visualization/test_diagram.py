@@ -14,6 +14,11 @@ from emulators.visualization.diagram.labels import LabelPlacer, LabelRequest, La
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.diagram.line_breaking import list_wrappings
 from emulators.visualization.drawing import measure_text
+from emulators.visualization.sentences import (
+    build_event_sentence,
+    collect_device_names,
+    to_plain_text,
+)
 from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagrams import (
     CONFLICT,
@@ -106,6 +111,44 @@ def test_a_heading_has_the_time_of_what_is_drawn_below_it():
     told = story(2, ("live", None), ("send", 1, 0, 1, "Hi"))
     start, send = told.rows
     assert "0.811 s" in texts(drawn(replace(told, rows=(start, replace(send, time=811_000)))))
+
+
+def list_headings(*events):
+    """Return the headings, and whether each is bold, for events that are a millisecond apart."""
+    told = story(4, *events)
+    rows = tuple(replace(event, time=1000 * event.row) for event in told.rows)
+    shapes = drawn(replace(told, rows=rows)).shapes
+    return {shape.text: shape.bold for shape in shapes if shape.text.endswith(" s")}
+
+
+def test_the_bold_heading_is_the_time_of_the_step():
+    sends = ("send", 1, 0, 1, "a"), ("send", 2, 2, 3, "b")
+    assert list_headings(*sends, ("receive", 1), ("receive", 2)) == {
+        "0.000 s": False,
+        "0.003 s": True,
+    }
+
+
+def test_no_heading_after_the_bold_one_has_an_earlier_time():
+    events = ("send", 1, 0, 1, "a"), ("receive", 1), ("send", 2, 0, 1, "b")
+    assert list_headings(*events) == {"0.002 s": True}
+
+
+def test_the_time_of_an_old_send_is_not_bold_when_its_message_is_delayed():
+    assert list_headings(("send", 1, 0, 1, "a"), ("delay", 1)) == {"0.000 s": False}
+
+
+def test_a_column_that_almost_fits_does_not_scroll_away():
+    told = story(2, *relay(5))
+    diagram = drawn(told, viewport=aligned(HALL._replace(width=53), devices=2))
+    assert list(diagram.grid.axis.columns) == [0, 1, 2, 3, 4, 5]
+
+
+def test_a_log_that_begins_with_its_device_names_it_once():
+    (event,) = story(1, ("log", 0, "device 0 is busy")).rows
+    assert (
+        to_plain_text(build_event_sentence(event, collect_device_names(()))) == "Device 0: is busy"
+    )
 
 
 def test_a_loss_by_the_user_names_the_message():

@@ -14,8 +14,8 @@ const USUAL_COLUMN_WIDTH = 8.5;
 /** Margins, in columns. The one after the last column holds the messages in transit. */
 const COLUMNS_BEFORE = 0.4;
 const COLUMNS_AFTER = 0.99;
-/** The columns that fit at the usual zoom, however narrow the diagram is: four message delays, and the margins. */
-const MIN_COLUMNS_IN_VIEW = 5.4;
+/** The columns that fit at the usual zoom, however narrow the diagram is: four message delays. */
+const MIN_COLUMNS_IN_VIEW = 5;
 /** The first column is as wide as it will be once its messages arrive, so that they do not move. */
 const MIN_STRETCHED_COLUMNS = 2;
 /** What a whole run needs besides its columns. The last of them is its own trailing margin. */
@@ -72,8 +72,8 @@ export class ScrollingAxis {
     const width = Math.max(1, right - left);
     this.columnCount = countBelow(eventIndex.firstRows, rowCount);
     this.runInColumns = Math.max(MIN_STRETCHED_COLUMNS, this.columnCount) + SPARE_COLUMNS;
-    const usualWidth = Math.min(USUAL_COLUMN_WIDTH, width / MIN_COLUMNS_IN_VIEW);
-    this.columnWidth = zoom * Math.max(usualWidth, width / this.runInColumns);
+    const capacity = Math.max(MIN_COLUMNS_IN_VIEW, Math.round(width / USUAL_COLUMN_WIDTH));
+    this.columnWidth = zoom * width / Math.min(capacity + SPARE_COLUMNS, this.runInColumns);
     this.widthInColumns = width / this.columnWidth;
     this.firstColumn = firstColumn ?? this.chooseFirstColumn(currentRow);
 

@@ -27,6 +27,7 @@ const MIN_BUCKET_WIDTH = 0.25;
 interface Heading {
   text: string;
   column: number;
+  row: number;
   centerX: number;
   halfWidth: number;
   isCurrent: boolean;
@@ -89,15 +90,17 @@ function selectHeadings(visible: VisibleEvents): Heading[] {
 }
 
 /** Return the heading of a column, moved inside the diagram if necessary, or null if it cannot be shown. */
-function layOutHeading(visible: VisibleEvents, column: number, isCurrent: boolean): Heading | null {
-  const { grid } = visible;
-  const text = formatColumnStart(visible, column);
+function layOutHeading(visible: VisibleEvents, column: number, isCurrentColumn: boolean): Heading | null {
+  const { grid, currentRow, eventIndex: { story: { times } } } = visible;
+  const row = findHeadingRow(visible, column);
+  const text = times[row]!;
+  const isCurrent = isCurrentColumn && text === times[currentRow];
   const halfWidth = measureText(text, { bold: isCurrent }) / 2;
   const columnX = getColumnX(grid, column);
   if (2 * halfWidth > grid.width) return null;
-  if (columnX < grid.left && !isCurrent) return null;
+  if (columnX < grid.left && !isCurrentColumn) return null;
   const centerX = clamp(columnX, halfWidth + 0.1, grid.width - halfWidth - 0.1);
-  return { text, column, centerX, halfWidth, isCurrent };
+  return { text, column, row, centerX, halfWidth, isCurrent };
 }
 
 /** Return the x at which a column starts. In a fitted diagram, that is the x of its leftmost visible event. */
@@ -108,21 +111,27 @@ function getColumnX(grid: Grid, column: number): number {
 }
 
 /**
- * Return the round or time of a column's first event on a lane, or else of its latest. Events with a negative position,
+ * Return a column's current event on a lane, or else its first, or else its latest. Events with a negative position,
  * such as a partition before the first round, are ignored unless the column has no other events yet.
  */
-function formatColumnStart({ eventIndex, grid }: VisibleEvents, column: number): string {
+function findHeadingRow({ eventIndex, grid, currentRow }: VisibleEvents, column: number): number {
   const rows = eventIndex.rowsByColumn[column]!;
+  if (rows.includes(currentRow)) {
+    const { device, kind, message } = eventIndex.getEvent(currentRow);
+    const isFault = Boolean(message) && !["send", "receive", "undeliverable"].includes(kind);
+    // A fault is drawn on the arrow of its message, which may be much older.
+    if (device !== null && !isFault) return currentRow;
+  }
   const rowsSoFar = rows.filter((row) => eventIndex.getPosition(row) >= 0 && row < grid.axis.rowCount);
-  const firstRow = rowsSoFar.find((row) => eventIndex.getEvent(row).device !== null) ?? rowsSoFar.at(-1) ?? rows[0]!;
-  return eventIndex.story.times[firstRow]!;
+  return rowsSoFar.find((row) => eventIndex.getEvent(row).device !== null) ?? rowsSoFar.at(-1) ?? rows[0]!;
 }
 
-/** Return whether two headings have the same text or are too close together. */
+/** Return whether two headings have the same text, are too close together, or make time seem to run backward. */
 function areInConflict(a: Heading, b: Heading): boolean {
   const isLeftOf = (left: Heading, right: Heading) =>
     left.centerX + left.halfWidth + HEADING_GAP < right.centerX - right.halfWidth;
-  return a.text === b.text || !(isLeftOf(a, b) || isLeftOf(b, a));
+  const runsBackward = b.column < a.column && b.row > a.row;
+  return a.text === b.text || runsBackward || !(isLeftOf(a, b) || isLeftOf(b, a));
 }
 
 /** Draw an ellipsis between two headings if rounds without a column lie between them. */

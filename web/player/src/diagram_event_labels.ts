@@ -224,7 +224,9 @@ export class EventLabeler {
       const isEssential = labeledKeys.size < MAX_ESSENTIAL_ACTION_LABELS || this.grid.isFitted;
       const costLimit = isEssential ? ESSENTIAL : BOLD_ARROW_COST;
       const positions = proposeAroundPoint(point, 0.5);
-      this.labelPlacer.placeLabel({ text, style: ACTION_STYLE, positions, costLimit });
+      // The message is only named where that covers no arrow.
+      const label = { text, style: ACTION_STYLE, positions, costLimit: ARROW_COST };
+      if (!this.labelPlacer.placeLabel(label)) this.labelPlacer.placeLabel({ ...label, text: `you: ${action}`, costLimit });
       labeledKeys.add(key);
     }
   }

@@ -21,6 +21,7 @@ const MAX_ESSENTIAL_LABELS = 3;
 /** How many labels a scrolling diagram tries to place, so that a frame stays quick. */
 const MAX_ATTEMPTS = 14;
 const MAX_ATTEMPTS_IF_CROWDED = 8;
+const GAP_TO_OTHER_TAIL = 0.6;
 const GAP_TO_TIP = 0.36;
 const GAP_TO_FAILURE_MARKER = 0.76;
 
@@ -119,8 +120,11 @@ export class MessageLabeler {
     }
   }
 
-  /** Label the other messages, as far as there is room. */
+  /** Label the other messages, as far as there is room away from the send points of others. */
   labelOrdinaryMessages(): void {
+    for (const { first: { tail: [x, y] }, text } of this.bundles) {
+      this.labelPlacer.addObstacle([[x, y - GAP_TO_OTHER_TAIL], [x, y + GAP_TO_OTHER_TAIL]], ARROW_COST, text);
+    }
     for (const bundle of this.bundles) {
       if (bundle.first.emphasis === Emphasis.None) this.label(bundle, ARROW_COST);
     }
