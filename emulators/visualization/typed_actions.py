@@ -60,6 +60,8 @@ def perform_action(
             names = read_device_names(stepper.emulator, config.declared_lecture.picture)
             note = f"Device {action.subject} first finishes what was shown, up to step {step}"
             side_effect = with_names(note, names)
+    elif action.kind == "heal" and stepper.emulator.holds_messages:
+        side_effect = "Healing also releases what you held back"
     if requests_go_live and competes_with_automatic_work(stepper, action):
         with stepper.rollback_on_error():
             stepper.do("live", as_shown=True)
