@@ -105,6 +105,8 @@ class Simulation(EmulatorStub):
     """Whether the user's code has created it. A command shows its runs through their results."""
     is_altered = False
     """Whether the user has intervened in the run, beyond what its configuration says."""
+    has_user_acted = False
+    """Whether the run has carried out an action of the user, planned or not."""
     is_user_acting = False
     """Whether the events of this moment are caused by an action of the user."""
     is_live = False

@@ -425,6 +425,7 @@ class SteppingEmulator(Simulation):
             self._dispatch(action)
         finally:
             self.is_user_acting = False
+        self.has_user_acted |= is_by_user
         if is_by_user and not self.ended:
             self._check_invariants()
 

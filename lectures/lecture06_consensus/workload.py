@@ -84,13 +84,16 @@ def _explain_proposal_refusal(device: object) -> str:
     """
     # Muting hides the method `check_prepare` behind an instance attribute of the same name.
     is_muted = "check_prepare" in vars(attribute(device, "proposer"))
-    if is_muted:
+    # A device that is about to finish is already shown as finished, and would then be muted.
+    is_finishing = attribute(device, "learner").done()
+    if is_muted or is_finishing:
         return ""
     return f"device {index_of(device)} has already proposed a value; ask another device"
 
 
 def _start_proposer(device: object, value: int) -> None:
     """Make a device propose `value`: initialize its muted proposer again, and unmute it."""
+    _mute_proposer(device)
     proposer = attribute(device, "proposer")
     application = _set_proposal(device, value)
     # A proposer that has restarted must still know which numbers it has used.

@@ -406,7 +406,7 @@ class Stepper:
         return self.position > 0 and can_resume(self.emulator, self.emulator.workload())
 
     def _needs_resumed_run(self, action: Action) -> bool:
-        from emulators.simulation.live.obstacles import needs_live_run, would_come_back
+        from emulators.simulation.live import obstacles
         from emulators.simulation.live.requests import find_request
 
         if action.kind not in ("request", "crash", "pause"):
@@ -415,11 +415,9 @@ class Stepper:
         workload = self.emulator.workload()
         if action.kind == "request":
             request = find_request(action.method, port.device, port.index, workload)
-            if needs_live_run(port, request, workload):
-                # Starting over is the cleaner scene, as long as it loses none of the actions.
-                starts_over = workload.needs_restart and not self._actions_so_far()
-                return not starts_over and not request.must_precede_run
-        return would_come_back(self.emulator, port, workload)
+            if obstacles.needs_live_run(port, request, workload):
+                return not obstacles.would_start_over(self.emulator, request, workload)
+        return obstacles.would_come_back(self.emulator, port, workload)
 
     @contextmanager
     def rollback_on_error(self) -> Iterator[None]:

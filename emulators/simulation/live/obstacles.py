@@ -81,6 +81,15 @@ def can_resume(run: Simulation, workload: Workload) -> bool:
     return workload.needs_restart or any(has_finished(run, port) for port in run.ports.values())
 
 
+def would_start_over(run: Simulation, request: ClientRequest, workload: Workload) -> bool:
+    """Return whether a run starts over for a request that needs it to be live.
+
+    That gives the cleaner scene, so a run that can resume only does so to keep the user's actions.
+    """
+    keeps_actions = run.has_user_acted and can_resume(run, workload)
+    return workload.needs_restart and (request.must_precede_run or not keeps_actions)
+
+
 def would_come_back(run: Simulation, port: Port, workload: Workload) -> bool:
     """Return whether a device has finished, but would serve again if the run went on live."""
     if not can_resume(run, workload) or not has_finished(run, port):

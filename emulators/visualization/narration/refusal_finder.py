@@ -28,9 +28,10 @@ from emulators.visualization.narration.suggested_requests import (
 
 
 class _CachedRefusals(NamedTuple):
-    """The refused requests of a device. They hold as long as its view is the same object."""
+    """The refused requests of a device. They hold as long as the other fields are the same."""
 
     view: DeviceView
+    has_user_acted: bool
     refusals: list[Refusal]
 
 
@@ -97,9 +98,10 @@ class RefusalFinder:
     def _get_refused_requests(self, view: DeviceView) -> list[Refusal]:
         """Return the requests that a device refuses, asking it only if its view has changed."""
         cached = self._cache_by_device.get(view.index)
-        if cached is None or cached.view is not view:
+        has_user_acted = self._run.has_user_acted
+        if cached is None or cached.view is not view or cached.has_user_acted != has_user_acted:
             refusals = self._find_refused_requests(view.index, uncounted_steps=0)
-            cached = _CachedRefusals(view, refusals)
+            cached = _CachedRefusals(view, has_user_acted, refusals)
             self._cache_by_device[view.index] = cached
         return cached.refusals
 
@@ -127,7 +129,9 @@ class RefusalFinder:
         if is_automatic and obstacles.needs_live_run(port, request, self._workload):
             if reason := obstacles.explain_missing_clock(self._run, "cannot be live"):
                 return Refusal(port.index, action, reason)
-            if self._workload.needs_restart:
+            is_at_start = isinstance(self._run, SteppingEmulator) and not self._run.steps
+            starts_over = obstacles.would_start_over(self._run, request, self._workload)
+            if starts_over or (is_at_start and self._workload.needs_restart):
                 # The run starts over for this request, so the present state does not matter.
                 if (port.index, name) in self._requests_refused_at_start:
                     reason = "the run would start over as a live one, which cannot begin with this"

@@ -95,6 +95,24 @@ def test_the_menu_of_a_finished_device_offers_a_crash_only_if_it_can_come_back()
     assert (offers_crash(BULLY), offers_crash(KING)) == (True, False)
 
 
+@pytest.mark.parametrize(
+    ("moves", "is_offered"),
+    [((10,), True), (("isolate 4",), True), ((10, "isolate 4"), False), (HEALED, True)],
+)
+def test_the_menu_offers_a_proposal_only_if_the_device_would_take_it(moves, is_offered):
+    step = describe(*play(PAXOS, *moves))
+    assert ("request" in [offer.kind for offer in list_offers(step, 0)]) == is_offered
+
+
+def test_a_device_that_is_about_to_finish_takes_a_proposal():
+    _, stepper = play(PAXOS, "isolate 4", END)
+    decided = next(event for event in stepper.trace if event.kind == "end")
+    stepper.go_to(0)
+    stepper.run_until(lambda event: stepper.emulator.devices[decided.device]._learner.done())
+    stepper.do(f"request {decided.device} propose 3", as_shown=True)
+    assert list_kinds(stepper) == ["partition", "live", "request"]
+
+
 def test_a_device_that_has_come_back_is_not_shown_as_finished():
     step = describe(*play(PAXOS, *HEALED, "live"))
     assert [view.flags for view in step.devices] == [()] * 5
