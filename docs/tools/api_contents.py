@@ -68,7 +68,7 @@ MEMBERS = {
     "ClientRequest": """__init__ do values to words refuses unavailable only_live begins_run
         before_run also_offered_at""",
     "Workload": """__init__ requests clients idle stop constants from_start finish quiet_after
-        is_set_up run waives""",
+        is_set_up run resume waives""",
     "MeasuredRun": "devices trace statistics constant judge",
     "Property": """__init__ name sentence begin end violated violation devices device
         number_of_devices present_round when clock_of has_own_clocks in_real_time calls looked_at

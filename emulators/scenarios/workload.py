@@ -115,7 +115,7 @@ class Workload(NamedTuple):
     """
     constants: Mapping[str, Any] = _EMPTY_MAPPING
     """Constant values that stop the program from generating work, as in `{"OPERATIONS": 0}`. The
-    run then has to start over to become live.
+    run then has to start over to become live, unless there is a `resume`.
     """
     from_start: bool = False
     """Whether the run has to start over to become live even without `constants`."""
