@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.api.scripts import RunConfig, UsageError, in_steps
+from emulators.api.scripts import RunConfig, in_steps
 from emulators.base.errors import UsageError
 from emulators.runs.run_in_steps import config_of_branch, open_recording, save_recording
 from emulators.runs.stepping.live_offer import find_reason_to_go_live
