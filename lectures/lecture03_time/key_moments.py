@@ -150,6 +150,8 @@ class _CorrectionNarrator:
             return
         round_trips = self._round_trips.pop(turn.actor, [])
         correction = f"device {turn.actor} corrects its clock by {turn.after:+.3f} s"
+        if turn.before:  # The clock moves only by the difference.
+            correction = f"device {turn.actor} changes its correction to {turn.after:+.3f} s"
         if len(round_trips) == 1:
             round_trip = f"round trip of {round_trips[0]:.3f} s"
             caption = f"{correction}, after a {round_trip}"

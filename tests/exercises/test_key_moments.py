@@ -349,6 +349,11 @@ def test_cristian_claims_its_bound_only_for_a_clock_that_keeps_it(network, tmp_p
     assert "after a round trip" in key_moments(config, 12, is_live=False)[0]
 
 
+def test_cristian_does_not_call_a_later_correction_a_jump_of_the_clock():
+    first, _, third, *_ = key_moments(solved(3, "Cristian", "async", 3), 40, is_live=False)
+    assert ("corrects its clock by" in first, "changes its correction to" in third) == (True, True)
+
+
 def test_paxos_suggests_the_value_that_a_device_prefers():
     config, stepper = in_steps(PAXOS)
     with closing(stepper), closing(Lookahead()) as lookahead:
