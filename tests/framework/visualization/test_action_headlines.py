@@ -162,6 +162,9 @@ def test_healing_says_that_it_releases_held_messages():
 
 def test_a_key_moment_after_different_messages_does_not_name_the_last_one():
     with opened(4, "RicartAgrawala", 3) as run:
-        headline, note = read(play(run, "request 0 enter", "request 1 enter", "z"))
+        for device in (0, 1):  # The window would switch off device 2, which sends the last message.
+            perform_action(run.config, run.stepper, f"request {device} enter")
+            run.stepper.follow()
+        headline, note = read(play(run, "z"))
     assert headline.startswith("Device 0 enters before device 1")
     assert note == ""
