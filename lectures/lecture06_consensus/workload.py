@@ -111,6 +111,11 @@ def _mute_proposer(device: object) -> None:
     live.mute(attribute(device, "learner"), "done")
 
 
+def _mute_unless_begun(device: object) -> None:
+    if not live.was_made_server(device):  # Otherwise its proposal is part of the scene.
+        _mute_proposer(device)
+
+
 def _keep_accepting(device: Any) -> None:
     """Let a device that has decided answer the proposers that have not."""
     _mute_proposer(device)
@@ -125,5 +130,5 @@ _START_PROPOSER = ClientRequest(
     only_live=True,
 )
 PAXOS_WORKLOAD = Workload(
-    {"propose": _START_PROPOSER}, stop=_mute_proposer, from_start=True, resume=_keep_accepting
+    {"propose": _START_PROPOSER}, stop=_mute_unless_begun, from_start=True, resume=_keep_accepting
 )

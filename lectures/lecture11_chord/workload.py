@@ -148,6 +148,17 @@ def _request_join(client: Any) -> str:
     return f"hears nothing from device {NEWCOMER}"
 
 
+def _ignore_quitting(node: Any) -> None:
+    """Keep a node that has begun from quitting, which would drop the messages of that round."""
+
+    def handle_ingoing(message: object) -> bool:
+        type(node).handle_ingoing(node, message)
+        return True
+
+    if live.was_made_server(node) and hasattr(node, "handle_ingoing"):
+        node.handle_ingoing = handle_ingoing
+
+
 WORKLOAD = Workload(
     {
         "put": ClientRequest(
@@ -175,6 +186,7 @@ WORKLOAD = Workload(
         ),
     },
     clients=_CLIENT_CLASSES,
+    stop=_ignore_quitting,
     from_start=True,
     resume=lambda node: node.run(),
 )

@@ -4,6 +4,7 @@ In a live run, nodes must not send data of their own. On the current template, t
 `send_data` is intercepted for that. On the original template, `run` is replaced as a whole.
 """
 
+from functools import partial
 from inspect import signature
 from math import inf
 from typing import Any
@@ -63,12 +64,24 @@ def _suppress_own_data(node: Any) -> None:
     node.send_data = intercept
 
 
+def _switch_off(node: Any) -> None:
+    """Keep a node from sending its own data, or from quitting if it has already begun."""
+    if live.was_made_server(node):
+        node.handle_ingoing = partial(_handle_unless_quit, node)
+    else:
+        _suppress_own_data(node)
+
+
+def _handle_unless_quit(node: Any, message: object) -> bool:
+    if not (live.defines(node, _QUIT) and isinstance(message, live.defined(node, _QUIT))):
+        type(node).handle_ingoing(node, message)
+    return True
+
+
 def _handle_next_message(node: Any) -> None:
-    """Wait for a message, and let the node handle it, unless it tells the node to quit."""
     message = node.medium.wait_for_message()
-    is_quit = live.defines(node, _QUIT) and isinstance(message, live.defined(node, _QUIT))
-    if message is not None and not is_quit:
-        node.handle_ingoing(message)
+    if message is not None:
+        _handle_unless_quit(node, message)
 
 
 def _handle_messages_forever(node: Any) -> None:
@@ -95,7 +108,7 @@ WORKLOAD = Workload(
     clients=lambda node: _is_original(node) and hasattr(node, "handle_ingoing"),
     idle=_handle_next_message,
     finish=_keep_handling_messages,
-    stop=_suppress_own_data,
+    stop=_switch_off,
     resume=_handle_messages_forever,
     constants={"data_messages_received": -inf},  # The count is never complete, so nobody quits.
 )

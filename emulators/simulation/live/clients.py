@@ -237,21 +237,23 @@ class ClientController(Observer):
 
     # -- automatic clients
 
-    def stop_automatic_clients(self, calls_stop: bool) -> None:
+    def stop_automatic_clients(self) -> None:
         """Stop the automatic work. A client first finishes the operation that it has begun."""
         self.is_manual = True
         self._run.critical_section.is_manual = True
         for port in self._run.ports.values():
             if port.main_task is not None:
-                self._switch_off(port, calls_stop)
+                self._switch_off(port)
 
     def keep_servers(self) -> None:
         """Let all but the clients go on with the workload's `resume` once their `run` returns."""
         self._run.after_run = self._resume_unless_told_to_stop
         for port in self._run.ports.values():
-            if obstacles.has_finished(self._run, port) and not self._is_client(port):
+            if port.device is None or self._is_client(port):
+                continue
+            make_server(port.device)
+            if obstacles.has_finished(self._run, port):
                 object.__setattr__(port.device, "_finished", False)
-                make_server(port.device)  # A request may come before its next turn.
                 self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
 
     def _resume_unless_told_to_stop(self, port: Port) -> None:
@@ -265,17 +267,16 @@ class ClientController(Observer):
     @calls_program
     def _resume(self, port: Port) -> None:
         if self._workload.resume is not None:
-            make_server(port.device)
             self._workload.resume(port.device)
 
-    def _switch_off(self, port: Port, calls_stop: bool = True) -> None:
+    def _switch_off(self, port: Port) -> None:
         """Stop the automatic work of one device.
 
         If it is a client, its main task is replaced by one that serves the user's requests.
         """
         run = self._run
         self._restarting_devices.discard(port.index)
-        if calls_stop and self._workload.stop is not None:
+        if self._workload.stop is not None:
             with run.scheduler.on_behalf_of(port):
                 try:
                     self._workload.stop(port.device)

@@ -84,10 +84,9 @@ class UserActions:
         if self.live_run is None:
             self.live_run = LiveRun(run, self._step_count)
             self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
-            # The `stop` of a workload that needs a restart is meant for devices before they begin.
-            self.clients.stop_automatic_clients(calls_stop=not is_past_start)
             if action.resumes:
                 self.clients.keep_servers()
+            self.clients.stop_automatic_clients()
         else:  # the user takes back `end`; the automatic clients are still off
             self.live_run.activate()
             self.clients.prevent_ending()

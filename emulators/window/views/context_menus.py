@@ -65,10 +65,9 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
             menu.addSeparator()
         _add_why_menu(menu, session, view)
 
-    if session.step_filter.device == view.index:
-        title, device = "Stop at all devices again", NOBODY
-    else:
-        title, device = "Stop only at its messages", view.index
+    is_followed = session.step_filter.device == view.index
+    title = "Stop at all devices again" if is_followed else "Stop only at its messages"
+    device = NOBODY if is_followed else view.index
     add_item(menu, title, partial(session.set_filter, session.step_filter._replace(device=device)))
     return menu
 

@@ -114,8 +114,8 @@ class Header(QWidget):
             step = snapshot.failure_step
             location = "the end" if step == snapshot.end else f"step {step}"
             return [Label(f"{SIGNS[BAD]} this run fails at {location}", BAD, step)]
-        failure, caveat = snapshot.step.failure, snapshot.step.caveat
-        return list_indicator_labels(snapshot.lights, snapshot.ended, failure, caveat)
+        shown = snapshot.step
+        return list_indicator_labels(snapshot.lights, snapshot.ended, shown.failure, shown.caveat)
 
     def _choose_label(self, labels: Sequence[Label], max_width: int) -> Label:
         """Return the first label that fits into a width, or else the last and shortest one."""

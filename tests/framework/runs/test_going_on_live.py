@@ -204,6 +204,20 @@ def test_going_live_is_offered_after_a_repair_that_nobody_reacts_to(config, move
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("config", "request_line"),
+    [(CHORD, "request 0 put"), (reference(12, "AodvNode", 6), "request 0 send")],
+)
+def test_a_request_is_not_lost_while_the_devices_are_quitting(config, request_line):
+    _, stepper = play(config, END)
+    for step in range(stepper.position - 25, stepper.position):
+        stepping_config, stepper = play(config, step, "live", request_line)
+        stepper.finish()
+        result = build_current_result(config_of_branch(stepping_config, stepper), stepper.emulator)
+        assert verdict_of(result).headline == "Finished", step
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("step", [5, 30, END])
 @pytest.mark.parametrize(
     ("config", "request_line"),
