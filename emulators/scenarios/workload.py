@@ -149,7 +149,7 @@ class Workload(NamedTuple):
     """A function that a device runs once its `run` has returned, if the user has made the run live
     in the middle. It should answer messages, as in `lambda device: device.run()`. With it, a run
     can go on live even if it has `constants` or `from_start`. `stop` then meets devices that have
-    begun, which it can tell by `live.was_made_server`.
+    begun, which it can tell by `live.has_begun`.
     """
 
     @property

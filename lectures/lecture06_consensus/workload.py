@@ -112,7 +112,7 @@ def _mute_proposer(device: object) -> None:
 
 
 def _mute_unless_begun(device: object) -> None:
-    if not live.was_made_server(device):  # Otherwise its proposal is part of the scene.
+    if not live.has_begun(device):  # Otherwise its proposal is part of the scene.
         _mute_proposer(device)
 
 

@@ -155,7 +155,7 @@ def _ignore_quitting(node: Any) -> None:
         type(node).handle_ingoing(node, message)
         return True
 
-    if live.was_made_server(node) and hasattr(node, "handle_ingoing"):
+    if live.has_begun(node) and hasattr(node, "handle_ingoing"):
         node.handle_ingoing = handle_ingoing
 
 

@@ -66,7 +66,7 @@ def _suppress_own_data(node: Any) -> None:
 
 def _switch_off(node: Any) -> None:
     """Keep a node from sending its own data, or from quitting if it has already begun."""
-    if live.was_made_server(node):
+    if live.has_begun(node):
         node.handle_ingoing = partial(_handle_unless_quit, node)
     else:
         _suppress_own_data(node)

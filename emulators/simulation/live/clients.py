@@ -249,11 +249,9 @@ class ClientController(Observer):
         """Let all but the clients go on with the workload's `resume` once their `run` returns."""
         self._run.after_run = self._resume_unless_told_to_stop
         for port in self._run.ports.values():
-            if port.device is None or self._is_client(port):
-                continue
-            make_server(port.device)
-            if obstacles.has_finished(self._run, port):
+            if obstacles.has_finished(self._run, port) and not self._is_client(port):
                 object.__setattr__(port.device, "_finished", False)
+                make_server(port.device)  # A request may come before its next turn.
                 self._run.lifecycle.replace_main_task(port, partial(self._resume, port))
 
     def _resume_unless_told_to_stop(self, port: Port) -> None:
@@ -267,6 +265,7 @@ class ClientController(Observer):
     @calls_program
     def _resume(self, port: Port) -> None:
         if self._workload.resume is not None:
+            make_server(port.device)
             self._workload.resume(port.device)
 
     def _switch_off(self, port: Port) -> None:

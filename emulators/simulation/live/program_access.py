@@ -104,6 +104,15 @@ def was_made_server(device: Any) -> bool:
     return bool(device._medium._serves)
 
 
+def has_begun(device: Any) -> bool:
+    """Return whether `Workload.stop` is called because a run goes on live from the middle.
+
+    That is false for a device that restarts later, and in a run that is live from its start.
+    """
+    run = device._medium._emulator
+    return isinstance(run, Simulation) and run.is_user_acting and run.after_run is not None
+
+
 def has_crashed_before(device: Any) -> bool:
     """Return whether a device has been restarted after a crash."""
     return bool(device._medium._emulator.lifecycle.crash_counts[device._id])

@@ -113,6 +113,13 @@ def test_a_device_that_is_about_to_finish_takes_a_proposal():
     assert list_kinds(stepper) == ["partition", "live", "request"]
 
 
+def test_a_device_that_restarts_later_makes_no_proposal_by_itself():
+    _, stepper = play(PAXOS, END, "live", END, "restart 1")
+    send_count = len(list(stepper.trace.of("send")))
+    stepper.go_to(END)
+    assert len(list(stepper.trace.of("send"))) == send_count
+
+
 def test_a_device_that_has_come_back_is_not_shown_as_finished():
     step = describe(*play(PAXOS, *HEALED, "live"))
     assert [view.flags for view in step.devices] == [()] * 5
