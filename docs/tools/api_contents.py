@@ -95,8 +95,8 @@ MEMBERS = {
     "commands.Listener": "announce tell scratch is_confined",
     "commands.Progress": "__init__ update",
     "commands.RunRequest": "is_quiet",
-    "Submission": """runs stress schedules algorithm promises constant has_constant has name_of
-        known_settings is_as_given is_unfinished is_original require_work or_improved
+    "Submission": """runs at_each_message stress schedules algorithm promises constant has_constant
+        has name_of known_settings is_as_given is_unfinished is_original require_work or_improved
         trying_improved with_defaults with_seeds passes quietly aside only_a_rule
         has_broken_a_rule""",
     "Runs": """satisfy passes satisfy_only first_run pilot floods observe blame with_limits

@@ -27,6 +27,7 @@ from emulators.grading.execution.unfinished_parts import build_missing_class_err
 from emulators.grading.failures.replay_commands import build_recording_name
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.series.coverage import Coverage
+from emulators.grading.series.each_message import AtEachMessage, MessageFault, TargetFinder
 from emulators.grading.series.run_limits import Budget, build_limited_models, has_duration_limit
 from emulators.grading.series.run_matrix import (
     DecisionSource,
@@ -78,10 +79,10 @@ def _apply_defaults(method: _Method) -> _Method:
 class Submission(StudentProgram):
     """One student's work for a lecture, as it is passed to a test case.
 
-    A case describes what to try with `runs`, `stress` or `schedules`, and calls `satisfy` on the
-    result, as in `submission.runs(devices=(3, 5)).satisfy("termination")`.
+    A case describes what to try with `runs`, `at_each_message`, `stress` or `schedules`, and calls
+    `satisfy` on the result, as in `submission.runs(devices=(3, 5)).satisfy("termination")`.
 
-    All three use the algorithm of the case, unless you pass the published name of another. They
+    All four use the algorithm of the case, unless you pass the published name of another. They
     raise `NotYetImplemented` if the file has no such class, and `CouldNotRun` if it cannot be read.
 
     A submission never changes. Methods such as `with_defaults` return a copy.
@@ -243,6 +244,33 @@ class Submission(StudentProgram):
         smaller_arguments = {**arguments, "mix": (), **changes, "settings": settings}
         with_suite_seeds = replace(self, seeds=None, first=1, in_turns=False)
         return with_suite_seeds.runs(algorithm, **smaller_arguments)
+
+    def at_each_message(
+        self,
+        faults: Sequence[MessageFault],
+        *,
+        then: Sequence[MessageFault] = (),
+        targets: TargetFinder | None = None,
+        **options: Any,
+    ) -> AtEachMessage:
+        """Return a run without faults, and its repetitions with each fault at each of its messages.
+        Call `satisfy` on the result, as you would on `Runs`. The first run that fails is reported.
+
+        - `faults`: functions `fault(adversary, send)`, which are called like `on_send` of an
+          `Adversary`. Examples are `Adversary.lose` and
+          `lambda adversary, send: adversary.crash(send.device, restart_after=1)`.
+        - `then`: second faults. Each faulty run is repeated with each of them at each later
+          message.
+        - `targets`: a function of a run's `Trace` that returns the send events at which to try the
+          faults. The default is all of them. Only the first 60 are used.
+        - `options`: the arguments of `runs`. There is one seed unless you pass `seeds`, even under
+          `--seeds`. A `story` is told in each run, so it has to allow for the faults. If you pass
+          an `adversary`, the faults receive that one.
+        """
+        if self.case is not None:
+            require_use(UNUSED_RUNS)
+        runs = self.with_seeds(options.get("seeds", 1)).runs(**options)
+        return AtEachMessage(runs, [faults, then], targets)
 
     def stress(
         self,

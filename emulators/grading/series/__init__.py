@@ -1,9 +1,9 @@
-"""The three ways in which a test case tries a program: runs, stress runs and searches.
+"""The ways in which a test case tries a program: runs, runs with faults, and searches.
 
-Start with `runs`. `stress_runs` adds the adversary of the `stress` command, and `schedules` uses
-the model checker. `run_matrix` and `run_limits` work out which runs a case gets. `run_batches`
-performs them, and with `long_runs` keeps a program that floods from taking all the time. `coverage`
-collects what a case has checked, including its broken `rules`. `activity` knows which run an
-`assert` is about, and `idle_checks` recognizes checks that cannot fail. `story_ending` hands the
-end of a story to a search.
+Start with `runs`. `each_message` repeats a run with a fault at each message, `stress_runs` adds the
+adversary of the `stress` command, and `schedules` uses the model checker. `run_matrix` and
+`run_limits` work out which runs a case gets. `run_batches` performs them, and with `long_runs`
+keeps a program that floods from taking all the time. `coverage` collects what a case has checked,
+including its broken `rules`. `activity` knows which run an `assert` is about, and `idle_checks`
+recognizes checks that cannot fail. `story_ending` hands the end of a story to a search.
 """

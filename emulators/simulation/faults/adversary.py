@@ -43,12 +43,16 @@ class Adversary(Observer):
 
     run: Simulation
     """The run under attack. `run.device_at(index)` returns a device, which you must not change."""
+    accomplice: Observer | None = None
+    """An observer that sees each event first, and may act through this adversary."""
     _injector: AttackInjector
 
     def attach_to(self, run: Simulation, injector: AttackInjector) -> None:
         """Connect the adversary to a run, before the devices are constructed."""
         self.run = run
         self._injector = injector
+        if self.accomplice is not None:
+            run.observe(self.accomplice)
 
     def begin(self) -> None:
         """Override this to prepare for the run. It is called after the devices are constructed, and

@@ -24,8 +24,25 @@ FOREVER = None
 AFTER_ARRIVAL = 0.15
 """By this time after a send, the message has arrived and been handled."""
 
-MAX_TARGETS = 60
-"""Faults strike at most so many messages of a run. Only a program that floods sends more."""
+MAX_COPIES = 60
+"""At most so many messages of a run are duplicated. Only a program that floods sends more."""
+
+
+def find_targets(trace):
+    """Return all sends of a run, except retransmissions after which no account does anything."""
+    sends = []
+    targets = []
+    seen_traffic = set()
+    for event in trace.of("send", "log"):
+        if event.kind == "send":
+            sends.append(event)
+            traffic = (event.device, event.envelope.destination, event.envelope.cls)
+            if traffic not in seen_traffic:
+                seen_traffic.add(traffic)
+                targets.append(event)
+        elif get_journal_entry(event):  # Any earlier message may have led to this entry.
+            targets = list(sends)
+    return targets
 
 
 # -- faults of messages
@@ -132,48 +149,23 @@ def combine(*faults):
 
 
 class MessageFaultAdversary(Adversary):
-    """Injects faults at chosen messages, which are numbered in the order in which they are sent.
+    """Remembers what the faults need beyond their own message: all sends, and the stalled links."""
 
-    `faults` maps the number of a message to its fault. The adversary adds to the set `targets` the
-    numbers of the messages at which another fault is worth trying. That is all of them, except for
-    retransmissions after which no account does anything more.
-    """
-
-    def __init__(self, faults, targets):
-        self.faults = faults
-        self.targets = targets
+    def __init__(self):
         self.sends = []
-        self.seen_traffic = set()  # pairs of a link and a class of messages
         self.stall_ends = {}  # by link, the time until which its messages are held back
 
-    def on_log(self, event):
-        """Make all messages so far targets for faults, if an account logs a journal entry."""
-        if get_journal_entry(event):  # Any earlier message may have led to this entry.
-            self.targets.update(range(len(self.sends)))
-
     def on_send(self, event):
-        """Inject the fault that is planned for this message, and hold it back on a stalled link.
-
-        The first message of each class on each link also becomes a target for further faults.
-        """
-        number = len(self.sends)
+        """Hold the message back if its link is stalled."""
         self.sends.append(event)
         link = (event.device, event.envelope.destination)
-        traffic = (link, event.envelope.cls)
-        if traffic not in self.seen_traffic:
-            self.seen_traffic.add(traffic)
-            self.targets.add(number)
-
-        if number in self.faults:
-            fault = self.faults[number]
-            fault(self, event)
         remaining_stall = self.stall_ends.get(link, 0) - event.seconds
         if remaining_stall > 0:
             self.hold(event, remaining_stall)
 
     def repeat_all(self):
         """Send a copy of each message that has been sent so far, up to a limit for floods."""
-        for send in self.sends[:MAX_TARGETS]:
+        for send in self.sends[:MAX_COPIES]:
             self.repeat(send)
 
 

@@ -4,13 +4,11 @@ A step raises `Failed` if the program fails in it. Its `options` describe the ru
 of `build_runs`.
 """
 
-from dataclasses import replace
-
 from emulators.api.lectures import Limits, required
 from emulators.api.suites import Failed, NotYetImplemented
 from lectures.lecture19_commit.given import COORDINATOR
 from lectures.lecture19_commit.rules import KeptPromise, SoundDecision
-from tests.lectures.lecture19.faults import MAX_TARGETS, MessageFaultAdversary
+from tests.lectures.lecture19.faults import MessageFaultAdversary, find_targets
 from tests.lectures.lecture19.stories import a_bank_is_never_asked
 
 SYNC = ("sync",)
@@ -35,10 +33,18 @@ def build_runs(submission, closed=NO_BANK, show="", **options):
     `closed` is the bank whose account refuses, and `show` names one of the student's scenarios in
     `BLOCKING`. `options` go to `Submission.runs`, such as `devices`, `network` or `story`.
     """
-    submission = submission.with_defaults(
-        types=("async",), devices=(3,), seeds=1, limits=Limits(messages=3_000), mix=()
+    return _with_defaults(submission, closed, show).runs(**options)
+
+
+def _with_defaults(submission, closed, show=""):
+    return submission.with_defaults(
+        types=("async",),
+        devices=(3,),
+        seeds=1,
+        limits=Limits(messages=3_000),
+        mix=(),
+        settings={"CLOSED": closed, "SHOW": show},
     )
-    return submission.runs(settings={"CLOSED": closed, "SHOW": show}, **options)
 
 
 def build_network(distant_bank):
@@ -70,7 +76,7 @@ def require_promises_under_stress(submission, runs, **bounds):
     check_with_rules(stress_runs, *list_guarantees(submission))
 
 
-def inject_at_each_message(submission, faults, then=(), guarantees=None, **options):
+def inject_at_each_message(submission, faults, then=(), guarantees=None, closed=NO_BANK, **options):
     """Check a run without faults, and then try each of `faults` at each of its messages.
 
     `then` is a list of second faults. Each faulty run is repeated with each second fault, at each
@@ -79,37 +85,10 @@ def inject_at_each_message(submission, faults, then=(), guarantees=None, **optio
     """
     if guarantees is None:
         guarantees = list_guarantees(submission)
-    # Faults are tied to the numbers of messages, which only make sense for a single seed.
-    runs = build_runs(submission.with_seeds(1), **options)
-
-    def explore(fault_plan, fault_lists):
-        """Check the run with `fault_plan`, and recurse with one more fault added to the plan.
-
-        The next fault comes from the first of `fault_lists`, and so on.
-        """
-        targets = check_fault_plan(runs, fault_plan, guarantees)
-        if not fault_lists:
-            return
-        next_faults, *later_lists = fault_lists
-        for message_number in targets:
-            for fault in next_faults:
-                explore({**fault_plan, message_number: fault}, later_lists)
-
-    explore({}, [faults, then])
-
-
-def check_fault_plan(runs, fault_plan, guarantees):
-    """Check a run with the faults of a plan, which maps the number of a message to its fault.
-
-    Returns the numbers of the messages after the last fault at which another is worth trying.
-    """
-    # The adversary fills this set during the run.
-    targets = set()
-    faulty_runs = replace(runs, adversary=lambda config: MessageFaultAdversary(fault_plan, targets))
-    check_with_rules(faulty_runs, *guarantees)
-    last_faulty_number = max(fault_plan, default=-1)
-    later_targets = sorted(number for number in targets if number > last_faulty_number)
-    return later_targets[:MAX_TARGETS]
+    runs = _with_defaults(submission, closed).at_each_message(
+        faults, then=then, targets=find_targets, adversary=MessageFaultAdversary, **options
+    )
+    check_with_rules(runs, *guarantees)
 
 
 def check_with_rules(runs, *guarantees):
