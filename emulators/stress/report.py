@@ -299,7 +299,7 @@ def _describe_property_coverage(outcome: StressOutcome) -> Iterator[str]:
     idle = _idle_properties(outcome)
     for name, coverage in _coverage_by_property(outcome).items():
         if coverage.runs:
-            yield f"  {name}: held in {plural(coverage.runs, 'run')}"
+            yield f"  {name}: checked in {plural(coverage.runs, 'run')}"
         elif name in idle:
             yield f"  {describe_nothing_to_check(name)} ({coverage.why_not})"
         else:

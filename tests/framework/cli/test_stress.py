@@ -254,7 +254,7 @@ def test_without_a_find_the_answer_says_what_was_tried():
         r"20 runs of 3 devices",
         r"faults: .*lost message.*restart",
         r"victims 2; at most 1 down",
-        r"one_leader: held in 20 runs",
+        r"one_leader: checked in 20 runs",
         r"--seed 0 --runs 20\nNot broken in 20 runs\. That proves nothing",
     ):
         assert re.search(words, out)

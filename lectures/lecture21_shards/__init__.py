@@ -1,0 +1,46 @@
+"""The declaration of lecture 21: a store whose shards move, with transactions across shards.
+
+Read this package as a model of a small lecture. `store` says what the operations mean, `messages`
+and `given` are what students build on, and `no_locks` is the opening example. `picture`,
+`key_moments` and `workload` serve the window. They cost no points, so write them last.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from emulators.api.lectures import Algorithm, Assumptions, Lecture, Limits, Workload
+from lectures.lecture21_shards.picture import PICTURE
+
+if TYPE_CHECKING:
+    from emulators.api.lectures import Declared
+
+
+def _load_properties() -> list[Declared]:
+    """Return the lecture's property. It is imported late, since many commands do not need it."""
+    from lectures.lecture21_shards.serializability import StrictlySerializable
+
+    return [StrictlySerializable]
+
+
+def _load_workload() -> Workload:
+    from lectures.lecture21_shards.workload import WORKLOAD
+
+    return WORKLOAD
+
+
+LECTURE = Lecture(
+    "Shards and transactions",
+    algorithms={"NoLocks": Algorithm(survives=(), workload=Workload())},
+    promises=("serializable", "termination"),
+    properties=_load_properties,
+    survives=("loss", "duplicate", "delay", "partition", "restart"),
+    assumes=Assumptions(victims=("BaseGroup",), most_crashes=lambda groups: groups),
+    devices=(5, 7),
+    needs_clocks=True,
+    limits=Limits(time=100.0, messages=5_000),
+    # Naming the systems keeps a submission from replacing the clients or the controller.
+    harness=("FixedShards", "MovingShards", "Transactions", "MovingTransactions"),
+    picture=PICTURE,
+    workload=_load_workload,
+)

@@ -1,0 +1,418 @@
+"""Lecture 21: shards that move, and transactions across them.
+
+The cases check what clients can see. They know only the messages to and from the provided devices,
+so a student may push or pull shards, and design any messages between the groups.
+
+The first case of each task requires that the data really is spread over the groups. All other cases
+need it, so one central server earns nothing.
+"""
+
+from itertools import combinations
+
+from emulators.api.lectures import parts
+from emulators.api.suites import Adversary, case, every_case
+
+CONTROLLER = 0
+GROUPS = (1, 2, 3)  # At first, group 1 has the keys a, d and e, group 2 has b, and group 3 has c.
+X, Y = 4, 5  # the clients
+
+DEADLINE = 10  # the seconds that the text allows for an operation or a move
+OUTAGE = 3  # the seconds for which a fault lasts
+SCRIPTED = {"devices": (6,), "settings": {"OPERATIONS": 0, "CHANGES": 0}}
+BAD_NETWORK = {"loss": 0.15, "duplicate": 0.15, "latency": "0.01s:0.4s"}
+
+
+@every_case
+def asynchronous(submission):
+    yield submission.with_defaults(types=("async",), devices=(5, 6), seeds=3)
+
+
+# -- task 1: serve your shards
+
+
+@case("FixedShards", task="1")
+def test_each_group_serves_its_keys(submission):
+    """Each group serves its own keys, even while the other groups are down."""
+    tell(submission, each_group_alone)
+    submission.runs().satisfy("all")
+
+
+@case("FixedShards", task="1", needs=[test_each_group_serves_its_keys])
+def test_exactly_once(submission):
+    """An operation takes effect once, even if its result is lost or an old request comes again."""
+
+    def story(story):
+        do(story, X, "append(a, 1)", "append(a, 2)")
+        start(story, X, "get(a)")
+        do(story, Y, "append(a, 3)")
+        repeat_everything(story)
+
+    tell_with_faults(submission, story)
+
+
+# -- task 2: move shards
+
+
+@case("MovingShards", points=2, task="2")
+def test_groups_leave_and_join(submission):
+    """The data moves to its new owners, which then serve it without the old ones."""
+    tell(submission, leave_and_join)
+    submission.runs().satisfy("all")
+
+
+@case("MovingShards", task="2", needs=[test_groups_leave_and_join])
+def test_retry_at_the_new_owner(submission):
+    """An operation whose result is lost is not repeated when its shard has moved."""
+    tell(submission, lost_results("append(a, 1)", "append(b, 2)"))
+
+
+@case("MovingShards", task="2", needs=[test_groups_leave_and_join])
+def test_old_messages(submission):
+    """Copies of old messages do no harm while a shard moves back and forth."""
+
+    def story(story):
+        for number, owner in enumerate((2, 1, 2, 3)):
+            move(story, shard=0, group=owner)
+            story.wait(DEADLINE)
+            do(story, X, f"append(a, {number})")
+            repeat_everything(story)
+
+    tell(submission, story)
+
+
+@case("MovingShards", task="2", needs=[test_groups_leave_and_join])
+def test_a_group_falls_behind(submission):
+    """A shard moves several times while one group hears nothing from the controller."""
+    for late_group in GROUPS:
+        tell(submission, falling_behind(late_group))
+
+
+@case("MovingShards", points=2, task="2", needs=[test_groups_leave_and_join])
+def test_moves_with_faults(submission):
+    """Moves survive a lost message or a restart at any point, and a mix of all faults."""
+
+    def story(story):
+        do(story, X, "append(d, 1)")
+        story.cue(CONTROLLER, "leave", 1)
+        do(story, X, "append(a, 2)")
+        story.wait(OUTAGE + DEADLINE)
+        story.crash(1)
+        read_everything(story)
+
+    tell_with_faults(submission, story)
+    survive_random_faults(submission)
+
+
+# -- task 3: transactions
+
+
+@case("Transactions", points=2, task="3")
+def test_transactions(submission):
+    """Transactions are strictly serializable, and need only the groups that own their keys."""
+    tell(submission, each_pair_alone)
+    submission.runs().satisfy("all")
+
+
+@case("Transactions", task="3", needs=[test_transactions])
+def test_only_locked_keys_wait(submission):
+    """While a transaction is blocked, the other keys of its groups and shards stay available."""
+
+    def story(story):
+        story.crash(3)
+        start(story, X, "append(a, b, c, 1)")
+        story.wait(1)
+        do(story, Y, "append(e, 2)", "swap(d, e)")
+        story.restart(3)
+        finish(story, X)
+        story.lose(lambda message: message.source == 1 and message.destination == 2, "the votes")
+        start(story, X, "append(b, a, 3)")
+        story.wait(1)
+        do(story, Y, "append(e, 4)", "swap(e, c)")
+        story.heal()
+        read_everything(story)
+
+    tell(submission, story)
+
+
+@case("Transactions", task="3", needs=[test_transactions])
+def test_conflicting_transactions(submission):
+    """Transactions that lock the same keys in opposite orders are isolated, and both finish."""
+
+    def conflict(story):
+        story.hold(is_between_groups, "the messages between the groups")
+        start(story, X, "append(a, b, c, 1)")
+        start(story, Y, "swap(b, a)")
+        story.wait(0.5)
+
+    def story(story):
+        conflict(story)
+        story.heal()
+        read_everything(story)
+
+    tell(submission, story)
+
+
+@case("Transactions", points=2, task="3", needs=[test_transactions])
+def test_a_fault_at_each_message(submission):
+    """Nobody sees half of a transaction, whichever message is lost or followed by a restart."""
+
+    def story(story):
+        start(story, X, "append(b, a, c, 1)")
+        story.wait(1.5, until=lambda devices: story.device(X).operation is None)
+        do(story, Y, "get(a)", "append(c, 2)", "get(c, b)")
+        repeat_everything(story)
+
+    tell_with_faults(submission, story)
+
+
+@case("Transactions", task="3", needs=[test_transactions])
+def test_transactions_with_faults(submission):
+    """Transactions survive a mix of all faults."""
+    survive_random_faults(submission)
+
+
+# -- task 4: both at once
+
+
+@case("MovingTransactions", task="4", needs=[test_groups_leave_and_join, test_transactions])
+def test_transactions_while_shards_move(submission):
+    """Transactions are strictly serializable, and take effect once, while groups leave and join."""
+    submission.runs().satisfy("all")
+    tell(submission, lost_results("swap(a, c)", "append(b, d, 1)"))
+
+
+@case("MovingTransactions", task="4", needs=[test_transactions_while_shards_move])
+def test_every_order_of_a_move_and_a_transaction(submission):
+    """A move loses no write of a transaction, in whatever order their messages arrive."""
+
+    def story(story):
+        story.hold(lambda message: True, "all messages")
+        start(story, X, "swap(a, b)", "get(b)")
+        move(story, shard=1, group=1)
+
+    search = submission.schedules(
+        story=story, devices=6, settings=SCRIPTED["settings"], timers=0, states=1_000
+    )
+    search.satisfy("serializable")
+
+
+@case("MovingTransactions", points=2, task="4", needs=[test_transactions_while_shards_move])
+def test_both_with_faults(submission):
+    """A transaction during a move survives a fault at any point, and a mix of all faults."""
+
+    def story(story):
+        start(story, X, "append(a, b, 1)")
+        story.wait(0.1)
+        story.cue(CONTROLLER, "leave", 2)
+        story.wait(OUTAGE + DEADLINE)
+        story.crash(2)
+        read_everything(story)
+
+    tell_with_faults(submission, story)
+    survive_random_faults(submission)
+
+
+# -- tasks 5 and 6 (bonus)
+
+
+@case("FewestMoves", bonus=True, task="5", parts=("ThriftyController.rebalance",))
+def test_fewest_moves(submission):
+    """After a change, the groups are even, and as few shards as possible have moved."""
+
+    def story(story):
+        for _ in range(30):
+            owners = tuple(story.random.choices(range(1, 6), k=story.random.randint(1, 12)))
+            groups = tuple(sorted(story.random.sample(range(1, 7), story.random.randint(1, 5))))
+            new_owners = story.cue(CONTROLLER, "rebalance", owners, groups)
+            check_rebalancing(owners, groups, new_owners)
+        story.cue(CONTROLLER, "leave", 1)
+
+    tell(submission, story)
+
+
+@case("MovingShards", bonus=True, task="6", needs=[test_groups_leave_and_join])
+def test_moved_shards_are_deleted(submission):
+    """The old owner deletes a shard that has moved, even after a lost message or a restart."""
+    digits = "271828"
+
+    def story(story):
+        # The second operation replaces the result that a group may keep for the client.
+        do(story, X, f"append(a, {digits})", "get(e)")
+        move(story, shard=0, group=2)
+        story.wait(OUTAGE + DEADLINE)
+        for name, value in vars(story.device(1)).items():
+            has_copy = any(isinstance(part, str) and digits in part for part in parts(value, 12))
+            assert not has_copy, f"group 1 still has the value of key a in self.{name}"
+        do(story, Y, "get(a)")
+
+    tell_with_faults(submission, story)
+
+
+# -- stories that several cases tell
+
+
+def each_group_alone(story):
+    for group, key in zip(GROUPS, "abc", strict=True):
+        others = [other for other in GROUPS if other != group]
+        story.crash(*others)
+        do(story, X, f"append({key}, {group})")
+        story.restart(*others)
+    read_everything(story)
+
+
+def each_pair_alone(story):
+    for idle_group, operation in ((3, "swap(a, b)"), (2, "swap(c, d)"), (1, "append(b, c, 1)")):
+        story.crash(idle_group)
+        do(story, X, operation)
+        story.restart(idle_group)
+        do(story, Y, "get(a, b, c)")
+    read_everything(story)
+
+
+def leave_and_join(story):
+    for key in "abcde":
+        do(story, X, f"append({key}, 1)")
+    for group in GROUPS:
+        story.cue(CONTROLLER, "leave", group)
+        story.wait(DEADLINE)
+        story.crash(group)
+        read_everything(story)
+        story.restart(group)
+        story.cue(CONTROLLER, "join", group)
+        do(story, X, "append(a, 2)", "append(b, 2)", "append(c, 2)")
+        story.wait(DEADLINE)
+
+
+def lost_results(first_operation, second_operation):
+    """Return a story in which both clients miss their results until the shards have moved."""
+
+    def story(story):
+        story.lose(lambda message: type(message).__name__ == "Result", "the results")
+        start(story, X, first_operation)
+        start(story, Y, second_operation)
+        story.wait(OUTAGE)
+        story.cue(CONTROLLER, "leave", 1)
+        story.wait(OUTAGE)
+        story.heal()
+        read_everything(story)
+
+    return story
+
+
+def falling_behind(late_group):
+    """Return a story in which a group learns of several configurations at once."""
+
+    def story(story):
+        do(story, X, "append(a, 1)")
+        story.cut([CONTROLLER], [late_group])
+        for owner in (2, 1, 3):
+            move(story, shard=0, group=owner)
+            story.wait(1)
+        start(story, X, "append(a, 2)")
+        start(story, Y, "append(a, 3)")
+        story.wait(OUTAGE)
+        story.heal()
+        story.wait(2 * DEADLINE)
+        story.crash(1, 2)
+        do(story, X, "get(a)")
+
+    return story
+
+
+# -- the steps of a story
+
+
+def start(story, client, *operations):
+    """Let a client begin operations, once it has finished its earlier ones."""
+    finish(story, client)
+    story.cue(client, "perform", *operations)
+
+
+def finish(story, client):
+    """Wait until a client has all its results."""
+    while operation := story.device(client).operation:
+        story.until(
+            lambda devices: story.device(client).operation is not operation,
+            within=OUTAGE + DEADLINE,
+            expected=f"client {client} gets the result of {operation}",
+        )
+
+
+def do(story, client, *operations):
+    start(story, client, *operations)
+    finish(story, client)
+
+
+def move(story, shard, group):
+    story.cue(CONTROLLER, "move", shard, group)
+
+
+def read_everything(story):
+    finish(story, X)
+    do(story, Y, "get(a)", "get(b)", "get(c)", "get(d)", "get(e)")
+
+
+def repeat_everything(story):
+    """Send a copy of each message so far, and then see whether the values are still right."""
+    story.repeat(story.sent(lambda message: message.destination in GROUPS), "all messages to groups")
+    story.wait(OUTAGE)
+    read_everything(story)
+
+
+def is_between_groups(message):
+    return message.source in GROUPS and message.destination in GROUPS
+
+
+# -- runs and faults
+
+
+def tell(submission, story):
+    submission.runs(story=story, seeds=2, **SCRIPTED).satisfy("serializable")
+
+
+def tell_with_faults(submission, story):
+    """Tell a story again and again, with a fault at one message of a group after another."""
+    faults = [Adversary.lose, restart_sender, cut_link_and_restart]
+    runs = submission.at_each_message(faults, targets=find_targets, story=story, **SCRIPTED)
+    runs.satisfy("serializable")
+
+
+def find_targets(trace):
+    """Return the early sends of the groups. Later ones belong to the story's final checks."""
+    return [send for send in trace.of("send") if send.device in GROUPS and send.seconds < 2]
+
+
+def restart_sender(adversary, send):
+    adversary.crash(send.device, restart_after=0.1)
+
+
+def cut_link_and_restart(adversary, send):
+    """Separate the two ends of a message for a while, and restart those that are groups."""
+    ends = (send.device, send.envelope.destination)
+    adversary.lose(send)
+    adversary.cut(*[[end] for end in ends], heal_after=OUTAGE)
+    for end in ends:
+        if end in GROUPS:
+            adversary.crash(end, restart_after=0.1)
+
+
+def survive_random_faults(submission):
+    submission.runs(network=BAD_NETWORK).satisfy("all")
+    submission.stress(runs=20).satisfy("all")
+
+
+def check_rebalancing(owners, groups, new_owners):
+    call = f"rebalance({owners}, {groups}) returns {new_owners}"
+    assert isinstance(new_owners, tuple | list), f"{call}, which is not a tuple"
+    assert len(new_owners) == len(owners), f"{call}, which has another number of shards"
+    assert set(new_owners) <= set(groups), f"{call}, with a group that does not take part"
+    counts = [new_owners.count(group) for group in groups]
+    assert max(counts) - min(counts) <= 1, f"{call}, which is uneven"
+
+    quota, spare = divmod(len(owners), len(groups))
+    most_kept = max(
+        sum(min(owners.count(group), quota + (group in larger)) for group in groups)
+        for larger in combinations(groups, spare)
+    )
+    kept = sum(old == new for old, new in zip(owners, new_owners, strict=True))
+    assert kept == most_kept, f"{call}, which leaves {kept} shards in place instead of {most_kept}"
