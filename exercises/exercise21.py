@@ -4,7 +4,7 @@ The keys of a store are divided into shards, and each shard belongs to a group. 
 clients use them, and one operation may need the keys of several groups. To the clients, it must all
 look like one server that does one thing at a time.
 
-Write `Group` (tasks 1 to 4). Search for TODO.
+Write `Group`, and for a bonus `ThriftyController`. Search for TODO.
 
 Run it:
     python3 exercise_runner.py --lecture 21 --algorithm FixedShards
@@ -33,7 +33,7 @@ from lectures.lecture21_shards.messages import (
     Transfer,
     Vote,
 )
-from lectures.lecture21_shards.no_locks import NoLocks
+from lectures.lecture21_shards.no_locks import NoLocks  # the opening example
 from lectures.lecture21_shards.store import shard_of
 
 # Keep these names unchanged. The grader depends on them:

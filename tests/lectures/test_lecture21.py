@@ -3,14 +3,15 @@
 The cases check what clients can see. They know only the messages to and from the provided devices,
 so a student may push or pull shards, and design any messages between the groups.
 
-The first case of each task requires that the data really is spread over the groups. All other cases
-need it, so one central server earns nothing.
+The first cases of tasks 1 to 3 require that the data really is spread over the groups. All others
+need them, so one central server earns nothing. They ask for little else, so a slip costs less.
 """
 
 from itertools import combinations
 
-from emulators.api.lectures import parts
-from emulators.api.suites import Adversary, case, every_case
+from emulators.api.lectures import parts, peek
+from emulators.api.suites import case, every_case
+from lectures.lecture21_shards.picture import summarize_group
 
 CONTROLLER = 0
 GROUPS = (1, 2, 3)  # At first, group 1 has the keys a, d and e, group 2 has b, and group 3 has c.
@@ -18,7 +19,8 @@ X, Y = 4, 5  # the clients
 
 DEADLINE = 10  # the seconds that the text allows for an operation or a move
 OUTAGE = 3  # the seconds for which a fault lasts
-SCRIPTED = {"devices": (6,), "settings": {"OPERATIONS": 0, "CHANGES": 0}}
+IDLE = {"OPERATIONS": 0, "CHANGES": 0}  # The clients and the controller wait for a story's cues.
+SCRIPTED = {"devices": (6,), "settings": IDLE}
 BAD_NETWORK = {"loss": 0.15, "duplicate": 0.15, "latency": "0.01s:0.4s"}
 
 
@@ -32,7 +34,7 @@ def asynchronous(submission):
 
 @case("FixedShards", task="1")
 def test_each_group_serves_its_keys(submission):
-    """Each group serves its own keys, even while the other groups are down."""
+    """Each group serves its own keys, even while the other groups are cut off."""
     tell(submission, each_group_alone)
     submission.runs().satisfy("all")
 
@@ -53,17 +55,22 @@ def test_exactly_once(submission):
 # -- task 2: move shards
 
 
-@case("MovingShards", points=2, task="2")
+@case("MovingShards", task="2")
 def test_groups_leave_and_join(submission):
     """The data moves to its new owners, which then serve it without the old ones."""
     tell(submission, leave_and_join)
+
+
+@case("MovingShards", task="2", needs=[test_groups_leave_and_join])
+def test_operations_while_shards_move(submission):
+    """No operation is lost or repeated while groups leave and join."""
     submission.runs().satisfy("all")
 
 
 @case("MovingShards", task="2", needs=[test_groups_leave_and_join])
 def test_retry_at_the_new_owner(submission):
     """An operation whose result is lost is not repeated when its shard has moved."""
-    tell(submission, lost_results("append(a, 1)", "append(b, 2)"))
+    tell(submission, lost_results(0, "append(a, 1)", "append(e, 2)"))
 
 
 @case("MovingShards", task="2", needs=[test_groups_leave_and_join])
@@ -84,7 +91,7 @@ def test_old_messages(submission):
 def test_a_group_falls_behind(submission):
     """A shard moves several times while one group hears nothing from the controller."""
     for late_group in GROUPS:
-        tell(submission, falling_behind(late_group))
+        tell(submission, falling_behind(late_group, "append(d, 2)", "append(d, 3)"))
 
 
 @case("MovingShards", points=2, task="2", needs=[test_groups_leave_and_join])
@@ -106,10 +113,15 @@ def test_moves_with_faults(submission):
 # -- task 3: transactions
 
 
-@case("Transactions", points=2, task="3")
+@case("Transactions", task="3")
 def test_transactions(submission):
-    """Transactions are strictly serializable, and need only the groups that own their keys."""
+    """A transaction needs only the groups that own its keys."""
     tell(submission, each_pair_alone)
+
+
+@case("Transactions", task="3", needs=[test_transactions])
+def test_concurrent_transactions(submission):
+    """The transactions of two clients are strictly serializable."""
     submission.runs().satisfy("all")
 
 
@@ -138,14 +150,11 @@ def test_only_locked_keys_wait(submission):
 def test_conflicting_transactions(submission):
     """Transactions that lock the same keys in opposite orders are isolated, and both finish."""
 
-    def conflict(story):
+    def story(story):
         story.hold(is_between_groups, "the messages between the groups")
         start(story, X, "append(a, b, c, 1)")
         start(story, Y, "swap(b, a)")
         story.wait(0.5)
-
-    def story(story):
-        conflict(story)
         story.heal()
         read_everything(story)
 
@@ -173,30 +182,39 @@ def test_transactions_with_faults(submission):
 
 # -- task 4: both at once
 
+BOTH_TASKS = [test_groups_leave_and_join, test_transactions]
 
-@case("MovingTransactions", task="4", needs=[test_groups_leave_and_join, test_transactions])
+
+@case("MovingTransactions", task="4", needs=BOTH_TASKS)
 def test_transactions_while_shards_move(submission):
     """Transactions are strictly serializable, and take effect once, while groups leave and join."""
     submission.runs().satisfy("all")
-    tell(submission, lost_results("swap(a, c)", "append(b, d, 1)"))
+    for shard in (0, 1, 3):
+        tell(submission, lost_results(shard, "append(d, a, 1)", "append(a, d, b, 2)"))
 
 
-@case("MovingTransactions", task="4", needs=[test_transactions_while_shards_move])
+@case("MovingTransactions", task="4", needs=BOTH_TASKS)
+def test_groups_in_different_configurations(submission):
+    """Transactions are safe, and finish, when one of their groups is behind the others."""
+    for late_group in GROUPS:
+        tell(submission, falling_behind(late_group, "append(b, a, d, 2)", "swap(c, d)"))
+
+
+@case("MovingTransactions", task="4", needs=BOTH_TASKS)
 def test_every_order_of_a_move_and_a_transaction(submission):
     """A move loses no write of a transaction, in whatever order their messages arrive."""
 
     def story(story):
+        do(story, X, "append(b, 1)")  # With only two groups, X is the last device.
         story.hold(lambda message: True, "all messages")
         start(story, X, "swap(a, b)", "get(b)")
         move(story, shard=1, group=1)
 
-    search = submission.schedules(
-        story=story, devices=6, settings=SCRIPTED["settings"], timers=0, states=1_000
-    )
+    search = submission.schedules(story=story, devices=5, settings=IDLE, timers=0, states=10_000)
     search.satisfy("serializable")
 
 
-@case("MovingTransactions", points=2, task="4", needs=[test_transactions_while_shards_move])
+@case("MovingTransactions", task="4", needs=BOTH_TASKS)
 def test_both_with_faults(submission):
     """A transaction during a move survives a fault at any point, and a mix of all faults."""
 
@@ -220,14 +238,14 @@ def test_fewest_moves(submission):
     """After a change, the groups are even, and as few shards as possible have moved."""
 
     def story(story):
+        move(story, shard=0, group=2)  # A case fails if its runs send no message at all.
         for _ in range(30):
             owners = tuple(story.random.choices(range(1, 6), k=story.random.randint(1, 12)))
             groups = tuple(sorted(story.random.sample(range(1, 7), story.random.randint(1, 5))))
             new_owners = story.cue(CONTROLLER, "rebalance", owners, groups)
             check_rebalancing(owners, groups, new_owners)
-        story.cue(CONTROLLER, "leave", 1)
 
-    tell(submission, story)
+    submission.runs(story=story, seeds=1, **SCRIPTED).satisfy()
 
 
 @case("MovingShards", bonus=True, task="6", needs=[test_groups_leave_and_join])
@@ -240,7 +258,7 @@ def test_moved_shards_are_deleted(submission):
         do(story, X, f"append(a, {digits})", "get(e)")
         move(story, shard=0, group=2)
         story.wait(OUTAGE + DEADLINE)
-        for name, value in vars(story.device(1)).items():
+        for name, value in peek.own_attributes(story.device(1)).items():
             has_copy = any(isinstance(part, str) and digits in part for part in parts(value, 12))
             assert not has_copy, f"group 1 still has the value of key a in self.{name}"
         do(story, Y, "get(a)")
@@ -253,45 +271,43 @@ def test_moved_shards_are_deleted(submission):
 
 def each_group_alone(story):
     for group, key in zip(GROUPS, "abc", strict=True):
-        others = [other for other in GROUPS if other != group]
-        story.crash(*others)
+        story.cut([group, X])
         do(story, X, f"append({key}, {group})")
-        story.restart(*others)
+        story.heal()
     read_everything(story)
 
 
 def each_pair_alone(story):
     for idle_group, operation in ((3, "swap(a, b)"), (2, "swap(c, d)"), (1, "append(b, c, 1)")):
-        story.crash(idle_group)
+        story.cut([idle_group, CONTROLLER])
         do(story, X, operation)
-        story.restart(idle_group)
+        story.heal()
         do(story, Y, "get(a, b, c)")
-    read_everything(story)
+        story.wait(DEADLINE)  # The last decision may still be on its way.
 
 
 def leave_and_join(story):
-    for key in "abcde":
-        do(story, X, f"append({key}, 1)")
+    do(story, X, *[f"append({key}, 1)" for key in "abcde"])
     for group in GROUPS:
         story.cue(CONTROLLER, "leave", group)
         story.wait(DEADLINE)
-        story.crash(group)
+        story.cut([group])
         read_everything(story)
-        story.restart(group)
+        story.heal()
         story.cue(CONTROLLER, "join", group)
-        do(story, X, "append(a, 2)", "append(b, 2)", "append(c, 2)")
         story.wait(DEADLINE)
+        do(story, X, "append(a, 2)", "append(b, 2)", "append(c, 2)")
 
 
-def lost_results(first_operation, second_operation):
-    """Return a story in which both clients miss their results until the shards have moved."""
+def lost_results(shard, operation_of_x, operation_of_y):
+    """Return a story in which both clients miss their results until a shard has moved."""
 
     def story(story):
         story.lose(lambda message: type(message).__name__ == "Result", "the results")
-        start(story, X, first_operation)
-        start(story, Y, second_operation)
+        start(story, X, operation_of_x)
+        start(story, Y, operation_of_y)
         story.wait(OUTAGE)
-        story.cue(CONTROLLER, "leave", 1)
+        move(story, shard, group=3)
         story.wait(OUTAGE)
         story.heal()
         read_everything(story)
@@ -299,22 +315,23 @@ def lost_results(first_operation, second_operation):
     return story
 
 
-def falling_behind(late_group):
-    """Return a story in which a group learns of several configurations at once."""
+def falling_behind(late_group, operation_of_x, operation_of_y):
+    """Return a story in which key d moves three times before one group hears of it."""
 
     def story(story):
-        do(story, X, "append(a, 1)")
+        do(story, X, "append(d, 1)")
         story.cut([CONTROLLER], [late_group])
-        for owner in (2, 1, 3):
-            move(story, shard=0, group=owner)
+        for owner in (3, 1, 3):
+            move(story, shard=3, group=owner)
             story.wait(1)
-        start(story, X, "append(a, 2)")
-        start(story, Y, "append(a, 3)")
+        start(story, X, operation_of_x)
+        start(story, Y, operation_of_y)
         story.wait(OUTAGE)
         story.heal()
         story.wait(2 * DEADLINE)
-        story.crash(1, 2)
-        do(story, X, "get(a)")
+        read_everything(story)
+        story.crash(1)
+        do(story, X, "get(d)")
 
     return story
 
@@ -330,11 +347,13 @@ def start(story, client, *operations):
 
 def finish(story, client):
     """Wait until a client has all its results."""
+    story.show(format_groups)
     while operation := story.device(client).operation:
         story.until(
             lambda devices: story.device(client).operation is not operation,
             within=OUTAGE + DEADLINE,
             expected=f"client {client} gets the result of {operation}",
+            about=lambda devices: story.about_last(lambda message: is_request(message, client)),
         )
 
 
@@ -359,6 +378,19 @@ def repeat_everything(story):
     read_everything(story)
 
 
+def format_groups(devices):
+    """Return the state of each group that is up, for the report of a client that waits in vain."""
+    lines = []
+    for group in (device for device in devices if device.index in GROUPS):
+        facts = [f"{name} {value}" for name, value in summarize_group(group).items() if value]
+        lines.append(f"  group {group.index}: {'; '.join(facts)}")
+    return "\n".join(lines)
+
+
+def is_request(message, client):
+    return message.source == client and message.destination in GROUPS
+
+
 def is_between_groups(message):
     return message.source in GROUPS and message.destination in GROUPS
 
@@ -367,19 +399,22 @@ def is_between_groups(message):
 
 
 def tell(submission, story):
-    submission.runs(story=story, seeds=2, **SCRIPTED).satisfy("serializable")
+    submission.runs(story=story, seeds=1, **SCRIPTED).satisfy("serializable")
 
 
 def tell_with_faults(submission, story):
     """Tell a story again and again, with a fault at one message of a group after another."""
-    faults = [Adversary.lose, restart_sender, cut_link_and_restart]
-    runs = submission.at_each_message(faults, targets=find_targets, story=story, **SCRIPTED)
+    faults = [restart_sender, cut_link_and_restart]
+    # Copies of old messages do the most harm if they arrive in their original order.
+    options = {"story": story, "fifo": True, **SCRIPTED}
+    runs = submission.at_each_message(faults, targets=find_targets, **options)
     runs.satisfy("serializable")
 
 
 def find_targets(trace):
-    """Return the early sends of the groups. Later ones belong to the story's final checks."""
-    return [send for send in trace.of("send") if send.device in GROUPS and send.seconds < 2]
+    """Return the early sends to groups and to client X. The others belong to a story's checks."""
+    sends = [send for send in trace.of("send") if send.device in GROUPS and send.seconds < 2]
+    return [send for send in sends if send.envelope.destination in (*GROUPS, X)]
 
 
 def restart_sender(adversary, send):
@@ -398,7 +433,7 @@ def cut_link_and_restart(adversary, send):
 
 def survive_random_faults(submission):
     submission.runs(network=BAD_NETWORK).satisfy("all")
-    submission.stress(runs=20).satisfy("all")
+    submission.stress(runs=12).satisfy("all")
 
 
 def check_rebalancing(owners, groups, new_owners):

@@ -98,6 +98,11 @@ RUNS = {
     ),
     "19": PictureRun(SOLUTIONS, "TwoPhaseCommit --type async --devices 4 --seed 1"),
     "20": PictureRun(SOLUTIONS, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "."),
+    "21": PictureRun(
+        SOLUTIONS,
+        "Transactions --devices 5 --seed 6 --set OPERATIONS=1",
+        r"swap\(e, b\)|Result.*b=E|#1\.1",
+    ),
 }
 """The run of each picture by its name, which starts with the number of the lecture."""
 
