@@ -9,9 +9,10 @@ need them, so one central server earns nothing. They ask for little else, so a s
 
 from itertools import combinations
 
-from emulators.api.lectures import parts, peek
+from emulators.api.lectures import about, parts, peek
 from emulators.api.suites import case, every_case
-from lectures.lecture21_shards.picture import summarize_group
+from lectures.lecture21_shards.picture import read_locks, read_shards, summarize_group
+from lectures.lecture21_shards.store import shard_of
 
 CONTROLLER = 0
 GROUPS = (1, 2, 3)  # At first, group 1 has the keys a, d and e, group 2 has b, and group 3 has c.
@@ -103,7 +104,7 @@ def test_moves_with_faults(submission):
         story.cue(CONTROLLER, "leave", 1)
         do(story, X, "append(a, 2)")
         story.wait(OUTAGE + DEADLINE)
-        story.crash(1)
+        story.cut([1])
         read_everything(story)
 
     tell_with_faults(submission, story)
@@ -223,7 +224,7 @@ def test_both_with_faults(submission):
         story.wait(0.1)
         story.cue(CONTROLLER, "leave", 2)
         story.wait(OUTAGE + DEADLINE)
-        story.crash(2)
+        story.cut([2])
         read_everything(story)
 
     tell_with_faults(submission, story)
@@ -243,7 +244,9 @@ def test_fewest_moves(submission):
             owners = tuple(story.random.choices(range(1, 6), k=story.random.randint(1, 12)))
             groups = tuple(sorted(story.random.sample(range(1, 7), story.random.randint(1, 5))))
             new_owners = story.cue(CONTROLLER, "rebalance", owners, groups)
-            check_rebalancing(owners, groups, new_owners)
+            if problem := find_imbalance(owners, groups, new_owners):
+                reason = f"rebalance({owners}, {groups}) returns {new_owners}, which {problem}"
+                story.fail(reason, "the fewest moves", about=about.call(CONTROLLER, "rebalance"))
 
     submission.runs(story=story, seeds=1, **SCRIPTED).satisfy()
 
@@ -330,7 +333,7 @@ def falling_behind(late_group, operation_of_x, operation_of_y):
         story.heal()
         story.wait(2 * DEADLINE)
         read_everything(story)
-        story.crash(1)
+        story.cut([1])
         do(story, X, "get(d)")
 
     return story
@@ -353,7 +356,7 @@ def finish(story, client):
             lambda devices: story.device(client).operation is not operation,
             within=OUTAGE + DEADLINE,
             expected=f"client {client} gets the result of {operation}",
-            about=lambda devices: story.about_last(lambda message: is_request(message, client)),
+            about=lambda devices: find_obstacles(story, client),
         )
 
 
@@ -373,26 +376,43 @@ def read_everything(story):
 
 def repeat_everything(story):
     """Send a copy of each message so far, and then see whether the values are still right."""
-    story.repeat(story.sent(lambda message: message.destination in GROUPS), "all messages to groups")
+    story.repeat(
+        story.sent(lambda message: message.destination in GROUPS), "all messages to groups"
+    )
     story.wait(OUTAGE)
     read_everything(story)
 
 
-def format_groups(devices):
-    """Return the state of each group that is up, for the report of a client that waits in vain."""
-    lines = []
-    for group in (device for device in devices if device.index in GROUPS):
-        facts = [f"{name} {value}" for name, value in summarize_group(group).items() if value]
-        lines.append(f"  group {group.index}: {'; '.join(facts)}")
-    return "\n".join(lines)
-
-
-def is_request(message, client):
-    return message.source == client and message.destination in GROUPS
-
-
 def is_between_groups(message):
     return message.source in GROUPS and message.destination in GROUPS
+
+
+# -- the report of a client that waits in vain. It reads attributes, but decides no points.
+
+
+def find_obstacles(story, client):
+    """Return what the report should trace: a lock, a shard that is astray, or else the request."""
+    owners = story.device(CONTROLLER).configurations[-1]
+    subjects = []
+    for key in story.device(client).operation.keys:
+        shard = shard_of(key)
+        for group in map(story.device, GROUPS):
+            if key in read_locks(group):
+                subjects.append(about.value(group.index, "locks", key))
+            if (shard in read_shards(group)) != (group.index == owners[shard]):
+                subjects.append(about.value(group.index, "shards", shard))
+    if subjects:
+        return subjects + story.about_last(is_between_groups)
+    return story.about_last(lambda message: message.source == client)
+
+
+def format_groups(devices):
+    lines = []
+    for group in (device for device in devices if device.index in GROUPS):
+        summary = summarize_group(group).items()
+        facts = [f"{name} {value}" for name, value in summary if value is not None]
+        lines.append(f"  group {group.index}: {'; '.join(facts)}")
+    return "\n".join(lines)
 
 
 # -- runs and faults
@@ -436,18 +456,23 @@ def survive_random_faults(submission):
     submission.stress(runs=12).satisfy("all")
 
 
-def check_rebalancing(owners, groups, new_owners):
-    call = f"rebalance({owners}, {groups}) returns {new_owners}"
-    assert isinstance(new_owners, tuple | list), f"{call}, which is not a tuple"
-    assert len(new_owners) == len(owners), f"{call}, which has another number of shards"
-    assert set(new_owners) <= set(groups), f"{call}, with a group that does not take part"
+# -- rebalancing
+
+
+def find_imbalance(owners, groups, new_owners):
+    """Return what is wrong with the result of `rebalance`, or None."""
+    if not isinstance(new_owners, tuple | list) or len(new_owners) != len(owners):
+        return "is not a tuple with an owner for each shard"
+    if any(owner not in groups for owner in new_owners):
+        return "has an owner that does not take part"
     counts = [new_owners.count(group) for group in groups]
-    assert max(counts) - min(counts) <= 1, f"{call}, which is uneven"
+    if max(counts) - min(counts) > 1:
+        return "is uneven"
 
     quota, spare = divmod(len(owners), len(groups))
-    most_kept = max(
+    max_kept = max(
         sum(min(owners.count(group), quota + (group in larger)) for group in groups)
         for larger in combinations(groups, spare)
     )
     kept = sum(old == new for old, new in zip(owners, new_owners, strict=True))
-    assert kept == most_kept, f"{call}, which leaves {kept} shards in place instead of {most_kept}"
+    return f"leaves {kept} shards in place instead of {max_kept}" if kept < max_kept else None
