@@ -116,7 +116,7 @@ class BaseGroup(Member):
     def print_result(self) -> None:
         """Print the keys of the shards that this group serves."""
         items = sorted(item for shard in self.shards.values() for item in shard.values.items())
-        print(f"Group {self.index}: {format_values(dict(items)) or 'no shards'}")
+        print(f"Group {self.index} has {format_values(dict(items)) or 'no shards'}")
 
 
 class Controller(Member):
@@ -182,7 +182,7 @@ class RestlessController(Controller):
     def run(self) -> None:
         """Plan the changes, and then act like any controller."""
         for _ in range(CHANGES):
-            self.medium.set_timer(random.uniform(0.05, 2), self._change)
+            self.medium.set_timer(random.uniform(0.05, CHANGES / 2), self._change)
         super().run()
 
     def _change(self) -> None:
@@ -246,14 +246,14 @@ class Client(Member):
     def _wait_for_result(self) -> Result:
         while True:
             message = self.medium.wait_for_message()
-            if isinstance(message, Result) and message.number == self.count:
-                return message
-            if isinstance(message, Refusal) and message.number == self.count:
-                self._report_to_controller()
-            elif isinstance(message, Configurations):
+            if isinstance(message, Configurations):
                 if len(message.configurations) > len(self.configurations):
                     self.configurations = message.configurations
                     self._send_request()
+            elif isinstance(message, Result) and message.number == self.count:
+                return message
+            elif isinstance(message, Refusal) and message.number == self.count:
+                self._report_to_controller()
 
     def _send_request(self) -> None:
         assert self.operation is not None
@@ -268,7 +268,8 @@ class Client(Member):
 
     def print_result(self) -> None:
         """Print the operations of this client, with their results."""
-        print(f"Client {self.index}: {'; '.join(self._history) or 'no results'}")
+        for line in self._history or ["no results"]:
+            print(f"Client {self.index}: {line}")
 
 
 class TransactionClient(Client):

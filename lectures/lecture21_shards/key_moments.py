@@ -65,7 +65,7 @@ class ShardMoments(KeyMoments):
         if unlocked := [key for key in turn.before.locks if key not in turn.after.locks]:
             values = {key: turn.after.shards.get(shard_of(key), {}).get(key) for key in unlocked}
             if None not in values.values():
-                sentence = f"{group} unlocks {words.listed(unlocked)}, with {format_values(values)}"
+                sentence = f"{group} unlocks {words.listed(unlocked)} ({format_values(values)})"
                 yield turn.last, sentence, "unlocking"
 
     def _describe_requests(self, turn: Turn) -> _Moments:

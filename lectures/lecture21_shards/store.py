@@ -17,8 +17,8 @@ def shard_of(key: str) -> int:
 
 
 def format_values(values: Mapping[str, str]) -> str:
-    """Return keys with their values, as in ``a=A1, b=B``."""
-    return ", ".join(f"{key}={value}" for key, value in values.items())
+    """Return keys with their values, as in ``a: A1, b: B``."""
+    return ", ".join(f"{key}: {value}" for key, value in values.items())
 
 
 @dataclass(frozen=True)

@@ -112,4 +112,5 @@ WORKLOAD = Workload(
     },
     clients=_CLIENTS,
     stop=_stop_changes,
+    quiet_after=2.5,  # The groups never come to rest, since they call `resend` once a second.
 )

@@ -387,3 +387,25 @@ def test_the_step_of_a_violation_shows_no_key_moment(tmp_path):
         shown = promote_failure_to_headline(step, lookahead.rows)
     assert to_plain_text(step.key_moment.sentence) not in to_plain_text(shown.above)
     assert shown.key_moment is None
+
+
+SHARDS = solved(21, "MovingTransactions", "async", 6)
+
+
+@pytest.mark.slow
+def test_a_locked_key_makes_a_get_wait():
+    actions = ("request 4 swap a b", 5, "crash 1", "request 5 get b", 4)
+    assert key_moments(SHARDS, *actions) == [
+        "Group 1 locks a",
+        "Group 2 locks b",
+        "Key b is locked, so get(b) has to wait",
+    ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("forgets", [False, True])
+def test_a_repeated_request_is_said_to_write_nothing_only_if_it_does(forgets, tmp_path):
+    check = "request.number <= last_number"
+    config = edited(SHARDS, tmp_path, check, "False" if forgets else check)
+    moments = key_moments(config, "lose Result", "request 4 append b 1", 10)
+    assert ("Group 2 answers append(b, 1) again, and writes nothing" in moments) != forgets

@@ -47,6 +47,8 @@ POINTS = [
     (19, "TwoPhaseCommit", 4, "decides to commit"),
     (20, "SharedSet", 3, "the add has won"),
     (20, "Dynamo", 6, "home nodes"),
+    (21, "MovingShards", 6, "begins to serve"),
+    (21, "Transactions", 6, "unlocks"),
 ]
 
 

@@ -43,6 +43,7 @@ RUNS = [
     (19, "CooperativeCommit", 3),
     (20, "SharedSet", 2),
     (20, "Dynamo", 7),
+    (21, "MovingTransactions", 6),
 ]
 RUNS_WITH_ROLES = [
     (3, "Cristian", 3),
@@ -51,6 +52,7 @@ RUNS_WITH_ROLES = [
     (11, "ChordNetwork", 5),
     (17, "PrimaryBackup", 6),
     (20, "Dynamo", 7),
+    (21, "MovingTransactions", 6),
 ]
 PROVIDED = {"PingPong", "ChangRoberts", "ReliableIPMulticast"}
 

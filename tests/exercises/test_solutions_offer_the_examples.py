@@ -10,7 +10,7 @@ from emulators.course.roles import algorithms_and_parts
 ROOT = Path(__file__).parents[2]
 
 
-@pytest.mark.parametrize("number", range(1, 21))
+@pytest.mark.parametrize("number", range(1, 22))
 def test_a_solution_offers_the_algorithms_of_its_template(number):
     lecture = current_course()[number]
     provided, _ = algorithms_and_parts(lecture, ROOT / f"exercises/exercise{number}.py")

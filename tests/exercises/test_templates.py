@@ -19,7 +19,7 @@ FILES = {
     for lecture in BUILTIN_COURSE.values()
     if lecture.file and f"{lecture.file}.py" not in find_changed_exercises()
 }
-LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6}  # devices; all others need 2
+LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6, 21: 5}  # others need 2 devices
 # NoLock is wrong on purpose, and the others are only extended.
 LEFT_OUT = {"Application", "ConsensusDevice", "LayeredMulticast", "NoLock"}
 RUNNABLE = [
@@ -71,6 +71,11 @@ TASKS = {  # how many places each of them says are not implemented yet; all othe
     (20, "SharedRegister"): 2,
     (20, "SharedSet"): 3,
     (20, "Dynamo"): 3,
+    (21, "FixedShards"): 1,
+    (21, "MovingShards"): 2,
+    (21, "Transactions"): 1,
+    (21, "MovingTransactions"): 2,
+    (21, "FewestMoves"): 3,
 }
 SHORT = {"max_rounds": 20, "max_time": 2, "max_messages": 2000}
 

@@ -8,9 +8,10 @@ need them, so one central server earns nothing. They ask for little else, so a s
 """
 
 from itertools import combinations
+from random import Random
 
 from emulators.api.lectures import about, parts, peek
-from emulators.api.suites import case, every_case
+from emulators.api.suites import Adversary, case, every_case
 from lectures.lecture21_shards.picture import read_locks, read_shards, summarize_group
 from lectures.lecture21_shards.store import shard_of
 
@@ -22,7 +23,6 @@ DEADLINE = 10  # the seconds that the text allows for an operation or a move
 OUTAGE = 3  # the seconds for which a fault lasts
 IDLE = {"OPERATIONS": 0, "CHANGES": 0}  # The clients and the controller wait for a story's cues.
 SCRIPTED = {"devices": (6,), "settings": IDLE}
-BAD_NETWORK = {"loss": 0.15, "duplicate": 0.15, "latency": "0.01s:0.4s"}
 
 
 @every_case
@@ -46,8 +46,9 @@ def test_exactly_once(submission):
 
     def story(story):
         do(story, X, "append(a, 1)", "append(a, 2)")
-        start(story, X, "get(a)")
-        do(story, Y, "append(a, 3)")
+        start(story, X, "append(a, 3)")
+        story.wait(0.3)
+        do(story, Y, "append(a, 4)")
         repeat_everything(story)
 
     tell_with_faults(submission, story)
@@ -143,6 +144,10 @@ def test_only_locked_keys_wait(submission):
         do(story, Y, "append(e, 4)", "swap(e, c)")
         story.heal()
         read_everything(story)
+        story.set_latency(0.05)  # The result then arrives before the protocol is over.
+        do(story, X, "swap(a, b)")
+        story.cut([2])
+        do(story, X, "get(d)", "swap(e, c)")
 
     tell(submission, story)
 
@@ -162,7 +167,21 @@ def test_conflicting_transactions(submission):
     tell(submission, story)
 
 
-@case("Transactions", points=2, task="3", needs=[test_transactions])
+@case("Transactions", task="3", needs=[test_transactions])
+def test_two_transactions_between_the_same_groups(submission):
+    """Two transactions on different keys are kept apart, whichever message is lost."""
+
+    def story(story):
+        # With only two groups, the clients are devices 3 and 4, and group 1 has the keys a and c.
+        start(story, 3, "append(a, b, 1)")
+        do(story, 4, "swap(c, d)")
+        do(story, 3, "get(a, b, c, d)")
+
+    runs = submission.at_each_message([Adversary.lose], story=story, devices=(5,), settings=IDLE)
+    runs.satisfy("serializable")
+
+
+@case("Transactions", task="3", needs=[test_transactions])
 def test_a_fault_at_each_message(submission):
     """Nobody sees half of a transaction, whichever message is lost or followed by a restart."""
 
@@ -324,7 +343,7 @@ def falling_behind(late_group, operation_of_x, operation_of_y):
     def story(story):
         do(story, X, "append(d, 1)")
         story.cut([CONTROLLER], [late_group])
-        for owner in (3, 1, 3):
+        for owner in (1, 1, 3, 1, 3):  # The first two configurations change nothing.
             move(story, shard=3, group=owner)
             story.wait(1)
         start(story, X, operation_of_x)
@@ -383,6 +402,10 @@ def repeat_everything(story):
     read_everything(story)
 
 
+def is_group(device):
+    return peek.is_a(device, "BaseGroup")
+
+
 def is_between_groups(message):
     return message.source in GROUPS and message.destination in GROUPS
 
@@ -396,7 +419,7 @@ def find_obstacles(story, client):
     subjects = []
     for key in story.device(client).operation.keys:
         shard = shard_of(key)
-        for group in map(story.device, GROUPS):
+        for group in filter(is_group, story.devices):
             if key in read_locks(group):
                 subjects.append(about.value(group.index, "locks", key))
             if (shard in read_shards(group)) != (group.index == owners[shard]):
@@ -408,7 +431,7 @@ def find_obstacles(story, client):
 
 def format_groups(devices):
     lines = []
-    for group in (device for device in devices if device.index in GROUPS):
+    for group in filter(is_group, devices):
         summary = summarize_group(group).items()
         facts = [f"{name} {value}" for name, value in summary if value is not None]
         lines.append(f"  group {group.index}: {'; '.join(facts)}")
@@ -452,8 +475,28 @@ def cut_link_and_restart(adversary, send):
 
 
 def survive_random_faults(submission):
-    submission.runs(network=BAD_NETWORK).satisfy("all")
-    submission.stress(runs=12).satisfy("all")
+    busy = {"OPERATIONS": 15, "CHANGES": 8}
+    submission.runs(adversary=Chaos, settings=busy, seeds=2, max_time=300).satisfy("all")
+    submission.stress(runs=8).satisfy("all")
+
+
+class Chaos(Adversary):
+    """Causes many short faults, which find more bugs per message than the long ones of `stress`."""
+
+    def begin(self):
+        self.random = Random(1)
+
+    def on_send(self, send):
+        if send.seconds > 25:
+            return
+        if self.random.random() < 0.15:
+            self.lose(send)
+        elif self.random.random() < 0.1:
+            self.hold(send, self.random.uniform(0, OUTAGE))
+        if self.random.random() < 0.3:
+            self.after(self.random.uniform(0, OUTAGE), lambda: self.repeat(send))
+        if is_group(self.run.device_at(send.device)) and self.random.random() < 0.05:
+            restart_sender(self, send)
 
 
 # -- rebalancing

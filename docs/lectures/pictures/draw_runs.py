@@ -101,7 +101,7 @@ RUNS = {
     "21": PictureRun(
         SOLUTIONS,
         "Transactions --devices 5 --seed 6 --set OPERATIONS=1",
-        r"swap\(e, b\)|Result.*b=E|#1\.1",
+        r"swap\(e, b\)|Result.*b: E|#1\.1",
     ),
 }
 """The run of each picture by its name, which starts with the number of the lecture."""

@@ -6,12 +6,12 @@ from emulators.base.outcomes import BAD, UNDECIDED
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.workloads import load_workload
 from emulators.runs.run import open_recording, save_recording
-from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_20
+from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_21
 from tests.exercises.workloads.cases import played
 from tests.framework.stepping_helpers import events
 
 pytestmark = pytest.mark.content
-CASES = [*lectures_0_to_12.CASES, *lectures_13_to_20.CASES]
+CASES = [*lectures_0_to_12.CASES, *lectures_13_to_21.CASES]
 
 
 @pytest.mark.parametrize("number", BUILTIN_COURSE)

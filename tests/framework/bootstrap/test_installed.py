@@ -141,7 +141,7 @@ def test_pytest_grades_in_a_folder_from_new(student):
     undone = student.run(*pytest_, "--lecture", 2, "--require-all", status=1)
     assert "Lecture 2: 0 of 8 points" in undone
     listed = student.run(*pytest_, "--collect-only", "-q", at="exercises")
-    assert len({*re.findall(r"tests/lectures/test_lecture(\d+).py::", listed)}) == 20
+    assert len({*re.findall(r"tests/lectures/test_lecture(\d+).py::", listed)}) == 21
 
 
 @pytest.mark.parametrize("folder", [".", "exercises"])

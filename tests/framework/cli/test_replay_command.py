@@ -76,7 +76,7 @@ def test_a_run_in_which_all_wait_after_a_failure_can_be_stepped_through(tmp_path
 @pytest.mark.slow
 def test_each_case_has_a_recording_of_its_own_whose_command_fits_one_line():
     for lecture in current_course().valid_lectures():
-        cases = load_cases(lecture.number) if 1 <= lecture.number <= 20 else ()
+        cases = load_cases(lecture.number) if 1 <= lecture.number <= 21 else ()
         names = {build_recording_name(lecture.number, case.name) for case in cases}
         assert len(names) == len(cases)
         for name in names:

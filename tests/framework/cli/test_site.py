@@ -80,7 +80,7 @@ def test_a_site_keeps_a_copy_of_its_own_templates_to_recognize_provided_code(wri
 def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_path):
     files = written()
     course = json.loads(files["course.json"])
-    assert [lecture["number"] for lecture in course["lectures"]] == list(range(21))
+    assert [lecture["number"] for lecture in course["lectures"]] == list(range(22))
     assert {"send", "receive"} <= {name["label"] for name in course["names"]["self.medium"]}
     listed = [*json.loads(files["files.json"])[1:], "files.json"]
     assert sorted(listed) == sorted(files_in(tmp_path / "site"))

@@ -66,6 +66,7 @@ REQUESTS = {
     18: ("submit", "put", "get"),
     19: ("begin", "close"),
     20: ("share", "get", "put", "add"),
+    21: ("get", "append", "swap", "leave", "join", "move"),
 }
 """What a user can ask a device to do, by lecture. The other lectures get "send"."""
 

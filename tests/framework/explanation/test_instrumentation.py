@@ -258,7 +258,7 @@ def test_a_tracer_that_wakes_inside_a_loop_traces_only_the_later_turns(tmp_path)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("lecture", range(1, 21))
+@pytest.mark.parametrize("lecture", range(1, 22))
 def test_hooks_change_no_run_of_a_reference_solution(lecture):
     course = current_course()
     prepare_data(lecture)

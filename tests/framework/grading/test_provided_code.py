@@ -491,14 +491,14 @@ def test_the_gradebook_has_the_note(hand_in, tmp_path):
 
 @pytest.mark.content
 @pytest.mark.sampled(every=8)
-@pytest.mark.parametrize("lecture", range(1, 21))
+@pytest.mark.parametrize("lecture", range(1, 22))
 def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
     submission = Submission(lecture, BUILTIN_COURSE.solution_path(lecture).parent)
     assert describe_provided_changes(submission, load_cases(lecture), solution_edits=()) == ""
 
 
 @pytest.mark.sampled(every=2)
-@pytest.mark.parametrize("lecture", range(1, 21))
+@pytest.mark.parametrize("lecture", range(1, 22))
 def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     template = BUILTIN_COURSE.template_path(lecture)
     parts = split_into_parts(template.read_bytes(), template.stem).bindings

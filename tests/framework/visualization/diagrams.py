@@ -168,7 +168,7 @@ def cases(told):
 
 
 if __name__ == "__main__":
-    lectures = [load_captioned_run(current_course()[number]) for number in range(21)]
+    lectures = [load_captioned_run(current_course()[number]) for number in range(22)]
     stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED
     stories += STORM, DISTANT, NEARBY, *lectures
     found = [

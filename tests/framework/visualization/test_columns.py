@@ -103,7 +103,7 @@ def assert_truthful(history):
 
 
 @pytest.mark.sampled(every=7)
-@pytest.mark.parametrize("lecture", range(21))
+@pytest.mark.parametrize("lecture", range(22))
 def test_arrows_point_to_the_right_and_lanes_keep_their_order(lecture):
     assert_truthful(history_of(load_captioned_run(current_course()[lecture])))
 

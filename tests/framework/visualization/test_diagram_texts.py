@@ -28,7 +28,7 @@ from tests.framework.visualization.diagrams import (
 NARROW = Viewport(600 / 16, 400 / 16)
 WIDE = Viewport(850 / 16, 480 / 16)
 """The least and the most that a window of 1280 x 720 gives the diagram."""
-LECTURES = range(21)
+LECTURES = range(22)
 
 
 def diagrams_of(lecture, viewport, is_aligned):

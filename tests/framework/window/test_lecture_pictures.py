@@ -38,7 +38,7 @@ def assert_readable(shown):
 
 @pytest.mark.content
 @pytest.mark.parametrize("size", SIZES)
-@pytest.mark.parametrize("lecture", range(21))
+@pytest.mark.parametrize("lecture", range(22))
 def test_the_lecture_view_has_no_overlapping_or_clipped_text_and_keeps_still(lecture, size):
     layouts = set()
     for shown in each_step(lecture, size, is_lecture_view=True):
@@ -53,7 +53,7 @@ def test_the_lecture_view_has_no_overlapping_or_clipped_text_and_keeps_still(lec
 
 @pytest.mark.content
 @pytest.mark.parametrize("size", SIZES)
-@pytest.mark.parametrize("lecture", range(21))
+@pytest.mark.parametrize("lecture", range(22))
 def test_the_full_view_has_no_overlapping_or_clipped_text(lecture, size):
     for shown in each_step(lecture, size, is_lecture_view=False):
         assert_readable(shown)

@@ -60,7 +60,7 @@ def each_moment(shown):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_full_screen", [False, True], ids=["window", "full screen"])
-@pytest.mark.parametrize("lecture", range(21))
+@pytest.mark.parametrize("lecture", range(22))
 def test_a_captioned_run_is_legible_and_its_pictures_stay_in_place(app, lecture, is_full_screen):
     shown = window(load_captioned_run(current_course()[lecture]))
     shown.network.animate(False)

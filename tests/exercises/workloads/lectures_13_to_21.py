@@ -1,4 +1,4 @@
-"""Cases of the requests that lectures 13 to 20 declare."""
+"""Cases of the requests that lectures 13 to 21 declare."""
 
 from tests.exercises.workloads.cases import Case
 
@@ -131,5 +131,19 @@ CASES = [
         7,
         "request 5 put tea; request 6 put jam; wait 1; request 5 get; wait 1",
         lambda run: "{jam, tea}" in results(run),
+    ),
+    Case(
+        21,
+        "Transactions",
+        6,
+        "request 4 append a,c 7; wait 2; request 5 swap a b; wait 2; request 4 get b,c; wait 2",
+        lambda run: results(run) == ["a: A7, c: C7", "a: B, b: A7", "b: A7, c: C7"],
+    ),
+    Case(
+        21,
+        "MovingShards",
+        6,
+        "request 0 leave 1; wait 3; request 0 join 1; wait 3; request 0 move 0 3; wait 3",
+        lambda run: [sorted(group.shards) for group in run.devices[1:4]] == [[3], [1], [0, 2]],
     ),
 ]

@@ -1,4 +1,4 @@
-"""Live runs of lectures 13 to 20: what they refuse, what they catch, and what they leave alone."""
+"""Live runs of lectures 13 to 21: what they refuse, what they catch, and what they leave alone."""
 
 import pytest
 
@@ -10,7 +10,7 @@ from emulators.runs.run import RunConfig
 from emulators.stand_ins.loader import PROJECT_ROOT
 from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import played
-from tests.exercises.workloads.lectures_13_to_20 import logged, results
+from tests.exercises.workloads.lectures_13_to_21 import logged, results
 
 pytestmark = pytest.mark.content
 OTHER_STYLES = PROJECT_ROOT / "benchmarks" / "data" / "other_styles"
@@ -25,6 +25,7 @@ STORE = (18, "Store", 5)
 SET = (20, "SetOnce", 2)
 REGISTER = (20, "RegisterOnce", 2)
 DYNAMO = (20, "Dynamo", 7)
+SHARDS = (21, "MovingTransactions", 5)
 
 
 def play(algorithm, script, exercises=SOLUTIONS, **settings):
@@ -40,7 +41,7 @@ def verdict_after(algorithm, script, exercises=SOLUTIONS):
 
 
 @pytest.mark.parametrize("before", ["", "wait 0.1"])
-@pytest.mark.parametrize("algorithm", [BANK, BUFFER, GAME, SANDERS, CALLS, SET], ids=str)
+@pytest.mark.parametrize("algorithm", [BANK, BUFFER, GAME, SANDERS, CALLS, SET, SHARDS], ids=str)
 def test_a_live_run_comes_to_wait_and_no_device_ends(algorithm, before):
     with play(algorithm, f"{before}; live; wait") as run:
         assert run.stepper.is_waiting
@@ -61,6 +62,11 @@ def test_a_live_run_comes_to_wait_and_no_device_ends(algorithm, before):
         (STORE, "request 3 prefer 4", "the servers are 0 to 2"),
         (COMMIT, "request 0 begin; wait; request 1 close", "too late"),
         ((20, "CounterOnce", 2), "request 0 decrement -1", "at least 1"),
+        (SHARDS, "request 3 get a,z", "different keys from a to e"),
+        (SHARDS, "request 3 swap a a", "two different keys"),
+        ((21, "FixedShards", 5), "request 3 get a,b", "only one key"),
+        (SHARDS, "request 0 leave 1; wait 1; request 0 leave 2", "the last group cannot leave"),
+        (SHARDS, "request 0 move 4 1", "the shards are 0 to 3"),
     ],
 )
 def test_a_bad_value_is_refused(algorithm, script, reason):
@@ -83,6 +89,8 @@ def test_a_bad_value_is_refused(algorithm, script, reason):
             "request 0 write; wait; request 1 write a; request 1 write c; request 0 write a",
         ),
         (DYNAMO, "request 5 put a; wait 1; request 5 put b; wait 1; request 5 put a"),
+        (SHARDS, "request 3 swap; wait 0.1; restart 3; request 3 append b 1; wait 3"),
+        (SHARDS, "request 0 leave; restart 0; wait 3; request 4 get b; wait 3"),
     ],
 )
 def test_a_right_program_keeps_its_promises_under_timeouts_and_repeated_values(algorithm, script):

@@ -1,0 +1,35 @@
+"""Lecture 21 gives no points for a shortcut, and takes none for a harmless choice."""
+
+import pytest
+
+from emulators.grading.mutants import load_mutants
+from tests.framework.grading.suites import judging
+from tests.framework.grading.test_points_of_lectures_8_to_11 import edited
+
+pytestmark = [pytest.mark.content, pytest.mark.slow]
+
+ALL_POINTS = 20
+
+
+def required_points(folder):
+    grader = judging(21, folder, evidence=False, until_failure=True)
+    return sum(verdict.points for verdict in grader.grade_all() if not verdict.case.bonus)
+
+
+@pytest.mark.parametrize(("name", "points"), [("central_server", 0), ("never_deletes", ALL_POINTS)])
+def test_required_points_of_a_mutant(name, points, tmp_path):
+    (mutant,) = (mutant for mutant in load_mutants(21) if mutant.name == name)
+    assert required_points(mutant.write(tmp_path)) == points
+
+
+def test_shards_may_leave_only_once_a_second(tmp_path):
+    edits = {"for shard in lost_shards:\n            self.send_shard(self.number, shard)": "pass"}
+    assert required_points(edited(21, tmp_path, edits)) == ALL_POINTS
+
+
+def test_a_replaced_controller_hides_no_bug(tmp_path):
+    bug = {"        if any(shard not in self.shards for shard in own_shards):": "        if False:"}
+    calm = "class RestlessController(RestlessController):\n    is_restless = False\n\n\n"
+    points = required_points(edited(21, tmp_path, bug))
+    edits = {**bug, "class FixedShards(": f"{calm}class FixedShards("}
+    assert required_points(edited(21, tmp_path, edits)) == points < ALL_POINTS
