@@ -88,8 +88,8 @@ class Counterexample:
 
     @property
     def one_line_reason(self) -> str:
-        """What has gone wrong, with the names of the devices."""
-        return " ".join(with_names(self.violation.reason, self.names).split())
+        """What has gone wrong, with the names of the devices, but without a table below it."""
+        return with_names(self.violation.reason, self.names).partition("\n")[0]
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""

@@ -254,7 +254,8 @@ class Submission(StudentProgram):
         **options: Any,
     ) -> AtEachMessage:
         """Return a run without faults, and its repetitions with each fault at each of its messages.
-        Call `satisfy` on the result, as you would on `Runs`. The first run that fails is reported.
+        Call `satisfy` on the result, as you would on `Runs`. Without any checks, it checks what the
+        algorithm promises. The first run that fails is reported.
 
         - `faults`: functions `fault(adversary, send)`, which are called like `on_send` of an
           `Adversary`. Examples are `Adversary.lose` and
@@ -269,6 +270,8 @@ class Submission(StudentProgram):
         """
         if self.case is not None:
             require_use(UNUSED_RUNS)
+        if not faults:
+            raise ValueError("at_each_message needs at least one fault")
         runs = self.with_seeds(options.get("seeds", 1)).runs(**options)
         return AtEachMessage(runs, [faults, then], targets)
 

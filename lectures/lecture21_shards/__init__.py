@@ -2,7 +2,7 @@
 
 Read this package as a model of a small lecture. `store` says what the operations mean, `messages`
 and `given` are what students build on, and `no_locks` is the opening example. `picture`,
-`key_moments` and `workload` serve the window. They cost no points, so write them last.
+`key_moments` and `workload` show a run and steer it. They decide no points, so write them last.
 """
 
 from __future__ import annotations

@@ -115,7 +115,8 @@ class BaseGroup(Member):
 
     def print_result(self) -> None:
         """Print the keys of the shards that this group serves."""
-        items = sorted(item for shard in self.shards.values() for item in shard.values.items())
+        shards = [shard for shard in self.shards.values() if isinstance(shard, Shard)]
+        items = sorted(item for shard in shards for item in shard.values.items())
         print(f"Group {self.index} has {format_values(dict(items)) or 'no shards'}")
 
 
@@ -182,13 +183,13 @@ class RestlessController(Controller):
     def run(self) -> None:
         """Plan the changes, and then act like any controller."""
         for _ in range(CHANGES):
-            self.medium.set_timer(random.uniform(0.05, CHANGES / 2), self._change)
+            self.medium.set_timer(random.uniform(0.05, max(2, CHANGES / 2)), self._change)
         super().run()
 
     def _change(self) -> None:
-        if not self.is_restless:
-            return
         candidates = list_groups(self.number_of_devices)
+        if not self.is_restless or len(candidates) == 1:
+            return
         if len(self.groups) == 1:  # The last group cannot leave.
             candidates = tuple(group for group in candidates if group not in self.groups)
         group = random.choice(candidates)
@@ -231,7 +232,7 @@ class Client(Member):
             operation = self.operation = Operation.parse(text)
             invoke(self, str(operation))
             self._send_request()
-            values = self._wait_for_result().values
+            values: object = self._wait_for_result().values
             if not isinstance(values, dict) or set(values) != set(operation.keys):
                 raise StudentError(
                     f"the Result of {operation} has the values {values!r}",

@@ -16,6 +16,9 @@ class _GroupState(NamedTuple):
     shards: dict[int, dict[str, str]]
     locks: list[str]
 
+    def values_of(self, keys: list[str]) -> dict[str, str]:
+        return {key: shard[key] for key in keys for shard in self.shards.values() if key in shard}
+
 
 def _list_shards(shards: set[int]) -> str:
     return f"{'shard' if len(shards) == 1 else 'shards'} {words.listed(sorted(shards))}"
@@ -25,6 +28,7 @@ class ShardMoments(KeyMoments):
     """Compares a group before and after each turn, since its messages may be the student's own."""
 
     def __init__(self) -> None:
+        self._seen_requests: set[tuple[int, object]] = set()  # pairs of a client and a number
         self._answered_requests: set[tuple[int, object]] = set()
         self._delayed_moves: set[tuple[int, int]] = set()
 
@@ -63,22 +67,29 @@ class ShardMoments(KeyMoments):
         if locked := [key for key in turn.after.locks if key not in turn.before.locks]:
             yield turn.last, f"{group} locks {words.listed(locked)}", "locking"
         if unlocked := [key for key in turn.before.locks if key not in turn.after.locks]:
-            values = {key: turn.after.shards.get(shard_of(key), {}).get(key) for key in unlocked}
-            if None not in values.values():
-                sentence = f"{group} unlocks {words.listed(unlocked)} ({format_values(values)})"
+            before, after = turn.before.values_of(unlocked), turn.after.values_of(unlocked)
+            if after and after != before:
+                yield turn.last, f"{group} writes and unlocks {format_values(after)}", "writing"
+            elif after:
+                sentence = f"{group} unlocks {words.listed(unlocked)}, without a change"
                 yield turn.last, sentence, "unlocking"
 
     def _describe_requests(self, turn: Turn) -> _Moments:
+        results = {
+            (send.envelope.destination, send.envelope.field("number")): send
+            for send in turn.sent("Result")
+        }
         for receipt in turn.received("Request"):
             operation = receipt.envelope.field("operation")
             request = (receipt.envelope.sender, receipt.envelope.field("number"))
             locked = [key for key in operation.keys if key in turn.before.locks]
-            if locked and not turn.sent():
+            # A repeated request may find the locks of its own attempt.
+            if locked and not turn.sent() and request not in self._seen_requests:
                 sentence = f"key {locked[0]} is locked, so {operation} has to wait"
                 yield receipt, sentence, "waiting"
-            elif request in self._answered_requests and turn.before == turn.after:
-                for send in turn.sent("Result"):
-                    sentence = f"device {turn.actor} answers {operation} again, and writes nothing"
-                    yield send, sentence, "repetition"
-        for send in turn.sent("Result"):
-            self._answered_requests.add((send.envelope.destination, send.envelope.field("number")))
+            is_repeated = request in results and request in self._answered_requests
+            if is_repeated and turn.before == turn.after:
+                sentence = f"device {turn.actor} answers {operation} again, and writes nothing"
+                yield results[request], sentence, "repetition"
+            self._seen_requests.add(request)
+        self._answered_requests.update(results)

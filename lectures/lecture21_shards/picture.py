@@ -8,16 +8,20 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
-from lectures.lecture21_shards.store import KEYS, Operation, format_values
+from lectures.lecture21_shards.store import KEYS, NUMBER_OF_SHARDS, Operation, format_values
 
 if TYPE_CHECKING:
     from emulators.api.lectures import KeyMoments
 
 
-def read_shards(group: object) -> dict[Any, dict[str, str]]:
-    """Return a copy of the values in each shard that a group serves."""
+def read_shards(group: object) -> dict[int, dict[str, str]]:
+    """Return a copy of the values in each shard that a group serves, in the order of the shards."""
     shards = peek.attribute(group, "shards", dict) or {}
-    return {number: dict(peek.attribute(shards[number], "values", dict) or {}) for number in shards}
+    contents = {}
+    for number in range(NUMBER_OF_SHARDS):
+        if values := peek.attribute(shards.get(number), "values", dict):
+            contents[number] = {key: values[key] for key in KEYS if key in values}
+    return contents
 
 
 def read_locks(group: object) -> list[str]:
@@ -27,14 +31,14 @@ def read_locks(group: object) -> list[str]:
 
 
 def summarize_group(group: object) -> dict[str, object]:
-    """Return a group's configuration, shards, locks and values. None stands for nothing."""
+    """Return a group's shards, locks, values and configuration, the most important first."""
     shards = read_shards(group)
-    values = sorted(item for shard in shards.values() for item in shard.items())
+    values = [f"{key}:{shard[key]}" for key in KEYS for shard in shards.values() if key in shard]
     return {
-        "config": peek.attribute(group, "number", int),
-        "shards": ", ".join(map(str, sorted(shards))) or None,
+        "shards": ", ".join(map(str, shards)) or None,
         "locked": ", ".join(read_locks(group)) or None,
-        "values": format_values(dict(values)) or None,
+        "values": " ".join(values) or None,
+        "config": peek.attribute(group, "number", int),
     }
 
 
@@ -45,7 +49,7 @@ def _annotate(device: object) -> dict[str, Any]:
     if peek.is_a(device, "Controller"):
         configurations = peek.attribute(device, "configurations", tuple) or ((),)
         owners = " ".join(f"{shard}→{owner}" for shard, owner in enumerate(configurations[-1]))
-        values = {"config": len(configurations) - 1, "shards": owners}
+        values = {"shards": owners, "config": len(configurations) - 1}
         return {"name": f"controller {index}", "shape": "square", "values": values}
     return {"name": f"group {index}", "values": summarize_group(device)}
 
@@ -76,10 +80,9 @@ PICTURE = Picture(
     marks=_annotate,
     key_moments=_create_key_moments,
     hidden_timers=("BaseGroup._tick", "RestlessController._change"),
-    sentences={"config": "{device} enters configuration {value}"},
+    sentences={"config": "{device} goes on to configuration {value}"},
     labels={
         "Operation": lambda call: str(Operation(call.name, tuple(call.keys), call.digits)),
-        "Shard": lambda shard: f"Shard ({_label_values(shard)})",
         "Request": "Request #{number} {operation}",
         "Result": lambda result: f"Result #{result.number} ({_label_values(result)})",
         "Refusal": "Refusal #{number}",

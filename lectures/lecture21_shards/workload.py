@@ -101,6 +101,9 @@ WORKLOAD = Workload(
             to=_CONTROLLER,
             words="let group {group} join",
             refuses=_refuse_join,
+            unavailable=lambda controller: (
+                "" if _list_absent_groups(controller) else "all take part"
+            ),
         ),
         "move": ClientRequest(
             lambda controller, shard, group: controller.move(shard, group),

@@ -409,3 +409,8 @@ def test_a_repeated_request_is_said_to_write_nothing_only_if_it_does(forgets, tm
     config = edited(SHARDS, tmp_path, check, "False" if forgets else check)
     moments = key_moments(config, "lose Result", "request 4 append b 1", 10)
     assert ("Group 2 answers append(b, 1) again, and writes nothing" in moments) != forgets
+
+
+@pytest.mark.slow
+def test_a_transaction_does_not_wait_for_its_own_lock():
+    assert key_moments(SHARDS, "crash 3", "request 4 swap b c", 20) == ["Group 2 locks b"]

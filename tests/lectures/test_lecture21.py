@@ -7,7 +7,8 @@ The first cases of tasks 1 to 3 require that the data really is spread over the 
 need them, so one central server earns nothing. They ask for little else, so a slip costs less.
 """
 
-from itertools import combinations
+from functools import partial
+from itertools import combinations, takewhile
 from random import Random
 
 from emulators.api.lectures import about, parts, peek
@@ -21,6 +22,7 @@ X, Y = 4, 5  # the clients
 
 DEADLINE = 10  # the seconds that the text allows for an operation or a move
 OUTAGE = 3  # the seconds for which a fault lasts
+RECOVERY = DEADLINE + OUTAGE + DEADLINE  # A fault at the last moment may force a new start.
 IDLE = {"OPERATIONS": 0, "CHANGES": 0}  # The clients and the controller wait for a story's cues.
 SCRIPTED = {"devices": (6,), "settings": IDLE}
 
@@ -104,7 +106,7 @@ def test_moves_with_faults(submission):
         do(story, X, "append(d, 1)")
         story.cue(CONTROLLER, "leave", 1)
         do(story, X, "append(a, 2)")
-        story.wait(OUTAGE + DEADLINE)
+        story.wait(RECOVERY)
         story.cut([1])
         read_everything(story)
 
@@ -154,9 +156,15 @@ def test_only_locked_keys_wait(submission):
 
 @case("Transactions", task="3", needs=[test_transactions])
 def test_conflicting_transactions(submission):
-    """Transactions that lock the same keys in opposite orders are isolated, and both finish."""
+    """Transactions on the same keys are isolated, and do not deadlock."""
 
-    def story(story):
+    def slow_reader(story):
+        start(story, X, "get(a, b, c)")
+        story.wait(0.3)
+        do(story, Y, "swap(b, c)")
+        repeat_everything(story)
+
+    def opposite_orders(story):
         story.hold(is_between_groups, "the messages between the groups")
         start(story, X, "append(a, b, c, 1)")
         start(story, Y, "swap(b, a)")
@@ -164,7 +172,8 @@ def test_conflicting_transactions(submission):
         story.heal()
         read_everything(story)
 
-    tell(submission, story)
+    tell(submission, opposite_orders)
+    tell_with_faults(submission, slow_reader, delay)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -224,30 +233,49 @@ def test_groups_in_different_configurations(submission):
 def test_every_order_of_a_move_and_a_transaction(submission):
     """A move loses no write of a transaction, in whatever order their messages arrive."""
 
-    def story(story):
+    def one_transaction(story):
         do(story, X, "append(b, 1)")  # With only two groups, X is the last device.
         story.hold(lambda message: True, "all messages")
         start(story, X, "swap(a, b)", "get(b)")
         move(story, shard=1, group=1)
 
-    search = submission.schedules(story=story, devices=5, settings=IDLE, timers=0, states=10_000)
-    search.satisfy("serializable")
+    def two_transactions(story):
+        do(story, X, "append(b, 1)")
+        story.hold(lambda message: True, "all messages")
+        start(story, X, "append(a, b, 2)", "get(b)")
+        start(story, Y, "swap(c, b)")
+        move(story, shard=1, group=3)
+
+    search = partial(submission.schedules, settings=IDLE, timers=0)
+    search(story=one_transaction, devices=5, states=10_000).satisfy("serializable")
+    # Here there are too many orders to try them all.
+    search(story=two_transactions, devices=6, states=0, moves=1_500).satisfy("serializable")
 
 
 @case("MovingTransactions", task="4", needs=BOTH_TASKS)
 def test_both_with_faults(submission):
-    """A transaction during a move survives a fault at any point, and a mix of all faults."""
+    """Transactions survive a move or a fault at any point, and a mix of all faults."""
 
-    def story(story):
+    def conflict(story):
+        start(story, X, "append(a, b, 1)")
+        do(story, Y, "append(c, b, 2)")
+        do(story, X, "append(b, 3)")
+        move(story, shard=3, group=2)
+        story.wait(DEADLINE)
+        repeat_everything(story)
+
+    def leave(story):
         start(story, X, "append(a, b, 1)")
         story.wait(0.1)
         story.cue(CONTROLLER, "leave", 2)
-        story.wait(OUTAGE + DEADLINE)
+        story.wait(RECOVERY)
         story.cut([2])
         read_everything(story)
 
-    tell_with_faults(submission, story)
+    tell_with_faults(submission, conflict, delay_and_move)
+    tell_with_faults(submission, leave)
     survive_random_faults(submission)
+    submission.stress(runs=8).satisfy("all")
 
 
 # -- tasks 5 and 6 (bonus)
@@ -279,7 +307,7 @@ def test_moved_shards_are_deleted(submission):
         # The second operation replaces the result that a group may keep for the client.
         do(story, X, f"append(a, {digits})", "get(e)")
         move(story, shard=0, group=2)
-        story.wait(OUTAGE + DEADLINE)
+        story.wait(RECOVERY)
         for name, value in peek.own_attributes(story.device(1)).items():
             has_copy = any(isinstance(part, str) and digits in part for part in parts(value, 12))
             assert not has_copy, f"group 1 still has the value of key a in self.{name}"
@@ -350,7 +378,7 @@ def falling_behind(late_group, operation_of_x, operation_of_y):
         start(story, Y, operation_of_y)
         story.wait(OUTAGE)
         story.heal()
-        story.wait(2 * DEADLINE)
+        story.wait(5 * DEADLINE)
         read_everything(story)
         story.cut([1])
         do(story, X, "get(d)")
@@ -373,7 +401,7 @@ def finish(story, client):
     while operation := story.device(client).operation:
         story.until(
             lambda devices: story.device(client).operation is not operation,
-            within=OUTAGE + DEADLINE,
+            within=RECOVERY,
             expected=f"client {client} gets the result of {operation}",
             about=lambda devices: find_obstacles(story, client),
         )
@@ -445,9 +473,9 @@ def tell(submission, story):
     submission.runs(story=story, seeds=1, **SCRIPTED).satisfy("serializable")
 
 
-def tell_with_faults(submission, story):
+def tell_with_faults(submission, story, *faults):
     """Tell a story again and again, with a fault at one message of a group after another."""
-    faults = [restart_sender, cut_link_and_restart]
+    faults = faults or (restart_sender, cut_link_and_restart)
     # Copies of old messages do the most harm if they arrive in their original order.
     options = {"story": story, "fifo": True, **SCRIPTED}
     runs = submission.at_each_message(faults, targets=find_targets, **options)
@@ -455,9 +483,23 @@ def tell_with_faults(submission, story):
 
 
 def find_targets(trace):
-    """Return the early sends to groups and to client X. The others belong to a story's checks."""
-    sends = [send for send in trace.of("send") if send.device in GROUPS and send.seconds < 2]
-    return [send for send in sends if send.envelope.destination in (*GROUPS, X)]
+    """Return the sends to groups and to client X, until the story begins its final checks."""
+    events = trace.of("send", "partition", "duplicate")
+    sends = takewhile(lambda event: event.kind == "send", events)
+    return [
+        send
+        for send in sends
+        if send.device in GROUPS and send.envelope.destination in (*GROUPS, X)
+    ]
+
+
+def delay(adversary, send):
+    adversary.hold(send, 1)  # too short for a coordinator to give up
+
+
+def delay_and_move(adversary, send):
+    delay(adversary, send)
+    adversary.cue(CONTROLLER, "move", shard_of("b"), 3)
 
 
 def restart_sender(adversary, send):
@@ -477,7 +519,6 @@ def cut_link_and_restart(adversary, send):
 def survive_random_faults(submission):
     busy = {"OPERATIONS": 15, "CHANGES": 8}
     submission.runs(adversary=Chaos, settings=busy, seeds=2, max_time=300).satisfy("all")
-    submission.stress(runs=8).satisfy("all")
 
 
 class Chaos(Adversary):

@@ -82,15 +82,18 @@ class AtEachMessage:
 
         def create_adversary(config: RunConfig) -> Adversary:
             adversary = self.runs.adversary(config) if self.runs.adversary else Adversary()
-            adversary.accomplice = strikers[config.seed] = _Striker(adversary, plan)
+            adversary._accomplice = strikers[config.seed] = _Striker(adversary, plan)
             return adversary
 
         runs = replace(self.runs, configs=[config], adversary=create_adversary)
-        runs.satisfy(*judgements, **options)
-        striker = strikers[config.seed]
-        if striker.error is not None:
-            raise striker.error
+        try:
+            runs.satisfy(*judgements or ["all"], **options)
+        finally:  # A broken fault is the suite's mistake, even if the program has failed under it.
+            for striker in strikers.values():
+                if striker.error is not None:
+                    raise striker.error
 
+        striker = strikers[config.seed]
         sends = list(striker.of("send"))
         targets = self.find_targets(striker) if self.find_targets else sends
         serials = {target.envelope.serial for target in targets}

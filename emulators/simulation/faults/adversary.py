@@ -43,7 +43,7 @@ class Adversary(Observer):
 
     run: Simulation
     """The run under attack. `run.device_at(index)` returns a device, which you must not change."""
-    accomplice: Observer | None = None
+    _accomplice: Observer | None = None
     """An observer that sees each event first, and may act through this adversary."""
     _injector: AttackInjector
 
@@ -51,8 +51,8 @@ class Adversary(Observer):
         """Connect the adversary to a run, before the devices are constructed."""
         self.run = run
         self._injector = injector
-        if self.accomplice is not None:
-            run.observe(self.accomplice)
+        if self._accomplice is not None:
+            run.observe(self._accomplice)
 
     def begin(self) -> None:
         """Override this to prepare for the run. It is called after the devices are constructed, and

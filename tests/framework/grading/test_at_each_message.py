@@ -30,6 +30,11 @@ def delay(adversary, send):
     adversary.hold(send, 1)
 
 
+def lose_and_fail(adversary, send):
+    adversary.lose(send)
+    adversary.crash(99)
+
+
 def test_each_fault_strikes_each_message():
     assert count_runs([delay, delay]) == [1, 4]  # There is a ping and a pong.
 
@@ -53,14 +58,15 @@ def test_story_is_told_with_each_fault():
     ("options", "outcome"),
     [
         ({"faults": [Adversary.lose]}, Outcome.FAILED),
-        ({"faults": [lambda adversary, send: adversary.crash(99)]}, Outcome.SUITE_ERROR),
+        ({"faults": [lose_and_fail]}, Outcome.SUITE_ERROR),
+        ({"faults": []}, Outcome.SUITE_ERROR),
         ({"faults": [delay], "targets": lambda trace: []}, Outcome.COULD_NOT_RUN),
     ],
-    ids=["harmful fault", "exception in a fault", "no target"],
+    ids=["harmful fault", "exception in a fault", "no fault", "no target"],
 )
 def test_outcome(options, outcome):
     def judge(submission):
-        submission.at_each_message(**options, **ONE_PING).satisfy("termination")
+        submission.at_each_message(**options, **ONE_PING).satisfy()
 
     assert verdict(0, "PingPong", judge, folder=EXERCISES).outcome is outcome
 
