@@ -88,7 +88,7 @@ class StepIndex:
             if cause.kind == OUTSIDE or root.call.function.name in _CONSTRUCTOR_NAMES:
                 call = root.call
 
-        step = self._continue_last_step(cause) or self._steps.get(call or cause)
+        step = self._continue_last_step(cause, execution) or self._steps.get(call or cause)
         if step is None:
             step = self._begin_step(
                 cause, locate_execution(self._history, execution), call, previous
@@ -101,7 +101,7 @@ class StepIndex:
         self._assign(execution, step)
         self._last_steps[cause.device] = step
 
-    def _continue_last_step(self, cause: Cause) -> TracedStep | None:
+    def _continue_last_step(self, cause: Cause, execution: Execution) -> TracedStep | None:
         """Make a cause part of its device's last step and return that, if they belong together."""
         step = self._last_steps.get(cause.device)
         if step is None or cause.kind not in (MESSAGE, BATCH):
@@ -110,7 +110,9 @@ class StepIndex:
         is_awaited = _is_awaited(step.cause)
         if cause.kind == MESSAGE:
             is_older = cause.number < step.cause.number and cause.time == step.cause.time
-            return step if is_awaited and is_older else None
+            # The line that calls a function can begin a step long before the function waits.
+            is_after_wait = step.cause.taken_by and step.cause.taken_by.number < execution.number
+            return step if is_awaited and is_older and is_after_wait else None
         if cause.batch is step.cause.batch or (is_awaited and step.cause in cause.batch):
             self._first_causes[cause] = step.cause
             return step

@@ -299,3 +299,29 @@ def test_a_send_says_that_its_receiver_is_down(tmp_path, crash, receivers, endin
     """
     config = config_of(tmp_path, text, devices=3, network=Network(crashes=(crash,)))
     assert any(f"{ending}, and fails" in step.text for step in explain(config, FAILURE).steps)
+
+
+CALLS_IN_A_HELPER = """
+class Node(Device):
+    def run(self):
+        if self.index == 0:
+            for number in (1, 2):
+                self.call(self.choose(number))
+            return
+        for _ in range(2):
+            self.medium.send(Note(1, 0, -self.medium.wait_for_message().number))
+
+    def choose(self, number):
+        return number
+
+    def call(self, number):
+        self.medium.send(Note(0, 1, number))
+        self.answer = self.medium.wait_for_message().number
+"""
+
+
+def test_a_request_is_not_sent_in_the_step_of_its_answer(tmp_path):
+    config = config_of(tmp_path, CALLS_IN_A_HELPER, type="async", latency=(0, 0))
+    violation = Violation("p", "", "", at_end=True, about=(about.value(0, "answer"),))
+    texts = [step.text for step in explain(config, violation).steps]
+    assert "Device 0 receives Note(number=-2) from device 1, and returns from run()." in texts
