@@ -135,15 +135,15 @@ def test_only_locked_keys_wait(submission):
 
     def story(story):
         story.crash(3)
-        start(story, X, "append(a, b, c, 1)")
+        start(story, X, "append(a, c, 1)")
         story.wait(1)
-        do(story, Y, "append(e, 2)", "swap(d, e)")
+        do(story, Y, "append(e, 2)", "swap(d, e)", "swap(d, b)")
         story.restart(3)
         finish(story, X)
         story.lose(lambda message: message.source == 1 and message.destination == 2, "the votes")
         start(story, X, "append(b, a, 3)")
         story.wait(1)
-        do(story, Y, "append(e, 4)", "swap(e, c)")
+        do(story, Y, "append(e, 4)", "swap(e, c)", "swap(c, d)")
         story.heal()
         read_everything(story)
         story.set_latency(0.05)  # The result then arrives before the protocol is over.
@@ -195,9 +195,9 @@ def test_a_fault_at_each_message(submission):
     """Nobody sees half of a transaction, whichever message is lost or followed by a restart."""
 
     def story(story):
-        start(story, X, "append(b, a, c, 1)")
+        start(story, X, "append(b, a, c, 1)", "append(e, 2)")
         story.wait(1.5, until=lambda devices: story.device(X).operation is None)
-        do(story, Y, "get(a)", "append(c, 2)", "get(c, b)")
+        do(story, Y, "get(a)", "append(c, 3)", "get(c, b)")
         repeat_everything(story)
 
     tell_with_faults(submission, story)
@@ -265,7 +265,7 @@ def test_both_with_faults(submission):
         repeat_everything(story)
 
     def leave(story):
-        start(story, X, "append(a, b, 1)")
+        start(story, X, "append(b, d, 1)")
         story.wait(0.1)
         story.cue(CONTROLLER, "leave", 2)
         story.wait(RECOVERY)
