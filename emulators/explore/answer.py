@@ -88,7 +88,7 @@ class Counterexample:
 
     @property
     def one_line_reason(self) -> str:
-        """What has gone wrong, with the names of the devices, but without a table below it."""
+        """The first line of what has gone wrong, with the names of the devices."""
         return with_names(self.violation.reason, self.names).partition("\n")[0]
 
     def trace_causes(self) -> Why:

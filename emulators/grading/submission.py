@@ -254,8 +254,8 @@ class Submission(StudentProgram):
         **options: Any,
     ) -> AtEachMessage:
         """Return a run without faults, and its repetitions with each fault at each of its messages.
-        Call `satisfy` on the result, as you would on `Runs`. Without any checks, it checks what the
-        algorithm promises. The first run that fails is reported.
+        Call `satisfy` on the result. It reports the first run that fails. Without any checks, it
+        checks what the algorithm promises, even if there is a story.
 
         - `faults`: functions `fault(adversary, send)`, which are called like `on_send` of an
           `Adversary`. Examples are `Adversary.lose` and

@@ -17,10 +17,10 @@ if TYPE_CHECKING:
 
 
 def _load_properties() -> list[Declared]:
-    """Return the lecture's property. It is imported late, since many commands do not need it."""
-    from lectures.lecture21_shards.serializability import StrictlySerializable
+    """Return the properties. They are imported late, since many commands need none."""
+    from lectures.lecture21_shards.properties import SameResult, StrictlySerializable
 
-    return [StrictlySerializable]
+    return [SameResult, StrictlySerializable]
 
 
 def _load_workload() -> Workload:
@@ -31,8 +31,8 @@ def _load_workload() -> Workload:
 
 LECTURE = Lecture(
     "Shards and transactions",
-    algorithms={"NoLocks": Algorithm(survives=(), workload=Workload())},
-    promises=("serializable", "termination"),
+    algorithms={"NoLocks": Algorithm(("serializable",), survives=(), workload=Workload())},
+    promises=("same_result", "serializable", "termination"),
     properties=_load_properties,
     survives=("loss", "duplicate", "delay", "partition", "restart"),
     assumes=Assumptions(victims=("BaseGroup",), most_crashes=lambda groups: groups),

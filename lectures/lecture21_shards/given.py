@@ -115,8 +115,8 @@ class BaseGroup(Member):
 
     def print_result(self) -> None:
         """Print the keys of the shards that this group serves."""
-        shards = [shard for shard in self.shards.values() if isinstance(shard, Shard)]
-        items = sorted(item for shard in shards for item in shard.values.items())
+        contents = [getattr(shard, "values", {}) for shard in self.shards.values()]
+        items = sorted(item for values in contents for item in values.items())
         print(f"Group {self.index} has {format_values(dict(items)) or 'no shards'}")
 
 

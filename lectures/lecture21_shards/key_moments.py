@@ -67,12 +67,11 @@ class ShardMoments(KeyMoments):
         if locked := [key for key in turn.after.locks if key not in turn.before.locks]:
             yield turn.last, f"{group} locks {words.listed(locked)}", "locking"
         if unlocked := [key for key in turn.before.locks if key not in turn.after.locks]:
-            before, after = turn.before.values_of(unlocked), turn.after.values_of(unlocked)
-            if after and after != before:
-                yield turn.last, f"{group} writes and unlocks {format_values(after)}", "writing"
-            elif after:
-                sentence = f"{group} unlocks {words.listed(unlocked)}, without a change"
-                yield turn.last, sentence, "unlocking"
+            values = turn.after.values_of(unlocked)
+            if values and values != turn.before.values_of(unlocked):
+                yield turn.last, f"{group} writes and unlocks {format_values(values)}", "writing"
+            else:
+                yield turn.last, f"{group} unlocks {words.listed(unlocked)}", "unlocking"
 
     def _describe_requests(self, turn: Turn) -> _Moments:
         results = {

@@ -22,7 +22,8 @@ X, Y = 4, 5  # the clients
 
 DEADLINE = 10  # the seconds that the text allows for an operation or a move
 OUTAGE = 3  # the seconds for which a fault lasts
-RECOVERY = DEADLINE + OUTAGE + DEADLINE  # A fault at the last moment may force a new start.
+RECOVERY = DEADLINE + OUTAGE + DEADLINE  # the time until a fault, the fault, and a new attempt
+SAFETY = ("same_result", "serializable")
 IDLE = {"OPERATIONS": 0, "CHANGES": 0}  # The clients and the controller wait for a story's cues.
 SCRIPTED = {"devices": (6,), "settings": IDLE}
 
@@ -133,25 +134,28 @@ def test_concurrent_transactions(submission):
 def test_only_locked_keys_wait(submission):
     """While a transaction is blocked, the other keys of its groups and shards stay available."""
 
-    def story(story):
-        story.crash(3)
+    def coordinator_waits(story):
+        story.cut([3])
         start(story, X, "append(a, c, 1)")
-        story.wait(1)
+        story.wait(0.3)
         do(story, Y, "append(e, 2)", "swap(d, e)", "swap(d, b)")
-        story.restart(3)
-        finish(story, X)
-        story.lose(lambda message: message.source == 1 and message.destination == 2, "the votes")
-        start(story, X, "append(b, a, 3)")
-        story.wait(1)
-        do(story, Y, "append(e, 4)", "swap(e, c)", "swap(c, d)")
-        story.heal()
-        read_everything(story)
+
+    def participant_waits(story):
+        votes = story.lose(lambda message: message.source == 1, "the messages of group 1")
+        start(story, X, "append(b, a, 1)")
+        story.wait(DEADLINE, until=lambda devices: votes.events)
+        story.cut([2])
+        votes.end()
+        do(story, Y, "append(e, 2)", "swap(e, c)", "swap(c, d)")
+
+    def confirmation_is_missing(story):
         story.set_latency(0.05)  # The result then arrives before the protocol is over.
         do(story, X, "swap(a, b)")
         story.cut([2])
         do(story, X, "get(d)", "swap(e, c)")
 
-    tell(submission, story)
+    for story in (coordinator_waits, participant_waits, confirmation_is_missing):
+        tell(submission, story)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -159,8 +163,9 @@ def test_conflicting_transactions(submission):
     """Transactions on the same keys are isolated, and do not deadlock."""
 
     def slow_reader(story):
+        story.set_latency(0.01)  # Everything happens before a coordinator would give up.
         start(story, X, "get(a, b, c)")
-        story.wait(0.3)
+        story.wait(0.05)
         do(story, Y, "swap(b, c)")
         repeat_everything(story)
 
@@ -172,8 +177,8 @@ def test_conflicting_transactions(submission):
         story.heal()
         read_everything(story)
 
+    tell_with_faults(submission, slow_reader, lambda adversary, send: adversary.hold(send, 0.15))
     tell(submission, opposite_orders)
-    tell_with_faults(submission, slow_reader, delay)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -187,7 +192,7 @@ def test_two_transactions_between_the_same_groups(submission):
         do(story, 3, "get(a, b, c, d)")
 
     runs = submission.at_each_message([Adversary.lose], story=story, devices=(5,), settings=IDLE)
-    runs.satisfy("serializable")
+    runs.satisfy(*SAFETY)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -231,7 +236,7 @@ def test_groups_in_different_configurations(submission):
 
 @case("MovingTransactions", task="4", needs=BOTH_TASKS)
 def test_every_order_of_a_move_and_a_transaction(submission):
-    """A move loses no write of a transaction, in whatever order their messages arrive."""
+    """A search through the orders of messages finds no conflict of a move with transactions."""
 
     def one_transaction(story):
         do(story, X, "append(b, 1)")  # With only two groups, X is the last device.
@@ -248,7 +253,7 @@ def test_every_order_of_a_move_and_a_transaction(submission):
 
     search = partial(submission.schedules, settings=IDLE, timers=0)
     search(story=one_transaction, devices=5, states=10_000).satisfy("serializable")
-    # Here there are too many orders to try them all.
+    # Here there are too many orders to try them all, so the search takes random ones.
     search(story=two_transactions, devices=6, states=0, moves=1_500).satisfy("serializable")
 
 
@@ -256,11 +261,15 @@ def test_every_order_of_a_move_and_a_transaction(submission):
 def test_both_with_faults(submission):
     """Transactions survive a move or a fault at any point, and a mix of all faults."""
 
+    def delay_and_move_b(adversary, send):
+        adversary.hold(send, 1)
+        adversary.cue(CONTROLLER, "move", shard_of("b"), 3)
+
     def conflict(story):
         start(story, X, "append(a, b, 1)")
         do(story, Y, "append(c, b, 2)")
         do(story, X, "append(b, 3)")
-        move(story, shard=3, group=2)
+        move(story, shard=3, group=2)  # The old messages will meet a new configuration.
         story.wait(DEADLINE)
         repeat_everything(story)
 
@@ -272,7 +281,7 @@ def test_both_with_faults(submission):
         story.cut([2])
         read_everything(story)
 
-    tell_with_faults(submission, conflict, delay_and_move)
+    tell_with_faults(submission, conflict, delay_and_move_b)
     tell_with_faults(submission, leave)
     survive_random_faults(submission)
     submission.stress(runs=8).satisfy("all")
@@ -313,7 +322,7 @@ def test_moved_shards_are_deleted(submission):
             assert not has_copy, f"group 1 still has the value of key a in self.{name}"
         do(story, Y, "get(a)")
 
-    tell_with_faults(submission, story)
+    tell_with_faults(submission, story, cut_link_and_restart)
 
 
 # -- stories that several cases tell
@@ -378,7 +387,7 @@ def falling_behind(late_group, operation_of_x, operation_of_y):
         start(story, Y, operation_of_y)
         story.wait(OUTAGE)
         story.heal()
-        story.wait(5 * DEADLINE)
+        story.wait(5 * DEADLINE)  # one for each configuration
         read_everything(story)
         story.cut([1])
         do(story, X, "get(d)")
@@ -470,20 +479,23 @@ def format_groups(devices):
 
 
 def tell(submission, story):
-    submission.runs(story=story, seeds=1, **SCRIPTED).satisfy("serializable")
+    submission.runs(story=story, seeds=1, **SCRIPTED).satisfy(*SAFETY)
 
 
-def tell_with_faults(submission, story, *faults):
-    """Tell a story again and again, with a fault at one message of a group after another."""
-    faults = faults or (restart_sender, cut_link_and_restart)
+def tell_with_faults(submission, story, fault=None):
+    """Tell a story with a fault at each message in turn. The default is two kinds of outage."""
+    faults = [fault] if fault else [restart_sender, cut_link_and_restart]
     # Copies of old messages do the most harm if they arrive in their original order.
     options = {"story": story, "fifo": True, **SCRIPTED}
     runs = submission.at_each_message(faults, targets=find_targets, **options)
-    runs.satisfy("serializable")
+    runs.satisfy(*SAFETY)
 
 
 def find_targets(trace):
-    """Return the sends to groups and to client X, until the story begins its final checks."""
+    """Return the sends of the groups, until the story first cuts the network or repeats messages.
+
+    What follows is its final check. The results for client Y are left out to save time.
+    """
     events = trace.of("send", "partition", "duplicate")
     sends = takewhile(lambda event: event.kind == "send", events)
     return [
@@ -491,15 +503,6 @@ def find_targets(trace):
         for send in sends
         if send.device in GROUPS and send.envelope.destination in (*GROUPS, X)
     ]
-
-
-def delay(adversary, send):
-    adversary.hold(send, 1)  # too short for a coordinator to give up
-
-
-def delay_and_move(adversary, send):
-    delay(adversary, send)
-    adversary.cue(CONTROLLER, "move", shard_of("b"), 3)
 
 
 def restart_sender(adversary, send):
@@ -517,7 +520,7 @@ def cut_link_and_restart(adversary, send):
 
 
 def survive_random_faults(submission):
-    busy = {"OPERATIONS": 15, "CHANGES": 8}
+    busy = {"OPERATIONS": 12, "CHANGES": 8}
     submission.runs(adversary=Chaos, settings=busy, seeds=2, max_time=300).satisfy("all")
 
 

@@ -87,7 +87,7 @@ class AtEachMessage:
 
         runs = replace(self.runs, configs=[config], adversary=create_adversary)
         try:
-            runs.satisfy(*judgements or ["all"], **options)
+            runs.satisfy(*(judgements or ["all"]), **options)
         finally:  # A broken fault is the suite's mistake, even if the program has failed under it.
             for striker in strikers.values():
                 if striker.error is not None:
