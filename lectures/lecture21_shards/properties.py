@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, Property, about, textbook
+from emulators.api.lectures import Event, Property, about, frozen, textbook
 from lectures.lecture21_shards.store import INITIAL_VALUES, KEYS, Operation, format_values
 
 State = tuple[str, ...]
@@ -33,28 +33,40 @@ class StrictlySerializable(textbook.Linearizable):
 class SameResult(Property):
     """All results for a client's latest append or swap are the same (rule 2)."""
 
-    # This follows from serializability. It is here for its report, which shows both executions.
+    # Had either result arrived, one of them would not be serializable. Checking this as well lets
+    # a report show both executions, and not only the second.
     events_only = True
 
     def __init__(self) -> None:
         super().__init__()
-        self._writes: dict[int, int] = {}  # the number of each client's open append or swap
-        self._first_results: dict[int, Event] = {}  # by client
-
-    def on_send(self, event: Event) -> None:
-        """Note a request that writes, or compare a result with the first one for its request."""
-        message = event.envelope
-        client = message.destination
-        if message.is_a("Request") and isinstance(message.field("operation"), Operation):
-            if message.field("operation").name != "get":
-                self._writes[message.sender] = message.field("number")
-        elif message.is_a("Result") and self._writes.get(client, -1) == message.field("number"):
-            first = self._first_results.setdefault(client, event)
-            if first.envelope.field("values") != message.field("values"):
-                reason = f"device {client} is sent two different results for one request"
-                self.violated(reason, first, event, about=about.message(event, "values"))
+        self.numbers: dict[int, int] = {}  # of each client's latest operation
+        self.readers: set[int] = set()  # the clients whose latest operation is a get
+        self.first_values: dict[int, object] = {}
+        self._first_sends: dict[int, Event] = {}  # A search ignores this, as it is for the report.
 
     def on_invoke(self, event: Event) -> None:
-        """Forget the previous operation of a client."""
-        self._writes.pop(event.device, None)
-        self._first_results.pop(event.device, None)
+        """Move on to a client's next operation."""
+        client = event.device
+        self.numbers[client] = self.numbers.get(client, 0) + 1
+        self.first_values.pop(client, None)
+        self.readers.discard(client)
+        name, _, _ = event.subject
+        if Operation.parse(name).name == "get":
+            self.readers.add(client)
+
+    def on_send(self, event: Event) -> None:
+        """Compare a result with the first one for the same operation."""
+        message = event.envelope
+        client = message.destination
+        if not message.is_a("Result") or client not in self.numbers or client in self.readers:
+            return
+        if message.field("number") != self.numbers[client]:
+            return
+        values = frozen(message.field("values"))
+        if client not in self.first_values:
+            self.first_values[client] = values
+            self._first_sends[client] = event
+        elif values != self.first_values[client]:
+            reason = f"device {client} is sent two different results for one request"
+            first_send = self._first_sends[client]
+            self.violated(reason, first_send, event, about=about.message(event, "values"))

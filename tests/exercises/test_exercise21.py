@@ -6,7 +6,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import load_captioned_run
 from emulators.visualization.sentences import to_plain_text
 from lectures.lecture21_shards.store import INITIAL_VALUES, Operation
-from tests.exercise_runs import run
+from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
 
 
@@ -41,3 +41,10 @@ def test_a_single_group_never_leaves():
 def test_captions_describe_the_recorded_run():
     steps = load_captioned_run(BUILTIN_COURSE[21]).steps
     assert to_plain_text(steps[19].sentence) == "Shard 0 cannot leave group 1 yet: key e is locked"
+
+
+def test_a_search_finds_no_second_result_of_the_solution():
+    options = ("--algorithm", "FixedShards", "--set", "OPERATIONS=1", "--check", "same_result")
+    solution = ("--lecture", 21, "--exercises", SOLUTIONS)
+    answer = command("explore", *solution, *options, "--states", 20_000)
+    assert "same_result is not violated" in answer.out

@@ -1,6 +1,6 @@
 """Lecture 21: shards that move, and transactions across them.
 
-The cases check what clients can see. They know only the messages to and from the provided devices,
+The cases check what clients are told. They know only the messages to and from the provided devices,
 so a student may push or pull shards, and design any messages between the groups.
 
 The first cases of tasks 1 to 3 require that the data really is spread over the groups. All others
