@@ -24,7 +24,8 @@ KINDS = (
     *("run", "stepping", "explore", "stepping", "process", "run", "stepping", "stress"),
 )
 """The first commands take turns, so that any 24 seeds in a row have each kind."""
-FOLLOW_UPS = ("export", "explore", "stepping", "stress")
+FOLLOW_UPS = ("export", "stress", "explore", "stepping", "export", "explore", "stepping")
+"""A case's first follow-up takes turns too, so that a new lecture cannot crowd one of them out."""
 REAL_PROCESSES = ("process", "zeromq")
 """Without --hosts, both stay on this machine."""
 
@@ -152,8 +153,10 @@ def draw_case(seed: int) -> list[Step]:
     if kind == "sweep":  # It leaves no recording.
         return steps
 
-    for _ in range(rng.choice([1, 1, 2])):
-        (kind,) = rng.choices(FOLLOW_UPS, [3, 3, 3, 1])
+    follow_ups = [FOLLOW_UPS[seed % len(FOLLOW_UPS)]]
+    if rng.random() < 1 / 3:
+        follow_ups.append(rng.choice(FOLLOW_UPS))
+    for kind in follow_ups:
         if kind == "export":
             step = Step(kind, f"{folder_option} --to out/export.{rng.choice(EXPORT_FORMATS)}")
         elif kind == "explore":
