@@ -42,13 +42,14 @@ class SameResult(Property):
         self.numbers: dict[int, int] = {}  # of each client's latest operation
         self.readers: set[int] = set()  # the clients whose latest operation is a get
         self.first_values: dict[int, object] = {}
-        self._first_sends: dict[int, Event] = {}  # A search ignores this, as it is for the report.
+        self._first_sends: dict[int, Event] = {}  # only for the report, so a search may skip them
 
     def on_invoke(self, event: Event) -> None:
         """Move on to a client's next operation."""
         client = event.device
         self.numbers[client] = self.numbers.get(client, 0) + 1
         self.first_values.pop(client, None)
+        self._first_sends.pop(client, None)
         self.readers.discard(client)
         name, _, _ = event.subject
         if Operation.parse(name).name == "get":
