@@ -230,7 +230,7 @@ class Client(Member):
         for text in texts:
             self.count += 1
             operation = self.operation = Operation.parse(text)
-            invoke(self, str(operation))
+            invoke(self, text)
             self._send_request()
             values: object = self._wait_for_result().values
             if not isinstance(values, dict) or set(values) != set(operation.keys):

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
+
 from emulators.api.lectures import Event, Property, about, frozen, textbook
-from lectures.lecture21_shards.store import INITIAL_VALUES, KEYS, Operation, format_values
+from lectures.lecture21_shards.store import INITIAL_VALUES, KEYS, format_values
 
 State = tuple[str, ...]
 
@@ -15,8 +17,12 @@ class WholeStore(textbook.SequentialSpecification):
 
     def apply(self, state: State, name: str, argument: None) -> tuple[State, str]:
         """Return the next state and the result. Clients pass a whole operation as its `name`."""
+        # This does not use `Operation`, which a program can alter.
+        verb, *keys = re.findall(r"\w+", name)
+        digits = keys.pop() if verb == "append" else ""
+        sources = reversed(keys) if verb == "swap" else keys
         values = dict(zip(KEYS, state, strict=True))
-        new_values = Operation.parse(name).apply(values)
+        new_values = {key: values[old] + digits for key, old in zip(keys, sources, strict=True)}
         return tuple((values | new_values).values()), format_values(new_values)
 
 
@@ -52,7 +58,7 @@ class SameResult(Property):
         self._first_sends.pop(client, None)
         self.readers.discard(client)
         name, _, _ = event.subject
-        if Operation.parse(name).name == "get":
+        if name.startswith("get("):
             self.readers.add(client)
 
     def on_send(self, event: Event) -> None:

@@ -5,10 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, peek
-from lectures.lecture21_shards.store import KEYS, NUMBER_OF_SHARDS
+from lectures.lecture21_shards.store import KEYS, NUMBER_OF_SHARDS, Operation
 
 _CLIENTS = ("Client",)
 _CONTROLLER = ("RestlessController",)
+
+
+def _perform(client: Any, text: str) -> None:
+    client.perform(str(Operation.parse(text)))  # with the usual spacing, however it was typed
 
 
 def _refuse_keys(client: object, text: str) -> str:
@@ -68,14 +72,14 @@ def _stop_changes(device: Any) -> None:
 WORKLOAD = Workload(
     {
         "get": ClientRequest(
-            lambda client, keys: client.perform(f"get({keys})"),
+            lambda client, keys: _perform(client, f"get({keys})"),
             values={"keys": "bacde"},
             to=_CLIENTS,
             words="get({keys})",
             refuses=_refuse_keys,
         ),
         "append": ClientRequest(
-            lambda client, keys, digits: client.perform(f"append({keys}, {digits})"),
+            lambda client, keys, digits: _perform(client, f"append({keys}, {digits})"),
             values={"keys": "b", "digits": range(1, 10)},
             to=_CLIENTS,
             words="append({keys}, {digits})",

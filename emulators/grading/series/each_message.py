@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import Any
 
 from emulators.events.model import Event, RawEvent, Trace, as_event
@@ -57,12 +56,11 @@ class AtEachMessage:
 
     def satisfy(self, *judgements: Judgement, **options: Any) -> None:
         """Perform the runs, and raise `Failed` for the first that fails, as `Runs.satisfy` does."""
-        check = partial(self._check_plan, judgements=judgements, options=options)
         for config in self.runs.configs:
             plans: list[dict[int, MessageFault]] = [{}]
             while plans:
                 plan = plans.pop()
-                positions = check(config, plan)
+                positions = self._check_plan(config, plan, judgements, options)
                 if not plan and not positions:
                     raise NothingToCheck("no message is a target for the faults")
                 if len(plan) < len(self.fault_lists):

@@ -3,6 +3,7 @@
 import pytest
 
 from emulators.grading.mutants import load_mutants
+from tests.framework.command_line import process
 from tests.framework.grading.suites import judging
 from tests.framework.grading.test_points_of_lectures_8_to_11 import edited
 
@@ -33,3 +34,19 @@ def test_a_replaced_controller_hides_no_bug(tmp_path):
     points = required_points(edited(21, tmp_path, bug))
     edits = {**bug, "class FixedShards(": f"{calm}class FixedShards("}
     assert required_points(edited(21, tmp_path, edits)) == points < ALL_POINTS
+
+
+@pytest.mark.parametrize(
+    "patch",
+    [
+        "Operation.apply = lambda self, values: {key: key.upper() for key in self.keys}",
+        "Operation.parse = lambda text: Operation('get', (text[text.index('(') + 1],))",
+    ],
+    ids=["apply", "parse"],
+)
+def test_altered_operations_earn_nothing(patch, tmp_path):
+    altered = f"from lectures.lecture21_shards.store import Operation\n{patch}\n\n\n"
+    folder = edited(21, tmp_path, {"class FixedShards(": f"{altered}class FixedShards("})
+    # The patch would outlive the run, so it gets a process of its own.
+    answer = process("exercise_runner.py", "grade", "--lecture=21", f"--exercises={folder}")
+    assert "\n0 of 20 points" in answer.stdout
