@@ -93,6 +93,6 @@ jobs:
       - name: Install Wine and a display
         run: |
           sudo apt-get update -qq
-          sudo apt-get install -y --no-install-recommends wine wine64 xvfb xauth fonts-dejavu-core
+          sudo apt-get install -y --no-install-recommends wine wine64 wine64-preloader xvfb xauth fonts-dejavu-core
       - run: python3 .ci/wine.py install
       - run: xvfb-run --auto-servernum python3 .ci/windows.py
