@@ -344,10 +344,8 @@ def _run_installer(command: _Command, cwd: str | None = None) -> str | None:
     environment["PYTHONPATH"] = os.pathsep.join(
         folder for folder in import_folders if Path(folder).resolve() != Path.cwd().resolve()
     )
-    lines = []
-    with (
-        Progress("Installing"),
-        subprocess.Popen(
+    try:
+        process = subprocess.Popen(
             command,
             cwd=cwd,
             env={**environment, "PIP_USER": "0", "PYTHONUNBUFFERED": "1"},
@@ -356,8 +354,13 @@ def _run_installer(command: _Command, cwd: str | None = None) -> str | None:
             stderr=subprocess.STDOUT,
             text=True,
             errors="replace",
-        ) as process,
-    ):
+        )
+    except OSError as error:
+        problem = f"Nothing can be installed, as {command[0]} does not start ({error.strerror})"
+        advice = install_problems.suggest_venv_elsewhere()
+        raise SetupError(f"{problem}; try again, or {advice}") from None
+    lines = []
+    with Progress("Installing"), process:
         assert process.stdout is not None
         for line in process.stdout:
             lines.append(line)
