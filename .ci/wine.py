@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Runs Python for Windows under Wine on x86-64 Linux. It needs `wine` and `micromamba`.
 
+On Debian, also install `wine64-preloader`, or a start can fail at random.
+
     python3 .ci/wine.py install
     python3 .ci/wine.py python ARGUMENTS
 

@@ -356,7 +356,7 @@ def _run_installer(command: _Command, cwd: str | None = None) -> str | None:
             errors="replace",
         )
     except OSError as error:
-        problem = f"Nothing can be installed, as {command[0]} does not start ({error.strerror})"
+        problem = f"The installation needs {command[0]}, which does not start ({error.strerror})"
         advice = install_problems.suggest_venv_elsewhere()
         raise SetupError(f"{problem}; try again, or {advice}") from None
     lines = []

@@ -478,7 +478,7 @@ def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, capsys):
 
 
 def test_an_installer_that_does_not_start_is_named_in_one_line(tmp_path):
-    with pytest.raises(dependencies.SetupError, match=r"as .*missing does not start \(.+\)"):
+    with pytest.raises(dependencies.SetupError, match=r"missing, which does not start \(.+\)"):
         virtualenv._install_most([str(tmp_path / "missing")], ["tqdm"])
 
 
