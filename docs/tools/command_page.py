@@ -40,8 +40,8 @@ class _OptionGroup(NamedTuple):
     rows: list[_OptionRow]
 
 
-def render_page() -> str:
-    """Return the page as Markdown."""
+def render_page(*, full: bool = False) -> str:
+    """Return the page as Markdown. With `full`, it has every option, as `--help-all` does."""
     commands = collect_commands()
     overview_rows = [
         (f"[`{name}`](#{name})", format_prose(command.purpose))
