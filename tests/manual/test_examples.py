@@ -96,14 +96,17 @@ def test_lines_are_found_in_an_output_only_in_their_order():
 # -- blocks that need more than a folder
 
 
-def needing(page):
-    blocks = (block for block in blocks_of(page, "console") if "needs" in block.options)
+def needing(page, need):
+    blocks = (block for block in blocks_of(page, "console") if block.options.get("needs") == need)
     return [words for block in blocks for words in block.commands()]
 
 
-@pytest.mark.parametrize("page", ["docs/how-to/cluster.md", "docs/how-to/hand-out.md"])
-def test_the_commands_for_a_cluster_and_a_website_are_valid(page):
-    commands = [words[2:] for words in needing(page) if words[1] == "exercise_runner.py"]
+@pytest.mark.parametrize(
+    ("page", "need"),
+    [("docs/how-to/real-networks.md", "cluster"), ("docs/how-to/hand-out.md", "node")],
+)
+def test_the_commands_for_a_cluster_and_a_website_are_valid(page, need):
+    commands = [words[2:] for words in needing(page, need) if words[1] == "exercise_runner.py"]
     assert commands
     for name, *arguments in commands:
         assert capture_parser(name).read(arguments).typed
@@ -142,7 +145,7 @@ def test_three_devices_run_with_keys_and_their_recordings_are_joined(student):
         hosts = hosts.replace(f"192.168.0.1{index}:5550", address)
     student.write("hosts.toml", hosts)
     student.type(["python3", "exercise_runner.py", "keys", "keys", "--devices", "3"])
-    (_, *start), join = needing(page)
+    (_, *start), join = needing(page, "machines")
     own = ([*start[:-3], str(index), "--record", f"part-{index}"] for index in range(3))
     devices = [student.start(arguments) for arguments in own]
     assert "got 2 of 2 pongs" in "".join(device.communicate(timeout=120)[0] for device in devices)

@@ -1,7 +1,8 @@
 """A documented command means the same in bash, interactive zsh, cmd.exe and PowerShell.
 
 A block whose language is `bash` is exempt. The text next to it has to say where it works, and so
-does the text next to a command whose program is missing on Windows.
+does the text next to a command whose program is missing on Windows. Only the page on installing
+says how Windows spells `python3` and the Python of `.venv`.
 """
 
 import re
@@ -36,7 +37,7 @@ COMMAND_IN_TEXT = re.compile(
     rf"^ *(?:\$+ )?(python3 .*)|`({PROGRAM} [^`\n]*)`|<code>({PROGRAM} .*?)</code>", re.MULTILINE
 )
 COMMAND_IN_DOCSTRING = re.compile(r"^ +((?:python3|pytest -|exercise-runner).*)", re.MULTILINE)
-WORKS_EVERYWHERE = re.compile(rf"{PROGRAM} .*|(cd|mkdir) [\w-]+")
+WORKS_EVERYWHERE = re.compile(rf"({PROGRAM}|\.venv/bin/python) .*|(cd|mkdir) [\w-]+")
 NAMES_A_SYSTEM = re.compile(r"\b(Windows|Linux|Ubuntu|bash)\b")
 
 HAZARDS = {
@@ -127,6 +128,10 @@ def test_the_commands_in_docstrings_can_be_pasted():
 def test_the_commands_in_the_readme_of_a_handout_can_be_pasted():
     readme = build_front_pages(BUILTIN_COURSE, [0, 1], {}, with_hidden=False)["README.md"]
     assert hazards_by_command(commands_in(readme)) == {}
+
+
+def test_the_page_on_installing_spells_the_python_of_venv_for_windows():
+    assert r".venv\Scripts\python" in text_of("docs/how-to/install.md")
 
 
 def test_a_block_that_does_not_work_on_every_system_says_so():
