@@ -12,7 +12,7 @@ from emulators.bootstrap.hashing import restart_with_fixed_hashes
 
 _EXIT_USAGE_ERROR = 2
 
-_INFORMATION_FLAGS = {"--list", "--help", "-h", "--version"}
+_INFORMATION_FLAGS = {"--list", "--help", "--help-all", "-h", "--version"}
 """Without a subcommand, these flags only print something, and need no packages."""
 
 

@@ -13,11 +13,8 @@ EXIT_INTERRUPTED = 130
 COMMANDS = {
     "run": Command(
         "",
-        "run an algorithm (the default command)",
-        (
-            "{run} --type async --devices 5",
-            "{run} --check all --quiet",
-        ),
+        "run an algorithm, or step through it (the default command)",
+        ("{run} --devices 5", "{run} --type stepping"),
     ),
     "watch": Command(
         "watch",
@@ -27,37 +24,42 @@ COMMANDS = {
     "grade": Command(
         "grade",
         "test a solution and award points, or grade a whole class",
-        ("{lecture}", "{lecture} --submissions download.zip --fill worksheet.csv"),
+        ("{lecture}", "{lecture} --submissions download.zip"),
     ),
     "explore": Command(
         "search:EXPLORE",
         "try every order of messages to find a counterexample",
-        (
-            "{run} --devices 3",
-            "{run} --devices 2 --check all --record run.jsonl",
-        ),
+        ("{run} --devices 3", "{run} --losses 1"),
     ),
     "stress": Command(
         "search:STRESS",
         "inject faults to find a counterexample, and shrink it",
-        (
-            "{run} --runs 100",
-            "{run} --faults loss,crash --runs 100 --record run.jsonl",
-        ),
+        ("{run} --runs 100", "{run} --faults loss"),
     ),
     "sweep": Command(
         "sweep",
         "measure many runs and report a table, a growth rate and a figure",
-        (
-            "{run} --devices 3,6 --seeds 10",
-            "{run} --devices 3:20 --measures messages,rounds --plot cost.svg",
-        ),
+        ("{run} --devices 3:20", "{run} --csv cost.csv"),
     ),
     "export": Command(
         "export",
         "convert a recording to an HTML replay, a diagram or a table",
         ("run.jsonl --to run.html", "run.jsonl --to run.svg"),
     ),
+    "new": Command(
+        "new",
+        "copy or update the exercises, or start your own lecture",
+        ("my-course", "--update --from week5.zip", "--lecture 42 Elections"),
+    ),
+    "setup": Command(
+        "setup", "install all packages now, so that you can work offline", ("", "--quiet")
+    ),
+    "handout": Command(
+        "handout",
+        "create the students' copy of the course, without solutions",
+        ("../students", "../students --lectures 0-4,7"),
+    ),
+    "site": Command("site", "build a website for the course", ("my-course", "--open")),
     "keys": Command(
         "keys",
         "generate the encryption keys for a run on several machines",
@@ -68,24 +70,15 @@ COMMANDS = {
         "merge the recordings of several machines into one",
         ("run.jsonl part-0 part-1", "whole.jsonl part-0 part-1 part-2"),
     ),
-    "handout": Command(
-        "handout",
-        "create the students' copy of the course, without solutions",
-        ("../students", "../students --lectures 0-4,7"),
-    ),
-    "site": Command("site", "build a website for the course", ("my-course", "--open")),
-    "new": Command(
-        "new",
-        "copy or update the exercises, or start your own lecture",
-        ("", "my-course", "--update", "--update --from week5.zip", "--lecture 42 Elections"),
-    ),
-    "setup": Command(
-        "setup", "install all packages now, so that you can work offline", ("", "--quiet")
-    ),
 }
 """The framework's commands. The `home` of each is a module in `handlers`, or an object in one.
 
 In an example, ``{run}`` and ``{lecture}`` stand for the options of the course's first task."""
+HEADING_BY_COMMAND = {
+    **dict.fromkeys(("handout", "site"), "For instructors, besides grade and new:"),
+    **dict.fromkeys(("keys", "join"), "For several machines:"),
+}
+"""Where the overview lists a command that is not for students."""
 
 
 def collect_commands() -> dict[str, Command]:

@@ -21,6 +21,7 @@ from emulators.cli.command_table import (
     EXIT_FAILURE,
     EXIT_INTERRUPTED,
     EXIT_INVALID_INPUT,
+    HEADING_BY_COMMAND,
     collect_commands,
 )
 from emulators.cli.host import Host
@@ -129,8 +130,10 @@ class _Dispatcher:
         if arguments in ([], ["-h"], ["--help"], ["help"]):
             _print_overview(self._host)
             return 0
-        if arguments == ["--help", "all"]:  # shows the help of `run` instead of the overview
-            arguments = ["--help"]
+        if arguments in (["--help-all"], ["--help", "all"]):
+            _print_overview(self._host)
+            print("\nThe rest is about run, the default command.\n")
+            arguments = ["--help-all"]
         if arguments[0].startswith("-"):
             arguments = ["run", *arguments]
 
@@ -254,22 +257,20 @@ def _print_overview(host: Host) -> None:
 
     # Both have the form ["--lecture", N, "--algorithm", NAME].
     first_run, graded_run = find_example_runs()
-    lecture_option = graded_run[:2]
-    examples = {
-        "Run an algorithm": command(*first_run),
-        "Watch it step by step": command(*graded_run, "--type", "stepping"),
-        "Test your solution": command("grade", *lecture_option),
-        "Explore all message orders": command("explore", *graded_run),
-        "List the algorithms": command("--list"),
-    }
     title = current_course().title or "distributed algorithms in a simulated network"
     print(f"Exercise Runner: {title}")
-    for purpose, command_line in examples.items():
-        print(f"  {purpose:<28}{command_line}")
-    print(f"\nCommands (each has its own help, as in {command('run', '--help')}):")
+    print(f"  List algorithms  {command('--list')}")
+    print(f"  Run one of them  {command(*first_run)}")
+    print(f"  Test your work   {command('grade', *graded_run[:2])}")
+
+    lines_by_heading: dict[str, list[str]] = {}
     for name, declaration in collect_commands().items():
         if host.find_objection(name) is None:
-            print(f"  {name:<9}{declaration.purpose}")
+            heading = HEADING_BY_COMMAND.get(name, "For students:")
+            lines_by_heading.setdefault(heading, []).append(f"  {name:<8} {declaration.purpose}")
+    for heading, lines in lines_by_heading.items():
+        print(heading, *lines, sep="\n")
+    print("Add --help to a command for its main options, or --help-all for all of them.")
 
 
 # -- errors

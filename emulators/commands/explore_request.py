@@ -45,16 +45,16 @@ class ExploreRequest(ProgramRequest):
         ),
         "seed": "the seed for random runs and for a random topology",
         "checks": (
-            "what to check: a property such as `mutual_exclusion`, `can_finish` or `livelock`, "
-            "FILE.py:NAME for your own property, or a Python condition on `devices`. Use `none` "
-            "to look only for deadlocks and failures (default: `all`, meaning the properties that "
-            "the algorithm promises)"
+            "the property to check, such as `mutual_exclusion` (default: all that the algorithm "
+            "promises); also takes `can_finish`, `livelock`, FILE.py:NAME for your own property, "
+            "a Python condition on `devices`, or `none` to look only for deadlocks and failures. "
+            "`can_finish` and `livelock` stay undecided if a limit stops the search"
         ),
-        "loss": "any P above 0 allows one lost message, unless --losses allows more",
-        "duplicate": "any P above 0 allows one duplicate, unless --duplicates allows more",
+        "loss": "any P above 0 allows one lost message; to allow more, use --losses",
+        "duplicate": "any P above 0 allows one duplicate; to allow more, use --duplicates",
         "crashes": (
-            "let this device crash at any point and, if RECOVERY is given, restart; the times are "
-            "ignored; may be repeated"
+            "let this particular device crash at any point and, if RECOVERY is given, restart; the "
+            "times are ignored; may be repeated. To let any device crash, use --crashes"
         ),
         "cuts": (
             "allow one message on this link to be lost, unless --losses allows more; the times are "
@@ -64,8 +64,7 @@ class ExploreRequest(ProgramRequest):
 
     budget: float = option(
         60.0,
-        "stop the search after this many seconds of wall-clock time (default: 60, or 20 on the "
-        "course website)",
+        "stop after this much real time (default: 60); on the course website, the default is 20",
         values.seconds,
         "SECONDS",
         flags="--budget --time",
@@ -74,12 +73,16 @@ class ExploreRequest(ProgramRequest):
         "auto",
         "how to search: bfs (breadth first, which finds a shortest counterexample), dfs (depth "
         "first, which reaches long runs sooner), random or pct (random runs, which find most bugs "
-        "quickly but prove nothing), or auto (the default: bfs and random runs take turns, then "
+        "quickly but prove nothing), or auto (the default: bfs and random runs alternate, then "
         "bfs goes on to the end)",
         metavar="NAME",
     )
     depth: int | None = option(
-        None, "follow each schedule for at most D moves", values.positive_number, "D"
+        None,
+        "follow each schedule for at most D moves; a move is one choice of the search, such as "
+        "delivering or losing one message",
+        values.positive_number,
+        "D",
     )
     states: int | None = option(None, "stop after N distinct states", values.positive_number, "N")
     jobs: int = option(
@@ -115,7 +118,7 @@ class ExploreRequest(ProgramRequest):
     most_restarts: int = _declare_fault_limit(
         "--restarts",
         "allow up to N restarts, in which a device crashes and comes back with only its stable "
-        "attributes",
+        "attributes and its inbox; a device whose `run` has returned does not restart",
     )
     victims: Sequence[int] | None = option(
         None,
@@ -126,7 +129,8 @@ class ExploreRequest(ProgramRequest):
     )
     byzantine: Sequence[int] | None = option(
         None,
-        "the Byzantine devices, as in 0,2; they may send conflicting messages to different devices",
+        "the Byzantine devices, as in 0,2; they may send each device the correct message, nothing, "
+        "or any value that an honest device has sent",
         values.devices,
         "DEVICES",
     )
@@ -151,7 +155,7 @@ class ExploreRequest(ProgramRequest):
     stages: Sequence[str | Predicate] = _declare_conditions(
         "--stage",
         "guide the search: continue only the runs that make this condition true in the fewest "
-        "moves, allowing two more for each fault; may be repeated",
+        "moves, allowing two more for each fault and two more with --timeouts; may be repeated",
     )
     timeouts: bool = option(False, "let a timeout expire while a message is still in transit")
     timers: int | None = option(
@@ -176,7 +180,7 @@ class ExploreRequest(ProgramRequest):
         "N",
     )
     schedule: str | None = option(
-        None, "run only this schedule, in the notation that a search prints", metavar="STEPS"
+        None, "run only this schedule, in the notation that a search prints", metavar="MOVES"
     )
     record: PathOption = declare_record_option()
 

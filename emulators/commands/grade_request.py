@@ -142,8 +142,8 @@ class GradeRequest(_GradingRequest):
     )
     locate: bool = option(
         False,
-        "if a case fails, try small changes to your lines for about 25 seconds, and name a line "
-        "whose change makes all cases pass",
+        "if a case fails, look for the line to change; this tries small changes to your lines for "
+        "about 25 seconds, and names a line whose change makes all cases pass",
         group=SOLUTION_GROUP,
     )
     record: PathOption = option(
@@ -187,8 +187,8 @@ class ClassRequest(_GradingRequest):
 
     submissions: PathOption = option(
         None,
-        "the archive downloaded from a learning management system, or a folder with one folder or "
-        "zip file per student",
+        "grade a class: the download from a learning management system, or a folder with one "
+        "folder or zip file per student",
         values.path,
         "DIR|ZIP",
         group=CLASS_GROUP,
@@ -226,7 +226,7 @@ class ClassRequest(_GradingRequest):
     )
     fill: PathOption = option(
         None,
-        "the grade sheet to fill in, as exported from Moodle, Canvas, Blackboard or Brightspace",
+        "for a class: fill in this grade sheet from Moodle, Canvas, Blackboard or Brightspace",
         values.path,
         "FILE",
         group=UPLOAD_GROUP,
@@ -253,7 +253,7 @@ class ClassRequest(_GradingRequest):
     scale: bool = option(False, "scale the points to the sheet's maximum grade", group=UPLOAD_GROUP)
     feedback: PathOption = option(
         None,
-        "write the students' reports as a feedback archive for Moodle or ILIAS",
+        "for a class: pack the reports for Moodle or ILIAS",
         values.path,
         "ZIP",
         group=UPLOAD_GROUP,

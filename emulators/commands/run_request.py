@@ -28,7 +28,7 @@ RECORD_FLAGS = "--record --save --out"
 
 def declare_record_option() -> Any:
     """Declare the dataclass field for ``--record`` in a command that looks for a counterexample."""
-    help_text = "write the counterexample to a file, as a recording for --replay"
+    help_text = "save the counterexample as a recording for --replay"
     return option(
         None, help_text, values.output_path, "FILE", flags=RECORD_FLAGS, group=OUTPUT_GROUP
     )
@@ -66,7 +66,7 @@ class RunRequest(ProgramRequest):
 
     record: PathOption = option(
         None,
-        "write the run to a file, as a recording for --replay",
+        "save the run as a recording for --replay",
         values.output_path,
         "FILE",
         flags=RECORD_FLAGS,

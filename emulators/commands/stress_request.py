@@ -76,16 +76,16 @@ class StressRequest(ProgramRequest):
         ),
         "seed": "the random seed; the same seed gives the same runs (default: 0)",
         "checks": (
-            "the properties to check, such as `mutual_exclusion`, or FILE.py:NAME for your own "
-            "property. Use `none` to look only for deadlocks and failures (default: all the "
-            "properties that the algorithm promises)"
+            "the property to check, such as `mutual_exclusion` (default: all that the algorithm "
+            "promises); also takes FILE.py:NAME for your own property, or `none` to look only for "
+            "deadlocks and failures"
         ),
     }
 
     sizes: range | None = option(
         None,
-        "the number of devices, or a range LOW:HIGH (default: the smallest system sizes that the "
-        "algorithm is designed for)",
+        "the number of devices, or a range LOW:HIGH; by default, the smallest sizes that the "
+        "algorithm is designed for",
         _parse_device_counts,
         "N",
         flags="--devices",
@@ -139,9 +139,8 @@ class StressRequest(ProgramRequest):
     )
     budget: float | None = option(
         None,
-        "stop the search after this many seconds of wall-clock time; shrinking takes extra time "
-        f"(default: {_DEFAULT_BUDGET_SECONDS:g}, or 20 on the course website; no limit with "
-        "--runs)",
+        f"stop after this much real time (default: {_DEFAULT_BUDGET_SECONDS:g}); the default is 20 "
+        "on the course website, and no limit with --runs. Shrinking takes extra time",
         values.seconds,
         "SECONDS",
         flags="--budget --time",

@@ -73,11 +73,12 @@ class SweepRequest(Request):
     )
     measures: Sequence[str] | None = option(
         None,
-        "what to measure: messages, messages_per_entry, messages_by_class, messages.CLASS, "
-        "busiest, lost, bytes, rounds, time, hops, entries, operations, refusals, waiting_time, "
-        "score or failure_rate; the name of a property; a numeric attribute of the devices (its "
-        "sum, or mean:NAME, min:NAME or max:NAME); or a ratio A/B (default: MEASURES in the "
-        "exercise file, or else messages and either rounds or time)",
+        "what to measure, such as messages, rounds, time or bytes; the others are "
+        "messages_per_entry, messages_by_class, messages.CLASS, busiest, lost, hops, entries, "
+        "operations, refusals, waiting_time, score and failure_rate. Also takes the name of a "
+        "property, a numeric attribute of the devices (its sum, or mean:NAME, min:NAME or "
+        "max:NAME), or a ratio A/B (default: MEASURES in the exercise file, or else messages and "
+        "either rounds or time)",
         _parse_names,
         "NAME,…",
     )
@@ -101,7 +102,7 @@ class SweepRequest(Request):
     )
     csv: PathOption = option(
         None,
-        "write the table as CSV, with the confidence interval, standard deviation and range of "
+        "write the table as CSV; it has the confidence interval, standard deviation and range of "
         "each measure",
         values.output_path,
         "FILE",

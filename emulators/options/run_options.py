@@ -46,11 +46,11 @@ class ConfigOptions:
     )
     mix: tuple[str, ...] = option(
         (),
-        "`long_backlog`, `equal_values` or other corner cases to include in the workload, "
+        "`long_backlog`, `equal_values` or other edge cases to include in the workload, "
         "separated by commas; with `stress`, each run picks its own unless you name some or pass "
         "`none`",
         values.names,
-        "CORNER",
+        "NAME",
         not_for=["explore", REAL_PROCESSES],
         column=19,
     )
@@ -121,9 +121,8 @@ class RunOptions(ConfigOptions):
     )
     type: str | None = option(
         None,
-        "how to run: sync (in rounds), async (without rounds), stepping (step by step), or in "
-        "real processes with process or zeromq (default: sync, or async for an algorithm that "
-        "needs clocks)",
+        "sync (in rounds), async (without rounds) or stepping (default: sync, or async if the "
+        "algorithm needs clocks); process and zeromq run the devices in real processes",
         metavar="TYPE",
         group=PROGRAM_GROUP,
         column=4,
@@ -138,7 +137,7 @@ class RunOptions(ConfigOptions):
     )
     seed: int | None = option(
         None,
-        "the random seed; to repeat a run, pass the seed that it printed",
+        "repeat the run that printed this random seed",
         values.whole_number,
         "S",
         group=PROGRAM_GROUP,
@@ -146,9 +145,9 @@ class RunOptions(ConfigOptions):
     )
     checks: Sequence[str] = option(
         (),
-        "check these properties, as in `mutual_exclusion,fifo`, and fail if one is violated. Use "
-        "`all` for the properties that the algorithm promises, `none` for no verdict, `list` to "
-        "show the names, or FILE.py:NAME for your own property",
+        "fail if this property is violated (`list` shows names); name several as in "
+        "`mutual_exclusion,fifo`, or use `all` for the properties that the algorithm promises, "
+        "`none` for no verdict, or FILE.py:NAME for your own property",
         metavar="NAME",
         flags="--check",
         group=PROGRAM_GROUP,
@@ -211,9 +210,9 @@ class RunOptions(ConfigOptions):
     )
     crashes: Sequence[str] = option(
         (),
-        "crash a device at time WHEN and, if RECOVERY is given, restart it that much later, as in "
-        "2@5 or 2@0.5s:1s; may be repeated. Times are in rounds for sync and in virtual seconds "
-        "for async, unless they have the suffix r (rounds) or s (seconds)",
+        "crash a device, as in 2@5 for device 2 at time 5; with RECOVERY, as in 2@0.5s:1s, it "
+        "restarts that much later. Times are in rounds for sync and in virtual seconds for async, "
+        "unless they have the suffix r (rounds) or s (seconds); may be repeated",
         metavar="DEVICE@WHEN[:RECOVERY]",
         flags="--crash",
         column=17,

@@ -98,11 +98,12 @@ class Game(commands.LectureCommand):
     what = "a game"
     statuses = "0 success; 1 a run failed or was not linearizable"
     helps = {
-        "lecture": "always 15",
+        "lecture": "not needed, because the game is that of lecture 15",
         "algorithm": "the class to run, from the exercise file (default: ReplicationNetwork)",
         "type": "the network model: async (default) or sync",
         "devices": "the number of devices (default: 8)",
         "seed": "the first seed (default: 1)",
+        "settings": "override a constant of the exercise file, or play one level with level=N",
         # An empty text hides an option that does not apply to a game.
         "checks": "",
         "load": "",

@@ -23,21 +23,8 @@ PYTHON = "python" if os.name == "nt" else "python3"
 """How printed commands begin."""
 PING = ("--lecture", "0", "--algorithm", "PingPong", "--seed", "1")
 COMMANDS = (
-    *(
-        "run",
-        "watch",
-        "grade",
-        "explore",
-        "stress",
-        "sweep",
-        "export",
-        "keys",
-        "join",
-        "handout",
-        "site",
-        "new",
-    ),
-    *("setup", "bank", "game"),
+    *("run", "watch", "grade", "explore", "stress", "sweep", "export", "new", "setup"),
+    *("bank", "game", "handout", "site", "keys", "join"),
 )
 
 

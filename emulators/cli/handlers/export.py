@@ -90,6 +90,7 @@ def _export_recording(options: argparse.Namespace, target: Path) -> _ExportProbl
 
 def _build_parser() -> CommandParser:
     descriptions = {suffix: file_format.description for suffix, file_format in FORMATS.items()}
+    descriptions[".png"] = "the space-time diagram as an image"
     descriptions.update(SLIDE_FORMATS)
     format_list = ", ".join(f"{suffix} ({text})" for suffix, text in descriptions.items())
     parser = build_simple_parser(
@@ -97,9 +98,8 @@ def _build_parser() -> CommandParser:
         "Converts a recording to an HTML replay, a diagram, slides or a table. The result can be "
         "opened without Exercise Runner.",
         "0 success; 1 the program diverged from the recording",
-        f"The extension of the output file selects the format: {format_list} or .png (the "
-        "space-time diagram as an image).",
     )
+    parser.main_flags = "--to --check --exercises --file"
     parser.add_argument(
         "recording", type=path, metavar="RECORDING", help="a recording made with `--record FILE`"
     )
@@ -108,7 +108,7 @@ def _build_parser() -> CommandParser:
         type=output_path,
         required=True,
         metavar="FILE",
-        help="the file to write, such as run.html; its extension selects the format",
+        help=f"the file to write, whose extension selects the format: {format_list}",
     )
     parser.add_argument(
         "--check",

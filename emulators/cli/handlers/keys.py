@@ -16,7 +16,7 @@ from emulators.processes.hosts import public_key_file, secret_key_file, write_ke
 def main(arguments: list[str]) -> int:
     """Write a key pair for each device, explain how to use them, and return the exit status."""
     parser = build_simple_parser(
-        "keys", "Generates a CURVE key pair for each device in a run on several machines."
+        "keys", "Generates the encryption keys (CURVE) for a run on several machines."
     )
     parser.add_argument("folder", type=Path, metavar="DIR", help="the folder to write the keys to")
     parser.add_argument(

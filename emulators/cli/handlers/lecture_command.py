@@ -23,6 +23,7 @@ from emulators.commands.run_request import RunRequest
 from emulators.commands.script_arguments import with_default_algorithm
 from emulators.course.catalog import current_course
 from emulators.experiments.report import align_columns
+from emulators.options.declaration import options_of
 
 _REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
 _IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
@@ -61,6 +62,12 @@ class LectureCommandHandler:
                 hidden=(*_REFUSED_OPTIONS, *_IGNORED_OPTIONS),
                 quiet="do not print the heading above the report",
             )
+        own_flags = [
+            option.flag
+            for option in options_of(request_class).values()
+            if option.flags and option.name not in options_of(RunRequest)
+        ]
+        parser.main_flags = " ".join([*own_flags, "--type --devices --set --file"])
         return parser
 
     def execute(self, options: argparse.Namespace) -> CommandResult | int:

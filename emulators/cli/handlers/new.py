@@ -170,25 +170,25 @@ def build_parser() -> CommandParser:
     """Return the parser for the command-line options of `new`."""
     parser = build_simple_parser(
         "new",
-        "Copies the lecture texts, the exercises with their data, and example networks into a "
-        "folder, and lists the files in that folder for which a newer version is available. "
-        "Without --update, it never changes an existing file. Only the installed package copies "
-        "the exercises, because the project and a handout have them already.",
+        "Copies the exercises and lecture texts of the installed package into a folder, without "
+        "changing any existing file. A handout and the project have them already. The options "
+        "--update and --lecture do other jobs instead.",
         "0 success; 1 the update is done, but you still have to merge a FILE.new",
-        "--update replaces the files that you have not changed. It merges the new version into "
-        "files that you have changed, and keeps your previous version as FILE.old. If a file "
-        "cannot be merged, it stays as it is and the new version is saved as FILE.new: copy what "
-        "you need from that file, then delete it. Work on the template of an earlier release "
-        "never has to be merged.",
+        "--update replaces the files that you have not changed, and restores those that you have "
+        "deleted. It merges the new version into files that you have changed, and keeps your "
+        "previous version as FILE.old. A file is not merged if both sides changed the same or "
+        "adjacent lines; if the result would have a syntax error or use a name that is no longer "
+        "defined; if you have changed a definition that the new version no longer has; or if it "
+        "belongs to the framework, the manual or a suite. It then stays as it is, and the new "
+        "version is saved as FILE.new: copy what you need from that file, then delete it. Work on "
+        "the template of an earlier release never has to be merged.",
     )
+    parser.main_flags = "--update --from --lecture"
     parser.add_argument(
         "folder",
         nargs="?",
         metavar="DIR",
-        help=(
-            "the folder to copy to (default: the current folder); with --lecture, the title of the "
-            "new lecture"
-        ),
+        help="the folder to copy to or update (default: the current folder)",
     )
     parser.add_argument(
         "--update",
@@ -201,9 +201,9 @@ def build_parser() -> CommandParser:
         type=path,
         metavar="NEWER",
         help=(
-            "a newer handout, as a folder or zip archive (default: the folder passed to --course, "
-            "or else the package or handout that you are running); without --update, the newer "
-            "files are only listed"
+            "a newer handout to update from, as a folder or zip archive; by default, the folder "
+            "passed to --course, or else the package or handout that you are running. Without "
+            "--update, the newer files are only listed"
         ),
     )
     parser.add_argument(
@@ -217,7 +217,7 @@ def build_parser() -> CommandParser:
         metavar="N",
         help=(
             "for instructors: create a small example lecture with number N, as a starting point "
-            "for your own"
+            "for your own, and take DIR as its title"
         ),
     )
     return parser

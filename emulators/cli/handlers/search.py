@@ -42,6 +42,9 @@ def _build_explore_parser() -> CommandParser:
         "0 no violation was found; 1 a counterexample was found; 3 the search was inconclusive "
         "(cannot tell)",
     )
+    parser.main_flags = (
+        "--lecture --algorithm --file --devices --check --losses --crashes --fifo --budget --record"
+    )
     _add_search_options(
         parser,
         ExploreRequest,
@@ -89,11 +92,14 @@ def _build_stress_parser() -> CommandParser:
         "0 no counterexample was found; 1 a counterexample was found; 3 the search was "
         "inconclusive (cannot tell)",
     )
+    parser.main_flags = (
+        "--lecture --algorithm --file --devices --check --faults --runs --budget --record"
+    )
     _add_search_options(
         parser,
         StressRequest,
         title="the adversary",
-        show_all_help="print every step of a counterexample",
+        show_all_help="print every turn of a counterexample",
     )
     return parser
 

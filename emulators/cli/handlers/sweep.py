@@ -44,10 +44,11 @@ def build_parser() -> CommandParser:
         "sweep",
         "Measures many runs and reports a table of means, their growth rates and, with --plot, a "
         "figure. Run options accept lists (`--algorithm A,B`) and inclusive ranges: `--devices "
-        "3:30`, `--devices 5:50:5` (in steps of 5), `--devices 4:64:x2` (doubling) or `--loss "
+        "3:30`, `--devices 5:50:5` (5, 10, 15, …), `--devices 4:64:x2` (doubling) or `--loss "
         "0:0.5:0.1`. Every combination is run.",
         "0 success; 1 a run failed or violated a property",
     )
+    parser.main_flags = "--lecture --algorithm --file --devices --seeds --measures --plot --csv"
     add_request_options(
         parser,
         SweepRequest,

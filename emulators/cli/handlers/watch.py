@@ -72,6 +72,7 @@ def build_parser() -> CommandParser:
         "and does not reveal one. If you pass a file, it plays the run saved in that file, from "
         "bookmark to bookmark.",
     )
+    parser.main_flags = "--lecture --gui --html --to"
     parser.add_argument(
         "recording",
         nargs="?",

@@ -2,12 +2,17 @@
 
 It extends argparse with one-line errors that suggest a correction, a help text that starts with
 examples, and flags that are generated from the declared options of a request.
+
+``--help-all`` shows everything. ``--help`` fits on one screen: it shows the command's `main_flags`,
+each with its help text up to the first semicolon.
 """
 
 from __future__ import annotations
 
 import argparse
+import copy
 from collections.abc import Iterable, Mapping
+from functools import partial
 from itertools import pairwise, permutations
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
@@ -29,6 +34,12 @@ if TYPE_CHECKING:
     from emulators.cli.options.flags import OptionGroup
 
 
+class _FullHelpAction(argparse.Action):
+    def __call__(self, parser: Any, options: Any, values: Any, option_string: Any = None) -> None:
+        print(parser.format_full_help(), end="", flush=True)
+        parser.exit()
+
+
 class CommandParser(argparse.ArgumentParser):
     """The parser for one command. It raises `UsageError` where argparse would print and exit."""
 
@@ -43,7 +54,9 @@ class CommandParser(argparse.ArgumentParser):
         self._command = name
         self._groups_by_title: dict[str, OptionGroup] = {}
         self._declared_options: dict[str, Option] = {}
-        self.preferred_flags: set[str] = set()
+        self.main_flags = ""
+        """The flags that ``--help`` shows, separated by spaces. By default, it shows all."""
+        self.preferred_flags = {"--help"}
         """The flags that win if an abbreviation, such as ``--dev``, matches several."""
         status_texts = sorted([*statuses.split("; "), "2 invalid input"])
         status_texts.append("130 interrupted")
@@ -51,7 +64,8 @@ class CommandParser(argparse.ArgumentParser):
             prog=PROGRAM_NAME if name == "run" else f"{PROGRAM_NAME} {name}",
             description=description,
             epilog=f"{more} Exit status: {'; '.join(status_texts)}.".strip(),
-            add_help=False,  # adding it here would import the modules that measure the terminal
+            formatter_class=partial(argparse.HelpFormatter, width=80),
+            add_help=False,  # `add_help_option` puts it into a group
         )
 
     @property
@@ -60,14 +74,15 @@ class CommandParser(argparse.ArgumentParser):
         return self._option_string_actions
 
     def add_help_option(self, group: OptionGroup) -> None:
-        """Add ``--course`` and ``--help``, which all commands have, to a group of options."""
+        """Add ``--course``, ``--help`` and ``--help-all``, which all commands have, to a group."""
         group.add_argument(
             "--course",
             type=_refuse_abbreviated_course,
             metavar="DIR",
             help="the course folder (default: the current folder)",
         )
-        group.add_argument("-h", "--help", action="help", help="show this help")
+        group.add_argument("-h", "--help", action="help", help="show the help")
+        group.add_argument("--help-all", action=_FullHelpAction, nargs=0, help=argparse.SUPPRESS)
 
     def ensure_group(self, title: str) -> OptionGroup:
         """Return the group of options with a title. If it is new, it comes last in the help."""
@@ -161,31 +176,45 @@ class CommandParser(argparse.ArgumentParser):
 
     @property
     def _help_hint(self) -> str:
-        return f"; {command(self._command)} --help shows all options"
+        return f"; {command(self._command)} --help-all shows all options"
 
     # -- help
 
     def format_help(self) -> str:
-        """Return the help text, which starts with examples and has a short usage line."""
-        example_lines = [f"  {example}" for example in self._format_examples()]
+        """Return the text for ``--help``."""
+        if not self.main_flags:
+            return self.format_full_help()
+        actions = [action for action in self._actions if not action.option_strings]
+        actions += [self.actions_by_flag[flag] for flag in self.main_flags.split()]
+        formatter = self._get_formatter()
+        formatter.add_text(self.description)
+        formatter.start_section(None)
+        for action in actions:
+            if action.help is not argparse.SUPPRESS:
+                summary = copy.copy(action)
+                summary.help, _, _ = (action.help or "").partition("; ")
+                formatter.add_argument(summary)
+        formatter.end_section()
+        formatter.add_text("--help-all shows all options in full, and the exit statuses.")
+        return f"{self._format_examples()}\n\n{formatter.format_help()}"
+
+    def format_full_help(self) -> str:
+        """Return the text for ``--help-all``."""
         positionals = [
             _format_positional(action) for action in self._actions if not action.option_strings
         ]
         self.usage = " ".join(["%(prog)s", *positionals, "[options]"])
-        return "\n".join(["Examples:", *example_lines, "", super().format_help()])
+        return f"{self._format_examples()}\n\n{super().format_help()}"
 
-    def _format_examples(self) -> list[str]:
+    def _format_examples(self) -> str:
         _, graded_run = find_example_runs()
-        templates = collect_commands()[self._command].examples
-        if not templates:
-            templates = ("",)  # the command without arguments
-        examples = []
-        for template in templates:
+        lines = ["Examples:"]
+        for template in collect_commands()[self._command].examples or [""]:
             arguments = fill_example(template, graded_run).split()
             if self._command != "run":  # the default command is written without its name
                 arguments.insert(0, self._command)
-            examples.append(command(*arguments))
-        return examples
+            lines.append(f"  {command(*arguments)}")
+        return "\n".join(lines)
 
     # -- overrides of argparse's private methods
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.version import __version__
-from emulators.cli.options.flags import add_json_option
+from emulators.cli.options.flags import add_json_option, add_quiet_option
 from emulators.cli.options.parsed_options import warn_of_ignored
 from emulators.cli.options.parser import CommandParser
 from emulators.commands.request import ProgramRequest, Request
@@ -44,11 +44,11 @@ _PREFERRED_FLAG_NAMES = (
 
 def build_parser() -> CommandParser:
     """Return the parser for the `run` command."""
-    parser = CommandParser(
-        "run",
-        "Runs an algorithm in a simulated network or in real processes, and checks the properties "
-        "that it promises.",
-        RUN_STATUSES,
+    description = "Runs an algorithm, and checks the properties that it promises."
+    parser = CommandParser("run", description, RUN_STATUSES)
+    parser.main_flags = (
+        "--lecture --algorithm --file --list --type --devices --seed --check --loss --crash "
+        "--quiet --show-all --record --replay"
     )
     add_run_options(parser)
     return parser
@@ -97,19 +97,13 @@ def add_run_options(
 
 def _add_output_options(group: OptionGroup) -> None:
     """Add the options that choose how a run is displayed. They are not part of its request."""
-    group.add_argument(
-        "--quiet",
-        action="store_true",
-        help=(
-            "print only the results, the statistics and the verdict, without messages or log lines"
-        ),
-    )
+    add_quiet_option(group, "do not print the messages and log lines")
     group.add_argument(
         "--show-all",
         action="store_true",
         help=(
-            "print every line, and every property with what it examined; by default, repeated "
-            "lines are collapsed, and only the start and end of a long run are shown"
+            "print every line, every property and all statistics; by default, repeated lines are "
+            "collapsed, and only the start and end of a long run are shown"
         ),
     )
     group.add_argument(

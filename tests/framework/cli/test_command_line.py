@@ -324,6 +324,5 @@ def test_log_files_on_a_full_disk_blame_no_device(tmp_path, kind):
 
 @pytest.mark.parametrize("name", ["run", "grade", "watch"])
 def test_the_help_says_that_a_file_needs_no_lecture_only_where_that_is_true(name):
-    arguments = ("--help", "all") if name == "run" else (name, "--help")
-    text = " ".join(command(*arguments).out.split())
+    text = " ".join(command(name, "--help-all").out.split())
     assert ("no --lecture is needed" in text) is (name == "run")

@@ -27,14 +27,14 @@ def test_the_first_help_has_a_line_for_each_command():
 
 @pytest.mark.parametrize("name", COMMANDS)
 def test_the_help_of_a_command_has_quiet_and_its_exit_statuses(name):
-    text = " ".join(command(name, "--help").out.split())
+    text = " ".join(command(name, "--help-all").out.split())
     assert "--quiet" in text
     assert re.search(r"Exit status: 0 .* 2 invalid input; .*130 interrupted", text)
 
 
 @pytest.mark.parametrize("name", WITH_RESULTS)
 def test_the_help_of_a_command_begins_with_what_a_student_needs(name):
-    options = re.findall(r"^  (--[a-z-]+)", command(name, "--help").out, re.MULTILINE)
+    options = re.findall(r"^  (--[a-z-]+)", command(name, "--help-all").out, re.MULTILINE)
     assert options[:2] == ["--lecture", "--algorithm"]
     assert {"--json", "--exercises"} <= {*options}
 

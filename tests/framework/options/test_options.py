@@ -39,7 +39,7 @@ def option(request):
 @pytest.mark.sampled(every=4)
 def test_it_is_in_the_help_of_the_commands_that_take_it(option):
     for name in ("run", "explore", "stress", "sweep"):
-        is_listed = f"\n  {option.flag} " in command(name, "--help").out
+        is_listed = f"\n  {option.flag} " in command(name, "--help-all").out
         assert is_listed == (name not in option.not_for)
 
 
