@@ -102,8 +102,8 @@ class SweepRequest(Request):
     )
     csv: PathOption = option(
         None,
-        "write the table as CSV; it has the confidence interval, standard deviation and range of "
-        "each measure",
+        "write the table as CSV; it has the confidence interval (NAME_low, NAME_high), standard "
+        "deviation and range of each measure, and lists failed runs at the end",
         values.output_path,
         "FILE",
     )

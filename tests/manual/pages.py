@@ -10,6 +10,7 @@ The first word after a block's fence says what it is, and further words say how 
 | `text` | output of the block above: these lines in this order, where `…` stands for anything |
 | `text input` | what is typed into the command above |
 | `python` | a script; with `signature`, a declaration in the generated reference |
+| `none` | a help text in the generated reference |
 | `py` | a fragment from a docstring |
 | any with `file=` or `append=` | a file that the reader saves, or adds to |
 | `diff file=` | changes to that file; `@@` separates them |

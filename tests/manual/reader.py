@@ -41,7 +41,7 @@ class Reader:
                 self.printed = self.type(["python3", "example.py"])
             elif block.language == "text" and not block.options:
                 assert is_part_of(block.text, self.printed), f"{block.place}:\n{self.printed}"
-            else:
+            elif block.language != "none":
                 assert "input" in block.options, f"{block.place} is not tested"
 
     def write(self, name, text):
