@@ -128,6 +128,31 @@ Any other class shows its constructor and, unless it is a property, all its own 
 """
 
 
+_WITH_ALL_MEMBERS = """CommandResult RunResult ExploreResult StressResult SweepResult GradeResult
+    ClassResult Lecture Event GradedRun Stage"""
+MAIN_MEMBERS = {
+    **{name: MEMBERS[name] for name in _WITH_ALL_MEMBERS.split()},
+    "Property": """name sentence begin end violated devices device number_of_devices calls looked_at
+        not_judged needs_clock""",
+    "Submission": "runs at_each_message stress schedules",
+    "Runs": "satisfy",
+}
+"""The members that a short page shows. It shows none of any other class."""
+
+PARAGRAPHS = {
+    "emulators.api.scripts": 4,
+    "emulators.api.lectures": 3,
+    "emulators.api.suites": 3,
+    "Property": 4,
+    "Event": 2,
+    "case": 3,
+    "Submission.runs": 2,
+    "Runs.satisfy": 2,
+    "Stage": 3,
+}
+"""How many paragraphs of a docstring a short page shows, if that is more than one."""
+
+
 class CommandFunction(NamedTuple):
     """The result type of a command function, and the classes that declare its options.
 

@@ -2,6 +2,9 @@
 
 The text comes from docstrings, and the order from `__all__`. A name or a member that is shown must
 exist and have a docstring; otherwise `render_pages` raises an error.
+
+A short page has the same headings as the full one, but only the first paragraph of most docstrings,
+and only the members that `api_contents` selects. The page for students is never shortened.
 """
 
 from __future__ import annotations
@@ -11,7 +14,7 @@ import re
 import textwrap
 from collections.abc import Iterator
 
-from docs.tools.api_contents import COMMANDS, TITLES
+from docs.tools.api_contents import COMMANDS, MAIN_MEMBERS, PARAGRAPHS, TITLES
 from docs.tools.api_entries import (
     ApiEntry,
     ApiIndex,
@@ -23,6 +26,11 @@ from docs.tools.api_signatures import SignatureFormatter
 from docs.tools.property_page import list_properties
 from emulators.options.declaration import options_of
 
+_WHERE_THE_REST_IS = """\
+This page is a summary. `help(NAME)` has the full text of a function, a class and its methods, and
+`print(inspect.getsource(NAME))` also describes the fields of a class. The HTML manual has
+everything; build it with `python3 docs` in a clone of the repository."""
+
 _PAGE_WIDTH = 120
 _LIST_INDENT = "  "
 
@@ -31,6 +39,8 @@ _CLASS_MENTION = re.compile(r"(?:\w+\[)?(?P<name>[A-Z]\w+)(?:\.\w+|\]| \| None)?
 """Code that is mainly about one class: `Why`, `Why.text`, `list[Why]` or `Why | None`."""
 _BLOCK_BREAK = re.compile(r"\n\n(?! )|(?<=::)\n\n")
 """A blank line before unindented text, or after the `::` that introduces a code example."""
+_PARAGRAPH_END = re.compile(r"(?<!:)\n\n")
+"""A blank line, unless a colon before it introduces a list or an example."""
 _LIST_ITEM_BREAK = re.compile(r"\n(?=- )")
 
 _UNBREAKABLE = re.compile(r"`[^`]+`(?: \(`[^`]+`)?|\[[^]`]+\]\(")
@@ -39,17 +49,22 @@ _MAX_UNBREAKABLE_LENGTH = 99
 _PROTECTED_SPACE = "\0"
 
 
-def render_pages() -> dict[str, str]:
+def render_pages(*, full: bool = False) -> dict[str, str]:
     """Return the Markdown of each page by its path below `docs`."""
-    renderer = ApiPageRenderer(ApiIndex())
-    return {f"reference/api/{page}.md": renderer.render_page(page) for page in TITLES}
+    index = ApiIndex()
+    pages = {}
+    for page in TITLES:
+        renderer = ApiPageRenderer(index, full=full or page == "students")
+        pages[f"reference/api/{page}.md"] = renderer.render_page(page)
+    return pages
 
 
 class ApiPageRenderer:
     """Turns the entries of an index into Markdown."""
 
-    def __init__(self, index: ApiIndex) -> None:
+    def __init__(self, index: ApiIndex, *, full: bool) -> None:
         self._index = index
+        self._full = full
         self._signatures = SignatureFormatter(index)
         self._property_sections: dict[str, str] = {}
         """The section of the page of properties that describes a class, by the class's path."""
@@ -61,9 +76,12 @@ class ApiPageRenderer:
     def render_page(self, page: str) -> str:
         """Return the page of an entry module: an overview, and then a section for each name."""
         entries = [entry for entry in self._index.entries if entry.page == page]
-        module_docstring = get_docstring(self._index.package[f"api.{page}"])
-        blocks = [f"# {TITLES[page]}: `emulators.api.{page}`"]
+        module = self._index.package[f"api.{page}"]
+        module_docstring = self._abridge(module.path, get_docstring(module))
+        blocks = [f"# {TITLES[page]}: `{module.path}`"]
         blocks.extend(_DocstringConverter(self._index, page).convert(module_docstring))
+        if not self._full:
+            blocks.append(_WHERE_THE_REST_IS)
         blocks += ["The names on this page, by topic:", _render_overview(entries)]
         for entry in entries:
             if entry.has_heading:
@@ -81,23 +99,32 @@ class ApiPageRenderer:
         if signature := self._signatures.format_entry(entry):
             yield f"```python signature\n{signature}\n```"
         converter = _DocstringConverter(self._index, entry.page, subject=entry.name)
-        yield from converter.convert(entry.description)
-        if entry.name in COMMANDS:
+        yield from converter.convert(self._abridge(entry.name, entry.description))
+        if self._full and entry.name in COMMANDS:
             yield from _render_command_options(entry.name)
 
         items = []
-        for name in entry.member_names:
+        names = entry.member_names if self._full else MAIN_MEMBERS.get(entry.name, "").split()
+        for name in names:
             if name != "__init__":
                 member = find_documented_member(entry.definition, name)
                 heading = self._signatures.format_member(name, member, entry.definition)
-                items.append(self._render_item(entry, heading, get_docstring(member)))
+                docstring = self._abridge(f"{entry.name}.{name}", get_docstring(member))
+                items.append(self._render_item(entry, heading, docstring))
         for export in self._index.entries:
-            if export.namespace == entry.name and not export.has_heading:
+            if self._full and export.namespace == entry.name and not export.has_heading:
                 heading = self._signatures.format_list_item(export)
                 items.append(self._render_item(export, heading, self._describe_export(export)))
         if items:
-            yield "Members:"
+            yield "Members:" if names == entry.member_names else "The main members:"
             yield "\n".join(items).rstrip()
+
+    def _abridge(self, name: str, docstring: str) -> str:
+        """Return as much of the docstring of a name as the page shows."""
+        if self._full:
+            return docstring
+        paragraphs = _PARAGRAPH_END.split(docstring)
+        return "\n\n".join(paragraphs[: PARAGRAPHS.get(name, 1)])
 
     def _refer_to_primary(self, entry: ApiEntry) -> str | None:
         """Return a sentence that links to an entry's description, if another page has that."""

@@ -7,7 +7,6 @@ from pathlib import Path
 from sphinx.cmd.build import build_main
 
 from docs.tools import api_pages, command_page, key_page, property_page
-from emulators.course import manual
 from emulators.course.catalog import using_course
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -17,17 +16,17 @@ _GENERATED_NOTICE = (
 _INDEX_REDIRECT = '<!doctype html><meta http-equiv="refresh" content="0; url=docs/README.html">\n'
 
 
-def render_generated_pages() -> dict[str, str]:
-    """Return the text of each generated page, by its path in the project."""
+def render_generated_pages(*, full: bool = False) -> dict[str, str]:
+    """Return the text of each generated page, by its path in the project.
+
+    The short pages are committed. The `full` ones replace them in the HTML manual.
+    """
     with using_course(str(ROOT)):
-        reference_pages = api_pages.render_pages()
-        reference_pages["reference/commands.md"] = command_page.render_page()
-        reference_pages["reference/keys.md"] = key_page.render_page()
-        reference_pages["reference/properties.md"] = property_page.render_page()
-    pages = {f"docs/{path}": _GENERATED_NOTICE + text for path, text in reference_pages.items()}
-    for path in manual.PERMANENT_FORWARDING_PAGES:
-        pages[path] = manual.forwarding_page(path) or ""
-    return pages
+        pages = api_pages.render_pages(full=full)
+        pages["reference/commands.md"] = command_page.render_page(full=full)
+        pages["reference/keys.md"] = key_page.render_page(full=full)
+        pages["reference/properties.md"] = property_page.render_page(full=full)
+    return {f"docs/{path}": _GENERATED_NOTICE + text for path, text in pages.items()}
 
 
 def write_generated_pages() -> None:

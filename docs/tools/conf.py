@@ -7,8 +7,8 @@ import re
 
 from sphinx.application import Sphinx
 
+from docs.tools.build import render_generated_pages
 from emulators.bootstrap.version import __version__
-from emulators.course.manual import PERMANENT_FORWARDING_PAGES
 
 project = html_title = "Exercise Runner"
 version = release = __version__
@@ -22,7 +22,7 @@ include_patterns = [
     "ex9data",
     "ex9data/README.md",
 ]
-exclude_patterns = ["docs/_build", *PERMANENT_FORWARDING_PAGES]
+exclude_patterns = ["docs/_build"]
 myst_heading_anchors = 4
 html_theme = "furo"
 html_static_path = html_css_files = ["manual.css"]
@@ -59,5 +59,11 @@ def _add_navigation(app: Sphinx, document_name: str, source: list[str]) -> None:
 
 
 def setup(app: Sphinx) -> None:
-    """Connect the hook that adds the navigation."""
+    """Connect the hooks that put in the full reference pages, and add the navigation."""
+    full_pages = render_generated_pages(full=True)
+
+    def use_full_page(app: Sphinx, document_name: str, source: list[str]) -> None:
+        source[0] = full_pages.get(f"{document_name}.md", source[0])
+
+    app.connect("source-read", use_full_page)
     app.connect("source-read", _add_navigation)

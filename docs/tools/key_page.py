@@ -10,10 +10,9 @@ from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
 from emulators.window.action_table import ACTIONS
 from emulators.window.start.key_table import START_KEYS
 
-_INTRODUCTION = """\
-On a Mac, use Cmd for Ctrl, Option for Alt, and the key labeled *delete* for Backspace. The first
-key of each action needs no fn key on a laptop. These keys [have not been tried on a
-Mac](window.md#keyboard-and-screen-readers)."""
+_WHERE_THE_REST_IS = """\
+Press `?` in the window to read what each action does. In the terminal, `:help` says more about the
+commands."""
 _START_KEY_NOTES = """\
 Enter also runs your program, and Tab reaches every button. Alt with the first letter of a run
 option goes to its field. Except on a Mac, Alt with the underlined letter of a button presses it."""
@@ -28,17 +27,18 @@ backward."""
 _COMMAND_INTRODUCTION = """\
 In the terminal, press `:` first; Tab completes a command. In the window, press Ctrl+T to type
 a command. D, E, A and B are indices of devices, and N is the number of a message or a step, as in
-`crash 2`. [How stepping works](stepping.md) explains rules, questions and conditions."""
+`crash 2`. [How stepping works](stepping.md) explains delivery rules, questions and conditions."""
+_CLAUSE_END = re.compile(r"; |\. (?=[A-Z])")
 _FREE_FORM_ARGUMENT = re.compile(r"CONDITION|RULE|VALUE|GROUPS|CHECK|FILE")
 
 
-def render_page() -> str:
-    """Return the page as Markdown."""
+def render_page(*, full: bool = False) -> str:
+    """Return the page as Markdown. With `full`, it has all that the window and terminal say."""
     blocks = [
         "# Keys and stepping commands",
-        _INTRODUCTION,
+        "" if full else _WHERE_THE_REST_IS,
         "## Window keys",
-        _render_window_keys(),
+        _render_window_keys(full=full),
         _WINDOW_KEY_NOTES,
         "## Start window keys",
         _render_start_keys(),
@@ -47,17 +47,19 @@ def render_page() -> str:
         _render_terminal_keys(),
         "## Stepping commands",
         _COMMAND_INTRODUCTION,
-        _render_stepping_commands(),
+        _render_stepping_commands(full=full),
     ]
     return join_blocks(blocks)
 
 
-def _render_window_keys() -> str:
+def _render_window_keys(*, full: bool) -> str:
     rows = [
         (_format_keys(action.keys), format_prose(action.text), format_prose(action.tip))
         for action in ACTIONS
     ]
-    return format_table(("Key", "Action", "Effect"), rows)
+    if full:
+        return format_table(("Key", "Action", "Effect"), rows)
+    return format_table(("Key", "Action"), [(keys, action) for keys, action, _ in rows])
 
 
 def _render_start_keys() -> str:
@@ -74,11 +76,13 @@ def _render_terminal_keys() -> str:
     return format_table(("Key", "Effect"), rows)
 
 
-def _render_stepping_commands() -> str:
+def _render_stepping_commands(*, full: bool) -> str:
     rows = []
     for command in COMMAND_SYNTAX.values():
         usage = format_usage(command.keyword, command.usage)
         effect = format_prose(command.description)
+        if not full:
+            effect = _CLAUSE_END.split(effect)[0]
         # An example helps only where the usage leaves open how an argument is written.
         if _FREE_FORM_ARGUMENT.search(command.usage) and command.example not in effect:
             effect += f". Example: `{command.example}`"

@@ -20,6 +20,9 @@ algorithm promises.
 
 A message that is still in transit when a run is stopped does not count as missing, and nothing
 is expected of a device that has crashed."""
+_WHERE_THE_REST_IS = """\
+Details, such as deadlines, are in the docstring of each property's class, in
+`emulators/properties/` or `lectures/`."""
 
 
 class PropertySection(NamedTuple):
@@ -36,11 +39,13 @@ class PropertySection(NamedTuple):
         return self.title.lower().replace(" ", "-")
 
 
-def render_page() -> str:
-    """Return the page as Markdown."""
+def render_page(*, full: bool = False) -> str:
+    """Return the page as Markdown. With `full`, it has each property's docstring too."""
     blocks = ["# Properties", _INTRODUCTION]
+    if not full:
+        blocks.append(_WHERE_THE_REST_IS)
     for section in list_properties():
-        blocks += [f"## {section.title}", _render_list(section.described)]
+        blocks += [f"## {section.title}", _render_list(section.described, full=full)]
         links = [f"[`{name}`](#{anchor})" for name, anchor in section.repeated.items()]
         if links:
             blocks.append(f"The lecture also has {', '.join(links)}, as described above.")
@@ -76,14 +81,14 @@ def _collect_properties(lecture: Lecture) -> dict[str, PropertyFactory]:
     return factories
 
 
-def _render_list(factories: Mapping[str, PropertyFactory]) -> str:
-    """Return a list with each property's sentence, and its docstring after the first paragraph."""
+def _render_list(factories: Mapping[str, PropertyFactory], *, full: bool) -> str:
     items = []
     for name, factory in factories.items():
         usage = f"{name}=N" if factory.numbered else name
-        heading = f"- `{usage}`: **{format_prose(factory.kind.sentence)}**"
-        docstring = cleandoc(factory.kind.__doc__ or "")
-        _, _, details = docstring.partition("\n\n")
-        item = heading + "\n" + indent(details, "  ")
-        items.append(item.rstrip())
+        sentence = format_prose(factory.kind.sentence)
+        if full:
+            _, _, details = cleandoc(factory.kind.__doc__ or "").partition("\n\n")
+            items.append(f"- `{usage}`: **{sentence}**\n{indent(details, '  ')}".rstrip())
+        else:
+            items.append(f"- `{usage}`: {sentence}")
     return "\n".join(items)

@@ -1,8 +1,7 @@
 """The commands as functions, and the emulators themselves, for scripts, tests and notebooks.
 
-Each command function takes a program and the options of the command. It returns what the command
-would print, as a `CommandResult`. Invalid input raises `UsageError`, with the same message as on
-the command line.
+Each command function takes a program and the options of the command, and returns a `CommandResult`.
+Invalid input raises `UsageError`, with the same message as on the command line.
 
 The **program** is a device class, a class name together with `lecture=` or `file=`, or the number
 of a lecture. A number stands for the first algorithm of the lecture, except that `grade` grades the
@@ -13,7 +12,9 @@ The **options** are keyword arguments named after the flags, as in `max_rounds=5
 `latency=(0.1, 0.5)`, `checks=["fifo"]`, `crashes=["2@5"]` or `settings={"TIMEOUT": 3}`.
 
 **Each run reloads the program**, so no variable keeps its value from the previous run, and the
-`random` and `time` modules are simulated. This has several consequences:
+`random` and `time` modules are simulated.
+
+Reloading has several consequences:
 
 - A class from another file runs as that file defines it, so change its constants with `settings=`.
   If it belongs to a course in another folder, name that folder with `course=`.

@@ -163,7 +163,7 @@ class Submission(StudentProgram):
           adversary. Each run gets a new instance.
         - `story`: a function that directs each run through a `Stage`. A run cannot have both a
           story and an adversary.
-        - `mix`: the corner cases of all runs, as in `("equal_values",)`, or `()` for none. By
+        - `mix`: the edge cases of all runs, as in `("equal_values",)`, or `()` for none. By
           default, each run except the first draws its own mix, unless you pass `story` or
           `decisions`.
         - `smaller`: smaller runs to show instead of a long failing one, as in

@@ -85,7 +85,7 @@ class Property(PropertyInterface):
       undo changes to it. Keeping such state is reported as an error.
     - Without rounds, the search also inspects a device when `receive` finds nothing, because other
       devices may act at that moment.
-    - If the property inspects devices, every change to a device is a separate step. There are then
+    - If the property inspects devices, every change to a device is a separate move. There are then
       more states, and `--symmetric` cannot be used.
 
     **Errors.** Any other exception, or an endless loop, is reported in one line, with exit

@@ -32,7 +32,7 @@ _PHRASES = {
 
 
 class Corner(NamedTuple):
-    """A corner case of the workload, such as a long backlog or equal values.
+    """An edge case of the workload, such as a long backlog or equal values.
 
     Declare the corner cases that your clients can reach, as in
     `Assumptions(corners={"long_backlog": Corner(constants={"REQUESTS": 25})})`. Each run of

@@ -63,7 +63,7 @@ def _create_theme_entry(name: str, number: int) -> ActionEntry:
 ACTIONS: tuple[ActionEntry, ...] = (
     # -- Run
     ActionEntry("step", "Next", ("Space",),
-        "Go to the next step (a send or a receive), or to the next caption in a captioned run",
+        "Go to the next step (a send, receive or fault), or to the next caption in a captioned run",
         "session.step", repeats=True),
     ActionEntry("back", "Back", ("B",),
         "Go to the previous step, or to the previous caption in a captioned run",
@@ -157,7 +157,7 @@ ACTIONS: tuple[ActionEntry, ...] = (
         "Cut some devices off from the others. You can also drag a line between them",
         "ask_partition", only_for=PROGRAM),
     ActionEntry("heal", "Heal the network", ("Ctrl+Shift+I",),
-        "Heal all partitions, cancel all fault rules, and release the held messages",
+        "Heal all partitions, cancel all delivery rules, and release the held messages",
         "session.request", ("act_as_typed", "heal"), only_for=PROGRAM),
     ActionEntry("release", "Release the held messages", ("Ctrl+Shift+J",),
         "Release all the messages that you are holding back",

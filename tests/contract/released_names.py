@@ -11,12 +11,14 @@ import ast
 import inspect
 import json
 import re
-import runpy
 from collections import defaultdict
 from collections.abc import Iterator
 from importlib import import_module
 from operator import attrgetter
 from pathlib import Path
+
+from docs.tools.api_contents import RELATED
+from docs.tools.api_pages import render_pages
 
 PACKAGES = ("emulators", "lectures")
 MODELS = (
@@ -55,7 +57,7 @@ def modules_of(release: Path) -> list[str]:
 def offered_by(release: Path) -> Names:
     """Return the names that a release offers. A member is listed as ``Class.member``."""
     offered: Names = defaultdict(dict)
-    for module, name, parameters in _documented(release):
+    for module, name, parameters in _documented():
         offered[module][name] = parameters
     # The reference decides what is public in these, whichever module they are imported from.
     in_reference = {
@@ -126,14 +128,17 @@ def _with_keywords(parameters: str, keywords: list[str]) -> str:
     return re.sub(r"\*\*\w+", ", ".join(spelled_out), parameters)
 
 
-def _documented(release: Path) -> Iterator[tuple[str, str, str]]:
-    """Yield the module, the name and the parameters of everything in the API reference."""
-    related = runpy.run_path(str(release / "docs/tools/api_contents.py"))["RELATED"]
-    for page in sorted(release.glob("docs/reference/api/*.md")):
+def _documented() -> Iterator[tuple[str, str, str]]:
+    """Yield the module, the name and the parameters of everything in the API reference.
+
+    The committed pages leave out most members, so this reads the full pages of the HTML manual.
+    """
+    for file, text in sorted(render_pages(full=True).items()):
+        page = Path(file)
         # A related type is documented on a page whose entry module does not export it.
-        paths = (path.rpartition(".") for path in related[page.stem].split())
+        paths = (path.rpartition(".") for path in RELATED[page.stem].split())
         homes = {name: f"emulators.{module}" for module, _, name in paths}
-        for name, parameters in entries_in(page.read_text("utf-8")):
+        for name, parameters in entries_in(text):
             owner = name.partition(".")[0]
             yield homes.get(owner, f"emulators.api.{page.stem}"), name, parameters
 

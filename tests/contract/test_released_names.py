@@ -18,7 +18,7 @@ from emulators.course import importing  # noqa: F401  (it finds the modules of l
 from emulators.options.declaration import options_of
 from emulators.simulation.internal_options import FORMER_KEYWORDS
 from tests.contract.published import FOLDER, RELEASES, published
-from tests.contract.released_names import entries_in, imports_in
+from tests.contract.released_names import entries_in, imports_in, offered_by
 from tests.contract.test_names import IN_ORDER, assert_takes, parameters
 from tests.framework.command_line import ROOT
 
@@ -196,8 +196,19 @@ def test_the_recorder_reads_parameters_and_members_from_the_reference():
     }
 
 
-def test_the_recorder_finds_every_keyword_of_a_command_in_the_reference():
-    entries = dict(entries_in((ROOT / "docs/reference/api/scripts.md").read_text("utf-8")))
+@pytest.fixture(scope="module")
+def offered_today():
+    return offered_by(ROOT)
+
+
+@pytest.mark.slow
+def test_the_recorder_finds_members_that_the_committed_pages_leave_out(offered_today):
+    assert {"Picture.labels", "textbook.Fifo"} <= offered_today["emulators.api.lectures"].keys()
+
+
+@pytest.mark.slow
+def test_the_recorder_finds_every_keyword_of_a_command_in_the_reference(offered_today):
+    entries = offered_today["emulators.api.scripts"]
     for command in COMMANDS:
         recorded = inspect.signature(eval(f"lambda {entries[command][1:-1]}: None")).parameters
         assert recorded.keys() >= {keyword.name for keyword in keywords_of(command)}

@@ -1,4 +1,4 @@
-"""Functions that adapt the provided clients to the corner cases of the current run.
+"""Functions that adapt the provided clients to the edge cases of the current run.
 
 A client passes its usual choice through one of them, as in
 `time.sleep(mix.pause(random.uniform(0, 0.3)))`. If the run does not have the matching `Corner`, the

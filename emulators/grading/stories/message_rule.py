@@ -15,7 +15,7 @@ MessagePredicate = Callable[[Any], object]
 
 
 class Rule:
-    """A rule that a story applies to messages, as returned by `Stage.lose`, `Stage.hold`,
+    """A delivery rule of a story, as returned by `Stage.lose`, `Stage.hold`,
     `Stage.crash_after`, `Stage.set_latency` and `Stage.set_loss`.
     """
 

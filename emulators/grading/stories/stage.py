@@ -344,7 +344,7 @@ class Stage:
         self._finish_fault("cut", first_side, singular=f"is {cut_off}", plural=f"are {cut_off}")
 
     def heal(self) -> None:
-        """End all partitions and all rules, except those of `set_latency` and `set_loss`."""
+        """End all partitions and all delivery rules, except those of `set_latency` and `set_loss`."""
         self._runner.heal()
         for rule in self._rules_to_heal:
             rule.lift()
@@ -487,7 +487,7 @@ class Stage:
 
     @contextmanager
     def told_as(self, words: str) -> Iterator[None]:
-        """Return a context manager that reports one line instead of all the steps inside it."""
+        """Return a context manager that reports one line in place of all that happens inside it."""
         self.tell(words)
         was_silent = self._runner.is_silent
         self._runner.is_silent = True

@@ -250,7 +250,7 @@ _ALL_COMMANDS = (
     *_UNDO_COMMANDS,
     *_INSPECTING_COMMANDS,
     *_BOOKMARK_AND_FILE_COMMANDS,
-    CommandSyntax(keyword="help", usage="", description="show this list"),
+    CommandSyntax(keyword="help", usage="", description="list the commands"),
 )
 COMMAND_SYNTAX = {syntax.keyword: syntax for syntax in _ALL_COMMANDS}
 """The commands by their keywords, in the order in which the help lists them."""
