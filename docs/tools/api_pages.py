@@ -27,9 +27,9 @@ from docs.tools.property_page import list_properties
 from emulators.options.declaration import options_of
 
 _WHERE_THE_REST_IS = """\
-This page is a summary. `help(NAME)` has the full text of a function, a class and its methods, and
-`print(inspect.getsource(NAME))` also describes the fields of a class. The HTML manual has
-everything; build it with `python3 docs` in a clone of the repository."""
+This page is a summary. `help(NAME)` describes functions, classes and methods in full. Fields and
+type aliases are described in the source, as `print(inspect.getsource(CLASS))` shows. The HTML
+manual has everything: run `python3 docs` in a clone of the repository."""
 
 _PAGE_WIDTH = 120
 _LIST_INDENT = "  "

@@ -90,7 +90,7 @@ def case(
       implemented yet, if there is no run that demonstrates the failure, or if the program fails on
       the `network` of this case and passes without it.
     - `task`: the number of the task in the lecture's text, such as `"2"` or `"2b"`. `"2.1"` is a
-      step of task 2.
+      part of task 2.
     - `after`: test functions earlier in the file that this case builds on. If one of them fails,
       this case still runs and can earn its points. If it fails too, the report counts it as a
       consequence, so that a student sees one cause rather than twenty failures. If such a function

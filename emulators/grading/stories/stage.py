@@ -344,7 +344,7 @@ class Stage:
         self._finish_fault("cut", first_side, singular=f"is {cut_off}", plural=f"are {cut_off}")
 
     def heal(self) -> None:
-        """End all partitions and all delivery rules, except those of `set_latency` and `set_loss`."""
+        """End all partitions and delivery rules, except those of `set_latency` and `set_loss`."""
         self._runner.heal()
         for rule in self._rules_to_heal:
             rule.lift()
