@@ -143,6 +143,7 @@ PARAGRAPHS = {
     "emulators.api.scripts": 4,
     "emulators.api.lectures": 3,
     "emulators.api.suites": 3,
+    "Lecture": 2,
     "Property": 4,
     "Event": 2,
     "case": 3,
