@@ -14,4 +14,13 @@ through these modules:
 
 Only `fit` and its helpers need numpy and scipy, and only `figure` needs matplotlib. They are
 imported on demand.
+
+A growth rate holds only for the measured sizes, and the fit has these limits:
+
+- The sizes must span a factor of 3, or of 2 for an exact line or parabola. Without an exact
+  formula, five sizes are needed.
+- Growth that is lost in the noise is missed: 1000 + n with 10% noise may be called constant.
+- Other functions can pass for a nearby rate. For n from 3 to 30, n + 10 log₂ n looks like √n, and
+  a noisy n/(n + 4) like a logarithm. Unknown step functions, such as ⌈log₃ n⌉, count as noise.
+- A statistical test sometimes fails by chance, especially with one seed and small integers.
 """

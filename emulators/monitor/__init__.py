@@ -13,8 +13,11 @@ pending_commits             changes that wait for a majority to have a copy
 protocol_actions            the tickets, actions and timeouts of the state machine
 mutual_exclusion_messages   the wire format of requests, tokens and our own control frames
 
-The simulator runs `suzuki_kasami` unchanged. docs/how-to/monitor.md shows how to use the library,
-and docs/design/real-processes.md explains how a lost token is regenerated.
+The simulator runs `suzuki_kasami` unchanged. docs/how-to/monitor.md shows how to use the library.
+
+A restarted process has forgotten its copies and promises, so the monitor survives one such failure
+at a time. The wire format's 32-bit numbers allow the token to be regenerated a few hundred times.
+After that, all processes must be restarted.
 """
 
 from emulators.monitor.distributed_monitor import DistributedMonitor as DistributedMonitor

@@ -29,4 +29,19 @@ What a lecture declares about the work in its runs:
 
 workload         the requests that the user can make, and the automatic clients
 corners          corner cases of the workload
+
+To add a kind of fault:
+
+1. Add its row to `fault_kinds`, which is enough for its events to be printed and named in a
+   verdict. Set `counts_as` if an algorithm survives it whenever it survives another fault.
+2. Declare its table in `faults`, and a field with `_tables` in `network`. Read keys that name
+   devices with one of the `DEVICE_READERS`, so that a missing device is refused.
+3. Cause it in simulation/faults/fault_injector.py. End it with `_schedule`, not by comparing times,
+   since a round can last longer than usual. A search from a step needs it in `blocks` or
+   `end_timed_faults`.
+4. Word its events in events/wording.py, and for exported files in export/frozen_text.py.
+5. Model it in explore/fault_model.py, or say there that a search leaves it out.
+6. Describe it in docs/reference/scenarios.md, and test its effect. Leave the built-in scenarios as
+   they are, since their runs are published.
+7. Run test_fault_kinds.py and test_frozen_text.py with ``--all``. They name what is still missing.
 """

@@ -2,7 +2,8 @@
 
 A search performs many short, randomized runs, stops at the first one that fails, and shrinks that
 run until a person can read it. Everything follows from one seed, so the order and the number of
-random draws are part of the behavior. docs/design/stress.md explains the design.
+random draws are part of the behavior. The failing run with the lowest number is reported, so the
+result is the same for any number of processes. In return, a series uses only one core.
 
 Start with `search.stress`, and then read `series_runner`, which sets up each run.
 
@@ -40,4 +41,19 @@ Shrinking and reporting:
     replayable_draws          keeps random draws attached to their steps
     repetition                truncates a liveness counterexample where it starts to repeat
     narrative, report         the text of a run, and of the outcome of a search
+
+Two failures count as the same if they violate the same property or raise an exception in the same
+line. A liveness counterexample is only truncated, because removing messages would make a correct
+program fail too.
+
+Limits:
+
+- The step adversary skips properties that depend on the clock, on a quiet network or on the end of
+  the run. Its clocks drift apart without bound, so an algorithm with leases needs `longest_delay`.
+- Under long delays, properties with `needs_pace` are skipped, unless delays have no bound.
+- The attack for stale reads needs an asynchronous network and at least two servers. The server must
+  be replaced within 40 of the program's timeouts and half of the run's time limit.
+- Devices crash only after a send or while waiting, never between two assignments.
+- An uncapped back-off is missed if frequent heartbeats use up the long outage's budget of messages.
+- The time limits for one run and for the linearizability checker depend on the machine.
 """

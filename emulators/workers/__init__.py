@@ -1,6 +1,7 @@
 """The worker pools of `sweep`, `stress` and `grade`. Each is a `concurrent.futures.Executor`.
 
-Start with `pool`. docs/design/workers.md explains why no existing library is used.
+Start with `pool`. The standard process pool would not do: one dead worker fails all its running
+jobs, and it cannot ask a job for its progress or for partial results.
 
 pool         the common interface, and the pools that work inside this process
 local        pools of processes on this machine

@@ -7,4 +7,8 @@ chooses where the files go, and `written_files` keeps a copy of any that a perso
 
 The sentences of the column "note" and of the comment for a student are in `rows`. How a decision
 reads is in `decisions`, and the reasons to check a grade are in `concerns`.
+
+A stored result is valid while its key is the same (see `compute_key`), and so are the files that an
+audit hook saw the worker import, open or list. Python raises no audit event for testing whether a
+file exists, so all helper files of the suites are part of the key.
 """

@@ -18,4 +18,18 @@ Definitions are compared by their fingerprints (`emulators.inspection.fingerprin
 and formatting never count as a change.
 
 This package builds on `catalog`, `manifest` and `earlier_templates`, which must not import it.
+
+Limits of the second test, which puts the template's harness back:
+
+- ``"*"`` leaves out the finished methods and the base classes of a class with a `todo`, because a
+  correct solution may adapt them. Such a class may also drop a base class that is in the harness,
+  or be replaced by a class with another name if only its method is in the harness.
+- An input is not restored if it is changed in place, replaced with a `property`, or set by a helper
+  that `run` also uses, and `random.seed` is not undone. Correct programs do these things too.
+- A draw in a branch, in a loop or in a provided module is not an input, because the template has no
+  single expression to put back.
+- A file from the original course gets no second test, since we have only hashes of its templates.
+- Only the lecture's exercise file is compared, and not other provided files such as server.py.
+- A patch through an alias, `globals()` or a star import goes unnoticed, because the comparison
+  follows names and not values.
 """

@@ -7,4 +7,7 @@ changes of the `watched_values`. The result is a `history`, which `mailboxes` an
 
 A long run is too expensive to trace as a whole. A `survey` first finds out where things happen,
 `planning` chooses stretches from that, and the `sparse_tracer` traces only those, leaving `gaps`.
+
+`sys.settrace` would not do: the sandbox forbids it, it cannot see the values within a line, and it
+differs between versions of Python.
 """

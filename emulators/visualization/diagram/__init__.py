@@ -5,5 +5,18 @@ which `axis` and `grid` turn into coordinates. `visible` selects what is in view
 `arrows` and `events` draw it. `event_labels` and `message_labels` choose the texts, for which
 `labels` finds free places.
 
+Each event takes the first position that keeps the picture true:
+
+- No event changes places with a user's action, a crash, a restart or a partition, because the class
+  has seen that happen between two steps.
+- Operations and critical sections overlap only if they did in time, because linearizability and
+  mutual exclusion are about real time.
+- In an asynchronous run, a message arrives a column after the one that has just overtaken it, so
+  that the crossing of their arrows is visible.
+- Events share a point only if it can be read as "all arrows in, then all arrows out".
+
+From the back row, a label beside several arrows belongs to none of them. So a message's label lies
+on its arrow or is left out, and there are no leader lines and no abbreviations.
+
 All lengths are in em. An event is identified by its row, which is its index in the run's history.
 """
