@@ -1,1 +1,1 @@
-"""The benchmarks, one in each module. README.md has their results and methods."""
+"""The benchmarks, one in each module. README.md has their results."""

@@ -1,10 +1,11 @@
 """``python3 benchmarks [NAME …]`` runs the named benchmarks with their defaults, or all of them.
 
-To pass options to a benchmark, run it as ``python3 -m benchmarks.NAME``.
+A single name may be followed by options. ``python3 benchmarks NAME --help`` lists them.
 """
 
 import importlib
 import os
+import runpy
 import sys
 from pathlib import Path
 
@@ -55,6 +56,10 @@ BENCHMARKS = (
 def main() -> int:
     """Run the benchmarks that the command line names, and return the exit status."""
     names = sys.argv[1:] or BENCHMARKS
+    if names[0] in BENCHMARKS and any(word not in BENCHMARKS for word in names):
+        del sys.argv[1]  # leaves the options, as after ``python3 -m benchmarks.NAME``
+        runpy.run_module(f"benchmarks.{names[0]}", run_name="__main__", alter_sys=True)
+        return 0
     for name in names:
         if name not in BENCHMARKS:
             print(f"no benchmark {name!r}; there are {', '.join(BENCHMARKS)}", file=sys.stderr)

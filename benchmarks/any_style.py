@@ -9,6 +9,9 @@ The folder contains correct solutions, from which three kinds of programs are ma
 
 For each mistake that is not caught, survivorsN.toml says whether it `breaks` a requirement, and
 `why`.
+
+A language model wrote the solutions for seven lectures, from their texts and templates alone.
+Another model planted the mistakes without seeing the suites.
 """
 
 from __future__ import annotations

@@ -3,7 +3,8 @@
     python3 benchmarks diagram
 
 The diagram is painted off the screen, at its default zoom, where both runs show about the same
-number of arrows, and then zoomed out until the whole run fits. The times are wall-clock times.
+number of arrows, and then zoomed out until the whole run fits. The picture has 1280 by 720 pixels,
+and the times are wall-clock times.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import NamedTuple
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import time_call
 from benchmarks.support.offscreen import offscreen_application, open_main_window
 from benchmarks.support.tables import print_result, print_table
@@ -89,4 +91,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("diagram", __doc__).parse_args()
     main()

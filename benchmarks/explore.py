@@ -15,6 +15,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import SOLUTIONS
 from benchmarks.support.tables import print_table
@@ -132,4 +133,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("explore", __doc__).parse_args()
     main()

@@ -11,6 +11,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import NamedTuple
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.tables import format_share, print_result, print_table
 from emulators.base.files import temporary_folder
@@ -77,4 +78,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("explore_planted", __doc__).parse_args()
     main()

@@ -15,6 +15,7 @@ import time
 from collections.abc import Iterator
 from functools import partial
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.installations import CURRENT, RUNNER, build_call_arguments
 from benchmarks.support.measuring import Stopwatch, measure_rates
 from benchmarks.support.paths import SOLUTIONS
@@ -117,4 +118,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("grading", __doc__).parse_args()
     main()

@@ -4,6 +4,8 @@
 
 Valgrind counts the instructions of a short and a long run of the exchange in `throughput`. The
 difference is the cost of the extra messages, without that of starting Python.
+
+The exchange has 100 devices. Use this benchmark to see the effect of a small change.
 """
 
 from __future__ import annotations
@@ -13,6 +15,7 @@ import re
 import shutil
 import sys
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS
 from benchmarks.support.installations import CURRENT, TimedProcess, build_call_arguments
 from benchmarks.support.paths import ROOT
@@ -67,4 +70,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("instructions", __doc__).parse_args()
     main()

@@ -1,6 +1,10 @@
 """How often the curve fitting of `sweep` names the correct growth rate of a synthetic program.
 
 The rows marked "held out" use programs and noise that the thresholds were not tuned on.
+
+In the held-out row with 5 to 20% noise, the sizes are 3 to 30 or 4 to 256, with 10 or 20 seeds.
+With more noise, few seeds and few sizes, the fit nearly always cannot tell. Two of the held-out
+programs are among the exact formulas that the fit knows.
 """
 
 from __future__ import annotations

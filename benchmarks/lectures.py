@@ -5,6 +5,9 @@
 Each algorithm comes from the reference solution, or from the template if there is none. It runs in
 both types of network, with a trace and statistics. Runs with the seeds 1, 2, … follow each other
 until enough time has passed. Loading the file and creating the devices are not timed.
+
+A run has 10 devices. Lecture 9 is far slower than the others, because its devices count the words
+of whole books.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from statistics import median
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import SOLUTIONS
 from benchmarks.support.tables import print_result, print_table
@@ -129,4 +133,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("lectures", __doc__).parse_args()
     main()

@@ -12,6 +12,7 @@ from __future__ import annotations
 import random
 from typing import NamedTuple
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.tables import print_table
 from emulators.properties.linearizability.checker import linearize
@@ -112,4 +113,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("linearizable", __doc__).parse_args()
     main()

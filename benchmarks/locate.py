@@ -1,6 +1,7 @@
 """How often does `grade --locate` name a line of a wrong program, and how often a faulty one?
 
-Programs that pass all cases are left out.
+Programs that pass all cases are left out. A line that is named but not faulty may allow the same
+repair nearby, or may only hide the mistake from the suite. A busy computer finds fewer lines.
 """
 
 from __future__ import annotations

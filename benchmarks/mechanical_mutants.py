@@ -1,5 +1,7 @@
 """How many mechanical mutations of a reference solution does its suite catch?
 
+A mutation flips a comparison or deletes a statement, for example.
+
 A mutant is caught if it loses any point, bonus points included. Code that no case depends on is not
 mutated. The labels in data/survivors/lectureN.toml say whether each survivor really breaks a
 requirement of the lecture; see mutant_grading.py. A survivor without a label counts as harmful.

@@ -20,6 +20,7 @@ from functools import partial
 
 import zmq
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.installations import build_call_arguments
 from benchmarks.support.measuring import Stopwatch, take_turns
 from benchmarks.support.paths import ROOT
@@ -135,4 +136,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("monitor", __doc__).parse_args()
     main()

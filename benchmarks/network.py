@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS, Exchanger, Ping, build_exchange
 from benchmarks.support.measuring import measure_rates, time_call
 from benchmarks.support.tables import print_rates, print_table
@@ -96,4 +97,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("network", __doc__).parse_args()
     main()

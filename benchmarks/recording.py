@@ -11,6 +11,7 @@ from __future__ import annotations
 from functools import partial
 from pathlib import Path
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS, build_exchange, run_to_completion
 from benchmarks.support.installations import CURRENT, build_call_arguments
 from benchmarks.support.measuring import measure_rates
@@ -120,4 +121,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("recording", __doc__).parse_args()
     main()

@@ -11,6 +11,7 @@ from __future__ import annotations
 import gc
 from functools import partial
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS, Ping, build_exchange, run_to_completion
 from benchmarks.support.installations import CURRENT, build_call_arguments
 from benchmarks.support.measuring import Stopwatch, take_turns
@@ -94,4 +95,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("scale", __doc__).parse_args()
     main()

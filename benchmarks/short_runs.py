@@ -2,6 +2,9 @@
 
 A few mutants are drawn for each lecture. Each is graded on the first case that is meant to catch
 it, and the messages in that case's recording are counted.
+
+A run stays long if the check applies to the whole run, or if the mistake needs timeouts amid
+heartbeats or a larger network.
 """
 
 from __future__ import annotations

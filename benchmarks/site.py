@@ -3,6 +3,9 @@
 This needs Chromium, and `npm ci` in web/site/. support/site.mjs serves the website on the loopback
 interface and visits it. Times are wall-clock times from the request for the page, and each figure
 is the median of several visits.
+
+The visit is to lecture 1, with an empty cache and no compression. The slow link is simulated, with
+10 Mbit/s and 20 ms of latency. Python's start is bound by the processor.
 """
 
 from __future__ import annotations

@@ -3,6 +3,10 @@
 Both tools check agreement on the equivalent models in data/spin/. This needs `spin` and `gcc`. SPIN
 compiles a verifier for each model, and the best level of optimization depends on the size of the
 search, so three levels are tried.
+
+The model has two proposers and FIFO channels. In Promela it is one process with an atomic step for
+each event, which makes the states of both tools equal, but leaves nothing to SPIN's partial-order
+reduction. A time includes starting Python or compiling the verifier, unless its row says otherwise.
 """
 
 from __future__ import annotations

@@ -13,6 +13,7 @@ import time
 from collections.abc import Sequence
 from functools import partial
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.installations import CURRENT, RUNNER, TimedProcess
 from benchmarks.support.measuring import Stopwatch, take_turns
 from benchmarks.support.paths import ROOT
@@ -77,4 +78,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("start", __doc__).parse_args()
     main()

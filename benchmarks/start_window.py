@@ -17,6 +17,7 @@ from statistics import median
 import psutil
 from PyQt6.QtCore import QEventLoop, QTimer
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.offscreen import offscreen_application
@@ -164,4 +165,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("start_window", __doc__).parse_args()
     main()

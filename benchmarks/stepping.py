@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from functools import partial
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch, take_turns, time_call
 from benchmarks.support.offscreen import offscreen_application, open_main_window, perform_request
 from benchmarks.support.tables import print_result, print_table
@@ -142,4 +143,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("stepping", __doc__).parse_args()
     main()

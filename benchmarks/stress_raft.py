@@ -2,6 +2,9 @@
 
 The implementation is data/raft.py, and the mistakes are in data/raft_bugs.toml. Each mistake is
 searched for with several seeds, in one process.
+
+There are three servers and two clients. The adversary injects loss, duplicates, delay, partitions
+and restarts, and the checks are linearizability and the safety properties of the Raft paper.
 """
 
 from __future__ import annotations

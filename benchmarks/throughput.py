@@ -16,6 +16,7 @@ from functools import partial
 
 import simpy
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS, Ping, build_exchange, run_to_completion
 from benchmarks.support.measuring import measure_rates
 from benchmarks.support.tables import print_rates
@@ -107,4 +108,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("throughput", __doc__).parse_args()
     main()

@@ -19,6 +19,7 @@ from multiprocessing.connection import Connection
 import zmq
 
 from benchmarks.data.demo import Ping
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.measuring import Stopwatch, take_turns
 from benchmarks.support.paths import DATA
@@ -129,4 +130,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("transports", __doc__).parse_args()
     main()

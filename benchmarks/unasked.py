@@ -4,6 +4,8 @@ The main algorithm of each lecture runs in both types of network. A typical run 
 command, including imports and output. A large run has many devices, prints nothing and excludes
 Python's startup, so the checks take their largest share there. An algorithm that fails is left out,
 because its time would include explaining the failure.
+
+A typical run has 4 to 10 devices, and a large one up to 1,000 devices and 20,000 messages.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 Each is compared with the same command that does less, and the ring also with a script for SimPy.
 They run at the same time on one core, so that a machine whose speed drifts slows all alike.
+
+The ring has 100 asynchronous devices and checks no properties. Most lines of its output are
+formatted only if they are shown. `DescribedRing` is the same with a message that has `__str__`.
 """
 
 from __future__ import annotations
@@ -9,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from statistics import median
 
+from benchmarks.support.command_line import make_parser
 from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.paths import DATA, SOLUTIONS
 from benchmarks.support.tables import print_table
@@ -52,4 +56,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
+    make_parser("whole_command", __doc__).parse_args()
     main()

@@ -7,6 +7,9 @@ There are three measurements:
     time     compares the CPU time of a wrong program with that of its solution, in a plain run
              and in `grade`.
     late     runs a program that fails long after its mistake.
+
+The plain run is the last one of its algorithm in the lecture's text, with `--seed 1`, and often
+does not show the mistake. `grade` is restricted to the faulty algorithms.
 """
 
 from __future__ import annotations

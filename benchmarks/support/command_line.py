@@ -10,9 +10,9 @@ from emulators.base.errors import UsageError
 
 
 def make_parser(benchmark: str, description: str | None) -> argparse.ArgumentParser:
-    """Return a parser for ``python3 -m benchmarks.NAME``, whose help shows `description` as is."""
+    """Return a parser for ``python3 benchmarks NAME``, whose help shows `description` as is."""
     return argparse.ArgumentParser(
-        f"python3 -m benchmarks.{benchmark}",
+        f"python3 benchmarks {benchmark}",
         description=description,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )

@@ -1,5 +1,6 @@
 """The benchmarks still run. Each is tried at a tiny size, and no test depends on a speed."""
 
+import importlib
 import sys
 
 import pytest
@@ -127,3 +128,10 @@ def test_a_whole_command_is_compared_with_another(capsys):
     ring = (*whole_command.RING, "--algorithm=Ring", "--max-messages=200")
     whole_command.compare("Ring", {"default": ring, "quiet": (*ring, "--quiet")}, turns=1)
     assert "| quiet |" in capsys.readouterr().out
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["scale", "runaways"])
+def test_help_shows_the_docstring_of_a_benchmark(name):
+    help_text = CURRENT.read_output("benchmarks", name, "--help")
+    assert importlib.import_module(f"benchmarks.{name}").__doc__.strip() in help_text
