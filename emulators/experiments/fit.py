@@ -16,7 +16,7 @@ alone is often wrong. A rate is therefore reported only if the data also rules o
 If several rates remain, `advice` finds the size that would separate them.
 
 A rate is an index into `GROWTH_RATES`. In all texts, ``#`` stands for the variable until
-`fit_growth_rate` substitutes its name. docs/design/growth-rates.md lists the method's limits.
+`fit_growth_rate` substitutes its name. The package's docstring lists the method's limits.
 """
 
 from __future__ import annotations

@@ -5,7 +5,7 @@ the local variables. The layout depends on the version, and a wrong guess would 
 `is_stack_readable` therefore first tests the layout on frames with known contents, comparing only
 addresses. If that test fails, every frame with values on its stack is `NotComparable`.
 
-docs/design/contributing.md explains how to add a new version of Python.
+The package's docstring explains how to add a new version of Python.
 """
 
 from __future__ import annotations

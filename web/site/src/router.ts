@@ -1,4 +1,4 @@
-/** Shows the view that the URL asks for. docs/design/site.md lists the parameters after its `#`. */
+/** Shows the view that the URL asks for. web/README.md lists the parameters after its `#`. */
 
 import { type Course, hasLecture } from "./course/course.js";
 import { getCurrentView, isFrontPageUrl } from "./current_view.js";
