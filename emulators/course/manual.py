@@ -16,7 +16,6 @@ _FOR_STUDENTS = (
     "tutorials/first-program.md",
     "how-to/browser.md",
     "how-to/check-your-work.md",
-    "how-to/cluster.md",
     "how-to/debug.md",
     "how-to/devices.md",
     "how-to/explore.md",
@@ -33,7 +32,6 @@ _FOR_STUDENTS = (
     "reference/glossary.md",
     "reference/keys.md",
     "reference/limits.md",
-    "reference/measures.md",
     "reference/properties.md",
     "reference/results.md",
     "reference/sandbox.md",
@@ -43,10 +41,6 @@ _FOR_STUDENTS = (
     "examples/ballot.py",
     "examples/tickets.py",
     "examples/properties/*.py",
-    "device.md",
-    "experiments.md",
-    "grading.md",
-    "stress.md",
 )
 """What a handout has of `docs`, besides its lectures and the pictures that the pages show."""
 _FOR_INSTRUCTORS = (
@@ -57,11 +51,10 @@ _FOR_INSTRUCTORS = (
     "how-to/grade-a-class.md",
     "how-to/hand-out.md",
     "how-to/suites.md",
+    "how-to/upgrading.md",
     "reference/**/*.md",
     "pictures/*.png",
     "lectures/pictures/experiment-04.svg",
-    "watching.md",
-    "web-site.md",
 )
 """What `new` copies of `docs`. These pages link only to each other and to the lectures.
 
@@ -71,14 +64,17 @@ _CONTENTS_ENTRY = re.compile(r"- \[.*?\]\((?P<target>.*?)\)")
 _LECTURE_HEADING = re.compile(r"Lecture (?P<number>\d+)$", re.MULTILINE)
 _LECTURE_LINK = re.compile(r"\]\(#lecture-(\d+)\)")
 
+_CLUSTER = "how-to/real-networks.md#use-a-cluster"
+_COURSE_SYSTEMS = "how-to/grade-a-class.md#course-systems"
 FORMER_PAGES = {
-    "course-systems": "reference/course-systems.md",
+    "course-systems": _COURSE_SYSTEMS,
     "courses": "how-to/courses.md",
     "device": "how-to/devices.md",
     "experiments": "how-to/measure.md",
     "exploring": "how-to/explore.md",
     "glossary": "reference/glossary.md",
     "grading": "how-to/check-your-work.md",
+    "how-to/cluster": _CLUSTER,
     "limits": "reference/limits.md",
     "networks": "how-to/faults.md",
     "notebooks-and-debuggers": "how-to/debug.md#use-a-debugger",
@@ -87,6 +83,8 @@ FORMER_PAGES = {
     "pictures": "reference/window.md",
     "properties": "how-to/properties.md",
     "real-networks": "how-to/real-networks.md",
+    "reference/course-systems": _COURSE_SYSTEMS,
+    "reference/measures": "how-to/measure.md#measures",
     "running": "reference/commands.md#run",
     "scripting": "how-to/scripts.md",
     "stepping": "how-to/debug.md#step-through-it",
@@ -96,23 +94,18 @@ FORMER_PAGES = {
     "web-site": "reference/formats.md#sitetoml",
     "window": "reference/window.md",
 }
-"""The pages of earlier releases to which an instructor's texts may link, and their successors."""
+"""The pages of earlier releases that an instructor's files may name, and their successors."""
 _FORMER_SECTIONS = {
     "device": {"Marks": "reference/api/students.md#device"},
-    "experiments": {"Long experiments": "how-to/cluster.md"},
+    "experiments": {"Long experiments": _CLUSTER},
     "grading": {
-        "On a cluster": "how-to/cluster.md",
+        "On a cluster": _CLUSTER,
         "What a submission may do, and what not": "reference/sandbox.md",
         "Ubuntu": "reference/sandbox.md#installing-bubblewrap",
     },
-    "stress": {"On all cores, or a cluster": "how-to/cluster.md"},
+    "stress": {"On all cores, or a cluster": _CLUSTER},
     "watching": {"The run of a lecture": "reference/formats.md#watchtoml"},
 }
-PERMANENT_FORWARDING_PAGES = tuple(
-    f"docs/{name}.md"
-    for name in ("device", "experiments", "grading", "stress", "watching", "web-site")
-)
-"""The forwarding pages that always exist, because released messages or files name them."""
 
 
 def files_for_students(root: Path) -> dict[str, Path]:
@@ -171,8 +164,9 @@ def forwarding_page(path: str) -> str | None:
     targets = {"# This page has moved": FORMER_PAGES[name]}
     for title, target in _FORMER_SECTIONS.get(name, {}).items():
         targets[f"## {title}"] = target
+    up_to_docs = "../" * name.count("/")
     sections = []
     for heading, target in targets.items():
         page, _, _ = target.partition("#")
-        sections.append(f"{heading}\n\nSee [{page}]({target}).\n")
+        sections.append(f"{heading}\n\nSee [{page}]({up_to_docs}{target}).\n")
     return "\n".join(sections)

@@ -32,6 +32,7 @@ from emulators.inspection.imported_files import ImportedFile, imports_of
 
 _SUITES_FOLDER = "tests/lectures"
 _MANUAL_FOLDERS = ("docs/tutorials/", "docs/how-to/", "docs/reference/")
+_PAGE_PATH = re.compile(rb"docs/[\w/-]+\.md")
 _PROJECT_FILES = (
     RUNNER_SCRIPT,
     "exercise_runner_overlay.py",
@@ -212,6 +213,9 @@ class FileSelection:
 
         if name.startswith("exercises/"):
             self._add_released_editions(name.removeprefix("exercises/"))
+        if name.endswith((".py", ".toml")):
+            for page in _PAGE_PATH.findall(content):
+                self._add_forwarding_page(page.decode())
         if name.endswith(".py"):
             for module in imports_of(name, content, file, self.roots):
                 self._add_imported_module(module, importer=name)
@@ -305,11 +309,15 @@ class FileSelection:
             provided_page = Path(PROVIDED_COURSE_DIR, path)
             if path.startswith("docs/reference/") and os.path.isfile(provided_page):
                 self._add_file(path, provided_page)
-                continue
-            forwarding_page = manual.forwarding_page(path)
-            if forwarding_page and not self._is_user_defined_page(path):
-                self.contents[path] = forwarding_page.encode()
-                self._add_linked_pages(path)  # the pages that it leads to
+            else:
+                self._add_forwarding_page(path)
+
+    def _add_forwarding_page(self, path: str) -> None:
+        """If a page of an earlier release was at `path`, add one that points to its successor."""
+        forwarding_page = manual.forwarding_page(path)
+        if forwarding_page and not self._is_user_defined_page(path):
+            self.contents[path] = forwarding_page.encode()
+            self._add_linked_pages(path)  # the pages that it leads to
 
     def _is_user_defined_page(self, path: str) -> bool:
         """Return whether the course has a page at `path`, and the provided course has none."""

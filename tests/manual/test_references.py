@@ -67,24 +67,13 @@ def test_the_pages_that_the_source_names_exist_and_are_not_forwarding_pages():
     assert [page for page, _ in named if manual.forwarding_page(page)] == []
 
 
-@pytest.mark.parametrize(
-    "address",
-    [
-        "docs/device.md",
-        "docs/experiments.md#long-experiments",
-        "docs/grading.md#on-a-cluster",
-        "docs/grading.md#ubuntu",
-        "docs/stress.md#on-all-cores-or-a-cluster",
-    ],
-)
-def test_an_address_that_a_release_printed_leads_somewhere_for_students_too(address):
-    page, _, anchor = address.partition("#")
-    assert leads_somewhere(FOR_STUDENTS[page], anchor)
-
-
-@pytest.mark.parametrize("page", manual.PERMANENT_FORWARDING_PAGES)
-def test_instructors_get_every_forwarding_page(page):
-    assert page in FOR_INSTRUCTORS
+@pytest.mark.parametrize("name", manual.FORMER_PAGES)
+def test_a_forwarding_page_leads_somewhere(name):
+    path = f"docs/{name}.md"
+    targets = links.find_link_targets(path, manual.forwarding_page(path).encode())
+    assert {target for target, _ in targets} <= FOR_INSTRUCTORS.keys()
+    for file, anchor in LINK.findall(manual.forwarding_page(path)):
+        assert leads_somewhere((ROOT / path).parent / file, anchor)
 
 
 def linked_parts_of_the_manual(pages):
@@ -116,7 +105,7 @@ def test_students_get_every_page_that_a_template_or_a_suite_names():
 @pytest.mark.parametrize("files", [FOR_STUDENTS, FOR_INSTRUCTORS], ids=["students", "instructors"])
 def test_the_contents_list_the_pages_of_their_reader_and_no_others(files):
     listed = {f"docs/{file}" for file, _ in LINK.findall(manual.format_contents(ROOT, files))}
-    pages = {name for name in files if name.endswith(".md")} - {*manual.PERMANENT_FORWARDING_PAGES}
+    pages = {name for name in files if name.endswith(".md")}
     assert listed == pages | {"docs/lectures/README.md"}
 
 
@@ -153,7 +142,7 @@ def test_every_key_of_a_scenario_is_listed():
 
 
 def test_every_measure_is_listed():
-    page = text_of("docs/reference/measures.md")
+    page = text_of("docs/how-to/measure.md")
     assert [name for name in BUILTIN_MEASURES if f"`{name}`" not in page] == []
 
 

@@ -51,10 +51,20 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
 
 
 @slow
+def test_a_handout_forwards_only_the_former_pages_that_its_files_name(course, out):
+    append(course / "exercises/exercise42.py", "# See docs/experiments.md.\n")
+    append(course / "docs/lectures/42.md", "Use [a cluster](../how-to/cluster.md).\n")
+    hand_out(out, "--course", course, "--lectures", "42")
+    moved = {name for name, text in files_in(out).items() if text.startswith(b"# This page has")}
+    assert moved == {"docs/experiments.md", "docs/how-to/cluster.md"}
+    assert dead_links(out) == []
+
+
+@slow
 def test_students_get_only_their_own_pages_about_their_own_lectures():
     files = collect_student_files([0, 1]).contents
-    guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites")
-    references = ("compatibility", "course-systems", "formats", "api/lectures", "api/suites")
+    guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites", "upgrading")
+    references = ("compatibility", "formats", "api/lectures", "api/suites")
     for page in (*guides, *references):
         assert [name for name in files if name.endswith(f"/{page}.md")] == []
         assert f"/{page}.md".encode() not in files["docs/README.md"]
