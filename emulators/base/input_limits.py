@@ -1,6 +1,6 @@
 """Limits on the size of user input, and functions that read files within these limits.
 
-Each limit is far above what a course needs. docs/reference/limits.md lists the same numbers.
+Each limit is far above what a course needs. docs/reference/limits.md quotes those on devices.
 """
 
 from __future__ import annotations

@@ -7,6 +7,7 @@ import pytest
 
 from docs.tools.api_contents import MEMBERS
 from emulators.api.students import Medium, WorkerDevice
+from emulators.base.input_limits import MAX_DEVICES, MAX_HOSTS, MAX_PROCESSES, MAX_SEARCH_DEVICES
 from emulators.course import Lecture, manual
 from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
@@ -122,14 +123,10 @@ def test_the_architecture_names_every_folder():
     assert [name for name in folders if f">{name}<" not in picture] == []
 
 
-def test_every_limit_is_listed_with_its_number():
-    source = text_of("emulators/base/input_limits.py")
-    numbers = re.findall(r"^(?!MB)[A-Z][A-Z_]+ = ([\d_]+)( \* MB)?$", source, re.MULTILINE)
-    page = text_of("docs/reference/limits.md")
-    assert len(numbers) > 10
-    for number, in_bytes in numbers:
-        unit = " MB" if in_bytes else ""
-        assert re.search(rf"\| [^|]*\b{int(number):,}{unit}\b(?!,\d)", page)
+def test_the_limits_on_devices_are_listed_with_their_numbers():
+    section = text_of("docs/reference/limits.md").partition("## Running")[0]
+    limits = (MAX_DEVICES, MAX_SEARCH_DEVICES, MAX_PROCESSES, MAX_HOSTS)
+    assert re.findall(r"\d[\d,]+\d", section) == [f"{limit:,}" for limit in limits]
 
 
 def test_every_key_of_a_scenario_is_listed():
