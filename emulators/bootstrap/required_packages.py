@@ -72,7 +72,12 @@ PACKAGE_GROUPS = {
     "all": list(ALL_PACKAGES),
 }
 """The modules that are needed together. pyproject.toml has the same groups."""
-GROUP_PURPOSES = {"all": "all commands", "figures": "figures", "test": "the tests"}
+GROUP_PURPOSES = {
+    "all": "all commands",
+    "grading": "grading",
+    "figures": "figures",
+    "test": "the tests",
+}
 """What a group is needed for, if its packages have different purposes."""
 OPTIONAL_REQUIREMENTS = {AUTO_INSTALLED_PACKAGES["pynput"][0]}
 """Requirements whose installation may fail without harm. On Linux, pynput has to be compiled."""

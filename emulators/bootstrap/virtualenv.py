@@ -543,7 +543,7 @@ def advice_for_pytest(requirements: list[str]) -> str:
     else:
         runner = relative_to_cwd(Path(FRAMEWORK_ROOT, RUNNER_SCRIPT))
         advice = chain_commands(
-            format_command_line([python, runner, "setup"]),
+            format_command_line([python, runner, "setup", "grading"]),
             format_command_line([relative_to_cwd(VENV_PYTHON), "-m", "pytest", *sys.argv[1:]]),
         )
     return f"grading needs {' and '.join(requirements)}, which {python} lacks; type: {advice}"

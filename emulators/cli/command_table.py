@@ -52,7 +52,7 @@ COMMANDS = {
         ("my-course", "--update --from week5.zip", "--lecture 42 Elections"),
     ),
     "setup": Command(
-        "setup", "install all packages now, so that you can work offline", ("", "--quiet")
+        "setup", "install all packages now, so that you can work offline", ("", "grading")
     ),
     "handout": Command(
         "handout",

@@ -5,16 +5,27 @@ from __future__ import annotations
 import sys
 
 from emulators.bootstrap.dependencies import ensure
+from emulators.bootstrap.required_packages import PACKAGE_GROUPS
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import build_simple_parser
 
 
 def main(arguments: list[str]) -> int:
-    """Install all packages that any command may need, and return the exit status."""
+    """Install the packages of an extra, or all that any command needs. Return the exit status."""
     parser = build_simple_parser(
         "setup", "Installs the packages for all commands, so that you can work offline later."
     )
+    parser.add_argument(
+        "extra",
+        nargs="?",
+        choices=PACKAGE_GROUPS,
+        default="all",
+        metavar="EXTRA",
+        help="install only one of: %(choices)s",
+    )
     options = parser.read(arguments)
-    ensure("all")
-    print_unless_quiet(options, f"The packages of all commands are installed for {sys.executable}")
+    ensure(options.extra)
+    print_unless_quiet(
+        options, f"The packages ({options.extra}) are installed for {sys.executable}"
+    )
     return 0

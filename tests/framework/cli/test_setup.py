@@ -2,14 +2,17 @@
 
 import sys
 
+import pytest
+
 from emulators.bootstrap import dependencies
 from tests.framework.command_line import command
 
 
-def test_setup_installs_the_packages_of_all_commands_and_says_for_which_python(monkeypatch):
+@pytest.mark.parametrize(("line", "group"), [("setup", "all"), ("setup grading", "grading")])
+def test_setup_installs_a_group_of_packages_and_says_for_which_python(line, group, monkeypatch):
     installed = []
     monkeypatch.setattr(dependencies, "install_group", lambda group, _: installed.append(group))
     monkeypatch.setattr(sys, "meta_path", list(sys.meta_path))  # the command adds an import hook
-    answer = command("setup")
-    assert (answer.status, installed) == (0, ["all"])
+    answer = command(line)
+    assert (answer.status, installed) == (0, [group])
     assert f"installed for {sys.executable}" in answer.out
