@@ -21,8 +21,7 @@ algorithm promises.
 A message that is still in transit when a run is stopped does not count as missing, and nothing
 is expected of a device that has crashed."""
 _WHERE_THE_REST_IS = """\
-Details, such as deadlines, are in the docstring of each property's class, in
-`emulators/properties/` or `lectures/`."""
+`--check list --show-all` prints the details of each property, such as its deadlines."""
 
 
 class PropertySection(NamedTuple):

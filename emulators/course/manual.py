@@ -91,7 +91,7 @@ FORMER_PAGES = {
     "stress": "how-to/stress.md",
     "updating": "how-to/update.md",
     "watching": "how-to/present.md",
-    "web-site": "reference/formats.md#sitetoml",
+    "web-site": "how-to/courses.md#add-controls-to-the-website",
     "window": "reference/window.md",
 }
 """The pages of earlier releases that an instructor's files may name, and their successors."""
@@ -104,7 +104,7 @@ _FORMER_SECTIONS = {
         "Ubuntu": "reference/sandbox.md#installing-bubblewrap",
     },
     "stress": {"On all cores, or a cluster": _CLUSTER},
-    "watching": {"The run of a lecture": "reference/formats.md#watchtoml"},
+    "watching": {"The run of a lecture": "how-to/courses.md#add-a-captioned-run"},
 }
 
 

@@ -9,6 +9,8 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from inspect import cleandoc
+from textwrap import indent
 from typing import TYPE_CHECKING
 
 from emulators.base.file_cache import cached_while_files_unchanged
@@ -190,34 +192,34 @@ def _properties_by_lecture() -> Iterator[tuple[int, dict[str, PropertyFactory]]]
 
 
 def print_properties(
-    lecture: int | None, algorithm: str | None, file: ExerciseFileSource = None
+    lecture: int | None, algorithm: str | None, file: ExerciseFileSource = None, full: bool = False
 ) -> None:
     """Print the properties of one lecture, or of all lectures if `lecture` is None."""
     if lecture is None:
-        _print_all_properties()
+        _print_all_properties(full)
         return
     current_course().lecture(lecture)  # This raises `UsageError` for an unknown lecture.
     promises = promised(lecture, algorithm, file) if algorithm else ()
-    _print_property_table(available_properties(lecture, algorithm or "", file), starred=promises)
+    _print_property_table(available_properties(lecture, algorithm or "", file), full, promises)
     if promises:
         print(f"* what {algorithm} promises: --check all")
 
 
-def _print_all_properties() -> None:
+def _print_all_properties(full: bool) -> None:
     from emulators.properties.linearizability.sequential_objects import SPECIFICATIONS
 
     print("For any program:")
-    _print_property_table(GENERAL_PROPERTIES)
+    _print_property_table(GENERAL_PROPERTIES, full)
     print(f"  {'FILE.py:NAME':{_NAME_WIDTH}} Your own property, from a file.")
     objects = ", ".join(SPECIFICATIONS)
     print(f"  {'linearizable=OBJECT':{_NAME_WIDTH}} For a {objects}, or FILE.py:NAME.")
     for lecture, properties in _properties_by_lecture():
         print(f"For lecture {lecture}:")
-        _print_property_table(properties)
+        _print_property_table(properties, full)
 
 
 def _print_property_table(
-    properties: dict[str, PropertyFactory], starred: tuple[str, ...] = ()
+    properties: dict[str, PropertyFactory], full: bool, starred: tuple[str, ...] = ()
 ) -> None:
     """Print a line with the name and the description of each property.
 
@@ -228,3 +230,6 @@ def _print_property_table(
         marker = "*" if name in starred else " "
         usage = f"{name}=N" if factory.numbered else name
         print(f"{marker} {usage:{_NAME_WIDTH}} {factory.kind.sentence}")
+        _, _, details = cleandoc(factory.kind.__doc__ or "").partition("\n\n")
+        if full and details:
+            print(indent(details, "      "))

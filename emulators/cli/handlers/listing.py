@@ -36,9 +36,12 @@ def print_list_if_asked(options: argparse.Namespace) -> bool:
         from emulators.course.property_registry import print_properties
         from emulators.runs.config import exercise_file
 
-        used_names = {"checks", "lecture", "algorithm", "exercises"}
+        used_names = {"checks", "lecture", "algorithm", "exercises", "show_all"}
         print_properties(
-            options.lecture, options.algorithm, lambda: exercise_file(_build_config(options))
+            options.lecture,
+            options.algorithm,
+            lambda: exercise_file(_build_config(options)),
+            options.show_all,
         )
     elif options.network == "list":
         from emulators.scenarios.network import print_scenarios

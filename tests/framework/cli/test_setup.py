@@ -13,6 +13,6 @@ def test_setup_installs_a_group_of_packages_and_says_for_which_python(line, grou
     installed = []
     monkeypatch.setattr(dependencies, "install_group", lambda group, _: installed.append(group))
     monkeypatch.setattr(sys, "meta_path", list(sys.meta_path))  # the command adds an import hook
-    answer = command(line)
+    answer = command(*line.split())
     assert (answer.status, installed) == (0, [group])
     assert f"installed for {sys.executable}" in answer.out

@@ -97,3 +97,9 @@ def test_the_list_marks_what_an_algorithm_promises():
     for line in ("For any program:\n  mutual_exclusion", "For lecture 12:\n  neighbors_only"):
         assert line in out
     assert "  message_budget=N " in out
+
+
+def test_the_list_of_properties_has_their_details_only_with_show_all():
+    detail = "counts as having left it"
+    assert detail not in command("--check", "list").out
+    assert detail in command("--check", "list", "--show-all").out
