@@ -10,6 +10,8 @@ changes. The name, from `outcome_name`, is what people read.
 
 from __future__ import annotations
 
+from emulators.base.phrases import listed
+
 # -- tones
 
 GOOD = "good"
@@ -68,11 +70,17 @@ FINISHED = "Finished"
 NOT_FINISHED = "Not finished"
 NOTHING_CHECKED = "no property had anything to check"
 PROGRAM_NOT_IMPLEMENTED = f"the program is {NOT_IMPLEMENTED}"
+MAX_NAMED_HOLDING = 3
+"""If more properties than this hold, a verdict counts them instead of naming them."""
 
 
-def describe_holds(name: str) -> str:
-    """Return the phrase which says that the property of this name holds."""
-    return "no deadlock" if name == "deadlock" else f"{name} holds"
+def describe_holds(name: str, *other_names: str) -> str:
+    """Return a phrase such as ``fifo holds`` or ``no deadlock, and termination holds``."""
+    names = [name, *other_names]
+    if "deadlock" in names:
+        names.remove("deadlock")
+        return f"no deadlock, and {describe_holds(*names)}" if names else "no deadlock"
+    return f"{listed(names)} hold" if other_names else f"{name} holds"
 
 
 def describe_violated(name: str) -> str:

@@ -72,7 +72,7 @@ class Checklist:
                 self._grade_with_prerequisites(case, results, notify)
         for case in cases:
             if case.name not in results:  # the grader has skipped it, as the `grade` command does
-                text = "Not checked: this tests given code that you have left unchanged or removed."
+                text = "Not checked: this tests provided code that you left unchanged or removed."
                 results[case.name] = CaseResult("passed", happened=text)
                 notify(CaseUpdate(case.name, results[case.name]))
         return results

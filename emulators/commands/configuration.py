@@ -252,9 +252,7 @@ def _resolve_corner_cases(config: RunConfig, *, may_resize: bool) -> RunConfig:
 
     config = resolve_mix(config, may_resize=may_resize)
     for name in undeclared_corner_cases(config):
-        warn(
-            f"--mix {name} may have no effect: {config.algorithm} does not declare that corner case"
-        )
+        warn(f"--mix {name} may have no effect: {config.algorithm} does not declare that edge case")
     return config
 
 

@@ -126,7 +126,7 @@ class CommandResult:
 
     @property
     def verdict_line(self) -> str:
-        """The last line that the command prints. It begins with the `summary`."""
+        """The verdict as the command prints it, after the `report`."""
         return self.summary
 
     def as_dict(self) -> Any:

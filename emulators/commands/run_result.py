@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, format_grouped_failures
+from emulators.base.outcomes import NOT_IMPLEMENTED, format_not_implemented
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Score
@@ -19,7 +20,13 @@ from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.device_results import capture_results, mark_byzantine_lines
 from emulators.runs.loaded_run import may_have_names
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import RunVerdict, is_deadlock, judgements_of, verdict_of
+from emulators.runs.verdict import (
+    RunVerdict,
+    is_deadlock,
+    judgements_of,
+    untouched_parts,
+    verdict_of,
+)
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.hints.uncalled_methods import find_stored_methods
 
@@ -70,6 +77,7 @@ class RunResult(CommandResult):
         self.observers: Sequence[object] = list(run.emulator.observers)
         self.todos: Sequence[str] = run.todos
         """The parts of the exercise that are not implemented yet."""
+        self._todo_lines = _format_todo_lines(run)
         hint, place = find_hint_and_location(run.emulator)
         if verdict.flood is not None:
             hint = verdict.flood.hint
@@ -80,7 +88,17 @@ class RunResult(CommandResult):
 
     @property
     def verdict_line(self) -> str:
-        """The summary, and for a graded exercise that has passed, that one run proves little."""
+        """The end of the output: the summary, with a line for each part that is not implemented.
+
+        If a graded exercise has passed, it adds that one run proves little.
+        """
+        if self._todo_lines:
+            lines = list(self._todo_lines)
+            if self._verdict.is_about_todos:
+                lines += [note[0].upper() + note[1:] for note in self._verdict.notes]
+            else:
+                lines.append(self.summary)
+            return "\n".join(lines)
         if self.passed and self._has_suite:
             # Only the suite knows whether this algorithm is a task, and it is slow to load.
             return f"{self.summary} This was one run; `grade` tries many per task."
@@ -117,7 +135,7 @@ class RunResult(CommandResult):
             "Statistics": self.format_statistics(),
             "Properties": self.format_properties(),
         }
-        lines = []
+        lines = [f"Seed {self.seed}"]
         for title, body in sections.items():
             if body:
                 lines.append(title)
@@ -143,11 +161,14 @@ class RunResult(CommandResult):
         """Return the lines that the devices printed, with a label on those of Byzantine devices."""
         return mark_byzantine_lines(self._printed_lines)
 
-    def format_statistics(self) -> list[str]:
-        """Return the counts of messages and faults, in total and for each device."""
-        lines = list(self.statistics.format_lines())
+    def format_statistics(self, show_all: bool = True) -> list[str]:
+        """Return all statistics, or without `show_all` only the messages, faults and time."""
+        statistics = self.statistics
+        lines = list(statistics.format_lines() if show_all else statistics.format_summary())
         if self.failed or may_have_names(self.devices):
             lines = [self.run.name_devices_in(line) for line in lines]
+        if list_notes := getattr(self.run.emulator, "list_notes", None):  # real processes
+            lines += list_notes()
         return [f"\t{line}" for line in lines]
 
     def format_properties(self, show_all: bool = False) -> list[str]:
@@ -285,6 +306,18 @@ def compute_exit_status(run: Result) -> int:
         if run.property_errors or any(judgement.violation for judgement in judgements):
             return EXIT_FAILURE
     return EXIT_SUCCESS
+
+
+def _format_todo_lines(run: Result) -> list[str]:
+    """Return the lines that list the parts of an exercise that are not implemented yet."""
+    parts = [
+        f"{text} ({location.file}, line {location.line})"
+        for text, location in run.emulator.todo_locations.items()
+    ]
+    parts += untouched_parts(run.config)
+    if len(parts) > 1:
+        return [f"{NOT_IMPLEMENTED.capitalize()}:", *(f"  {part}" for part in parts)]
+    return [format_not_implemented(part) for part in parts]
 
 
 def _abbreviate_failure_report(report: str) -> str:

@@ -222,8 +222,18 @@ class Statistics(Observer):
             "received_by_device": self.received_by,
         }
 
+    def format_summary(self) -> list[str]:
+        """Return a line on the messages and the faults, and one on the time and the rounds."""
+        messages = self._format_deliveries()
+        if faults := self._format_faults():
+            messages += f"; {faults}"
+        time = self._format_time()
+        if self.rounds:
+            time += f", {_format_count(self.rounds, 'round')}"
+        return [messages, time]
+
     def format_lines(self) -> Iterable[str]:
-        """Yield the lines of text that are printed after a run."""
+        """Yield all statistics as lines of text."""
         yield self._format_deliveries()
         if self.rounds:
             per_round = self.sent / self.rounds

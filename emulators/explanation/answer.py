@@ -1,6 +1,6 @@
 """The explanation of a failure or of a value, as plain data, and its text for the terminal.
 
-A `Why` consists of the steps of the run that matter, and of the program's lines with their values.
+A `Why` consists of the turns and faults that matter, and of the program's lines with their values.
 It holds no reference to the run, so it can be stored as JSON and passed between processes.
 """
 
@@ -18,30 +18,30 @@ _MAX_WIDTH = 98
 _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
 _CODE_REFERENCE = re.compile(
-    r" in line \d+(?: of .+?\.py\b)?| in given code| \(line \d+\)| there(?= too\.)"
+    r" in line \d+(?: of .+?\.py\b)?| in (?:provided|given) code| \(line \d+\)| there(?= too\.)"
 )
-"""The phrases with which the text of a step points to the code."""
+"""The phrases with which the text of a turn points to the code. Stored ones say "given"."""
 
 
 class WhyStep(msgspec.Struct, frozen=True):
-    """A step of the run that is part of an explanation."""
+    """A turn of a device, or a fault, that is part of an explanation."""
 
     text: str
-    """What happens in the step, in whole sentences."""
+    """What happens in the turn, in whole sentences."""
     effect: str = ""
-    """How the step changes the values in question."""
+    """How the turn changes the values in question."""
     step: int = 0
-    """The number of the step in the stepper, the window and the player."""
+    """The step at which it is shown in the stepper, the window and the player."""
     device: int | None = None
     message: int = 0
-    """The serial number of the message that the step handles, or 0 if there is none."""
+    """The serial number of the message that the turn handles, or 0 if there is none."""
     is_fault: bool = False
     lines: tuple[int, ...] = ()
-    """The lines that run in this step, as indices into `Why.lines`."""
+    """The lines that run in this turn, as indices into `Why.lines`."""
     printed: tuple[str, ...] = ()
-    """What the program printed in this step."""
+    """What the program printed in this turn."""
     messages: tuple[int, ...] = ()
-    """The serial numbers of all messages that the step sends, receives or loses."""
+    """The serial numbers of all messages that the turn sends, receives or loses."""
     is_omission: bool = False
     """Whether the device leaves something undone here, for example by returning too early."""
 
@@ -73,11 +73,11 @@ class Why(msgspec.Struct, frozen=True):
     sentence: str = ""
     """The answer to a question. For a failure, the plain slip that the run has met, if any."""
     steps: tuple[WhyStep, ...] = ()
-    """The steps that matter, in order of time. Each has a `text`, an `effect`, its `device`, its
-    number as `step`, the indices of its `lines`, and what it has `printed`.
+    """The turns and faults that matter, in order of time. Each has a `text`, an `effect`, its
+    `device`, the `step` that shows it, the indices of its `lines`, and what it has `printed`.
     """
     lines: tuple[WhyLine, ...] = ()
-    """The lines of the program that are shown, step by step. Each has `file`, `line`,
+    """The lines of the program that are shown, turn by turn. Each has `file`, `line`,
     `function`, `code`, and what happened there as `values`.
     """
     notes: tuple[str, ...] = ()
@@ -95,7 +95,7 @@ class Why(msgspec.Struct, frozen=True):
     fact: str = ""
     """For a question about a value, how that has changed, without a reference to the code."""
     inputs: tuple[int, ...] = ()
-    """For a question, the numbers of the messages that the deciding step has used."""
+    """For a question, the numbers of the messages that the deciding turn has used."""
 
     @property
     def device_names(self) -> dict[int, str]:
@@ -128,7 +128,7 @@ class Why(msgspec.Struct, frozen=True):
         return msgspec.structs.replace(self, sentence=self.fact, steps=steps, lines=())
 
     def timeline(self) -> list[tuple[WhyStep | None, list[WhyLine]]]:
-        """Return each step with its lines. Lines that belong to no step are paired with None."""
+        """Return each turn with its lines. Lines that belong to no turn are paired with None."""
         entries: list[tuple[WhyStep | None, list[WhyLine]]] = []
         used_indices: set[int] = set()
         for step in self.steps:
@@ -151,7 +151,7 @@ class Why(msgspec.Struct, frozen=True):
         file_names = _name_files({line.file for line in self.lines})
         if len(file_names) == 1:
             [file_name] = file_names.values()
-            rows.append(f"Step by step, in {file_name}:" if self.steps else f"In {file_name}:")
+            rows.append(f"Turn by turn, in {file_name}:" if self.steps else f"In {file_name}:")
 
         number = 0
         for step, lines in self.timeline():
@@ -179,7 +179,7 @@ def _name_files(paths: set[str]) -> dict[str, str]:
 
 
 def _format_step(number: int, step: WhyStep) -> list[str]:
-    """Return the rows of a numbered step. Its effect goes beside it if it fits, or else below."""
+    """Return the rows of a numbered turn. Its effect goes beside it if it fits, or else below."""
     text = f"{number}. {step.text}"
     single_row = f"{text}  {step.effect}"
     if step.effect and len(single_row) <= _MAX_WIDTH:

@@ -101,7 +101,7 @@ def _describe_handling(
 
 def _format_location(execution: Execution | None) -> str:
     """Return "line 12" for an execution. None stands for code that is not traced."""
-    return "given code" if execution is None else f"line {execution.statement.lines[0]}"
+    return "provided code" if execution is None else f"line {execution.statement.lines[0]}"
 
 
 def compose_fact(history: TraceHistory, criterion: SlicingCriterion) -> str:

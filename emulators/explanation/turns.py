@@ -25,7 +25,7 @@ def choose_turns(
     focus: Collection[Execution],
     is_whole_trace: bool,
 ) -> dict[Execution, str]:
-    """Return one execution for each statement, with words such as "in a later turn" if needed.
+    """Return one execution for each statement, with words such as "in a later call" if needed.
 
     `executions` are those of a step in order of time, and `preferred` has those that may be shown,
     the most relevant first. The executions in `focus` are shown even if their turn is not.
@@ -108,6 +108,6 @@ def _describe_difference(turns: _Turns, shown_turns: _Turns) -> str:
         if start != shown_start:
             if shown_start == _BEFORE_STEP:
                 return "afterward"
-            noun = "turn" if isinstance(owner, Statement) else "call"
+            noun = "iteration" if isinstance(owner, Statement) else "call"
             return f"in an earlier {noun}" if start < shown_start else f"in a later {noun}"
     return ""

@@ -10,6 +10,7 @@ from emulators.base.device_names import with_names
 from emulators.base.errors import Failure
 from emulators.base.outcomes import (
     GOOD,
+    MAX_NAMED_HOLDING,
     count_properties,
     describe_holding_count,
     describe_holds,
@@ -38,8 +39,6 @@ from emulators.scenarios.takeover import TAKEOVER_NOTE
 
 _MAX_EVENT_WIDTH = 60
 """The text of an event is padded to at most this width, so that the source lines form a column."""
-_MAX_NAMED_PROPERTIES = 3
-"""If more properties than this are unviolated, the verdict counts them instead of naming them."""
 _VIOLATION_HEADINGS = {"deadlock": "Deadlock", "no_failure": "Failed"}
 _VIOLATION_NOUNS = {"deadlock": "deadlock", "no_failure": "failure"}
 _REASON_NAMES_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
@@ -233,12 +232,12 @@ def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) ->
 def _format_holding_sentences(names: list[str], is_complete: bool) -> list[str]:
     """Return sentences that say that the named properties were not violated.
 
-    If there are more than `_MAX_NAMED_PROPERTIES`, one sentence gives just their number. Deadlocks
+    If there are more than `MAX_NAMED_HOLDING`, one sentence gives just their number. Deadlocks
     and failures always have sentences of their own. `is_complete` says whether the search has
     covered every schedule.
     """
     count = sum(name not in _VIOLATION_NOUNS for name in names)
-    if count <= _MAX_NAMED_PROPERTIES:
+    if count <= MAX_NAMED_HOLDING:
         return [_format_holding_sentence(name, is_complete) for name in names]
     count_sentence = (
         describe_holding_count(count) if is_complete else f"{count} properties are not violated"

@@ -26,7 +26,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.clock import POLL_SECONDS, device_time, running_time
 from emulators.base.errors import Failure, UsageError
-from emulators.base.outcomes import format_not_implemented
+from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds, ticks
 from emulators.events.log_files import make_log_line
 from emulators.events.model import RawEvent
@@ -164,7 +164,7 @@ class Supervisor:
         self.replaced_children: list[ChildProcess] = []
         """The former processes of devices that have been restarted."""
         self.failures: list[Failure] = []
-        self.todos: list[str] = []
+        self.todo_locations: dict[str, SourceLocation] = {}
         self.notes: list[str] = []
         self.stopped_by = ""
         """What stopped the run early, such as "time" or "standstill". Empty if nothing has."""
@@ -530,11 +530,9 @@ class Supervisor:
                 _write_device_output(report.text, report.is_error)
             case pipes.FailedReport():
                 self.failures.append(report.failure)
-            case pipes.TodoReport() if report.text not in self.todos:
-                self.todos.append(report.text)
-                _print_line(
-                    format_not_implemented(f"{report.text} ({report.file}, line {report.line})")
-                )
+            case pipes.TodoReport():
+                location = SourceLocation(report.file, report.line, function="")
+                self.todo_locations.setdefault(report.text, location)
             case pipes.LogReport():
                 line = make_log_line(report.text, report.name)
                 log_event = ("log", report.time, child.index, line)

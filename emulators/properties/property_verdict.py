@@ -15,6 +15,7 @@ from emulators.base.outcomes import (
     BLOCKED,
     GOOD,
     HOLDS,
+    MAX_NAMED_HOLDING,
     NOT_JUDGED,
     NOTHING_TO_JUDGE,
     OPEN,
@@ -108,7 +109,7 @@ def all_applicable_hold(verdicts: Sequence[PropertyVerdict]) -> bool:
 def summarize_verdicts(verdicts: Sequence[PropertyVerdict]) -> list[str]:
     """Return phrases that sum up some verdicts, such as ``all 8 properties hold``.
 
-    The first phrase counts the properties that hold and those that had nothing to check. Any other
+    The first phrase covers the properties that hold and those that had nothing to check. Any other
     outcome needs the user's attention, so it gets a phrase of its own, with the reason.
     """
     counts = count_verdicts(verdicts)
@@ -126,26 +127,26 @@ def summarize_verdicts(verdicts: Sequence[PropertyVerdict]) -> list[str]:
 
 
 def count_verdicts(verdicts: Sequence[PropertyVerdict]) -> str:
-    """Return a phrase that counts the properties that hold and those with nothing to check.
+    """Return a phrase on the properties that hold and those with nothing to check, or else "".
 
-    An example is "all 8 properties hold". The phrase is empty if no verdict is of either kind.
+    A few that hold are named, and more are counted, as in "all 8 properties hold".
     """
-    total = len(verdicts)
-    holding_count = sum(verdict.outcome == HOLDS for verdict in verdicts)
+    holding = [verdict.name for verdict in verdicts if verdict.outcome == HOLDS]
     vacuous_count = sum(verdict.had_nothing_to_check for verdict in verdicts)
-    if not holding_count and not vacuous_count:
-        return ""
-    if total == 1:
-        only_verdict = verdicts[0]
-        return describe_holds(only_verdict.name) if holding_count else str(only_verdict)
-    if holding_count == total and not any(verdict.exempt for verdict in verdicts):
-        return describe_all_holding(total)
-    if not holding_count:
-        return describe_nothing_to_check(count_properties(vacuous_count))
-    if not vacuous_count:
-        return describe_holding_count(holding_count)
-    holding_text = describe_holding_count(holding_count)
-    return f"{holding_text}, and {describe_nothing_to_check(vacuous_count)}"
+    if not holding:
+        if vacuous_count and len(verdicts) == 1:
+            return str(verdicts[0])
+        return describe_nothing_to_check(count_properties(vacuous_count)) if vacuous_count else ""
+
+    if len(holding) <= MAX_NAMED_HOLDING:
+        text = describe_holds(*holding)
+    elif len(holding) == len(verdicts) and not any(verdict.exempt for verdict in verdicts):
+        text = describe_all_holding(len(holding))
+    else:
+        text = describe_holding_count(len(holding))
+    if vacuous_count:
+        text += f"; {describe_nothing_to_check(count_properties(vacuous_count))}"
+    return text
 
 
 def describe_exemptions(*verdicts: PropertyVerdict) -> str:

@@ -3,20 +3,7 @@
 from __future__ import annotations
 
 from emulators.base.source_locations import SourceLocation
-from emulators.events.model import Observer, RawEvent, as_event
 from emulators.simulation.simulation import Simulation
-
-
-class FirstTodoObserver(Observer):
-    """Observer that remembers the `location` of the first unfinished part that a run reaches."""
-
-    location: SourceLocation | None = None
-
-    def on_todo(self, event: RawEvent) -> None:
-        """Store the location of an unfinished part of the exercise, if it is the first."""
-        if self.location is None:
-            _text, file, line = as_event(event).subject
-            self.location = SourceLocation(file, line, function="")
 
 
 def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]:
@@ -25,7 +12,7 @@ def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]
     The hint may be empty, and the line may be None. `run` may also be a `RealRun`.
     """
     if run.todos:
-        return "", _first_todo_location(run)
+        return "", run.todo_locations[run.todos[0]]
 
     if run.failures:
         failure = run.failures[0]
@@ -42,13 +29,6 @@ def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]
     if violation.at_end:
         return violation.hint, _message_limit_location(run)
     return violation.hint, None
-
-
-def _first_todo_location(run: Simulation) -> SourceLocation | None:
-    for observer in run.observers:
-        if isinstance(observer, FirstTodoObserver):
-            return observer.location
-    return None
 
 
 def _message_limit_location(run: object) -> SourceLocation | None:

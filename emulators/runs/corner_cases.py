@@ -122,7 +122,7 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
 
 
 def _unknown_corner_case_error(name: str, corners: Mapping[str, Corner]) -> UsageError:
-    message = f"--mix {name}: there is no such corner case; choose from {listed(corners)}"
+    message = f"--mix {name}: there is no such edge case; choose from {listed(corners)}"
     if suggestion := closest_match(name, corners):
         message += f"; did you mean {suggestion}?"
     return UsageError(message)
@@ -155,7 +155,7 @@ def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> Ru
     table = dict(defaults)
     if config.network is not None:
         table.update(config.network.as_overrides(defaults))
-    return replace(config, network=Network.parse(table, "a corner case of the workload"))
+    return replace(config, network=Network.parse(table, "an edge case of the workload"))
 
 
 def _with_limits_at_least(config: RunConfig, needed: Limits) -> RunConfig:

@@ -483,6 +483,6 @@ class SupervisorReporter(Observer):
 
 
 class QuietConsole(ConsolePrinter):
-    """A device's console that omits unfinished parts, since the supervisor prints them once."""
+    """A device's console that omits unfinished parts, since the verdict lists them."""
 
     on_todo = None  # type: ignore[assignment]

@@ -138,7 +138,7 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     elif suggestion := closest_match(name, choices):
         message += f" (did you mean {suggestion}?)"
     if choices:
-        message += f"; there are {', '.join(choices)}"
+        message += f"; {searched_in} has {', '.join(choices)}"
     else:
         message += ", nor any other device class: is the file saved?"
     return UnknownAlgorithm(message)

@@ -21,7 +21,6 @@ from emulators.properties.factories import exempt_byzantine, make_properties
 from emulators.properties.guard import PropertyGuard
 from emulators.properties.method_calls import report_method_calls
 from emulators.properties.property import Property
-from emulators.runs.advice import FirstTodoObserver
 from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.default_checks import (
     DEFAULT_CHECK_TIMEOUT,
@@ -102,7 +101,7 @@ class LoadedRun:
         """
         config = self._config
         is_provided = UnchangedCode(config.lecture).is_provided
-        all_observers = [*observers, FirstTodoObserver()]
+        all_observers = list(observers)
         if source_lines and self._locator is not None:
             all_observers.append(self._locator)
         if config.type == "stepping":  # the user may break assumptions of the algorithm

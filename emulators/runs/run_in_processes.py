@@ -8,7 +8,6 @@ a recording afterward, and the run takes its verdict from the replay of that in 
 from __future__ import annotations
 
 import contextlib
-import re
 import signal
 import sys
 from collections import Counter
@@ -23,6 +22,7 @@ from emulators.base import input_limits
 from emulators.base.device_names import Names
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
+from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.bootstrap.virtualenv import format_pip_command
@@ -127,15 +127,10 @@ class RealRunStatistics(Statistics):
         """Return the statistics as a dictionary for JSON."""
         return {**super().as_dict(), "dropped": dict(self.dropped)}
 
-    def format_lines(self) -> Iterable[str]:
-        """Yield the statistics as lines of text."""
-        for line in super().format_lines():
-            if self._alone:  # "sent minus received" means nothing for a single device
-                yield re.sub(r", not received -?\d+", "", line)
-            else:
-                yield line
-        for reason, count in sorted(self.dropped.items()):
-            yield f"Dropped {count}: {reason}"
+    def _format_deliveries(self) -> str:
+        if self._alone:  # The messages that one device receives are not those that it has sent.
+            return f"{plural(self.sent, 'message')} sent, {self.received:,} received"
+        return super()._format_deliveries()
 
 
 @dataclass(frozen=True)
@@ -241,9 +236,15 @@ class RealRun:
         return self.supervisor.failures
 
     @property
+    def todo_locations(self) -> dict[str, SourceLocation]:
+        """The line of each of the `todos`."""
+        source = self.supervisor if self._replay is None else self._replay.emulator
+        return source.todo_locations
+
+    @property
     def todos(self) -> list[str]:
         """The parts of the exercise that are not implemented yet."""
-        return self.supervisor.todos if self._replay is None else self._replay.todos
+        return list(self.todo_locations)
 
     @property
     def stopped_by(self) -> str:
@@ -500,9 +501,14 @@ class RealRun:
         indices = None if devices is None else [device._id for device in devices]
         self.supervisor.print_results(indices)
 
+    def list_notes(self) -> list[str]:
+        """Return what only real processes can add to the statistics, such as missing devices."""
+        dropped = sorted(self.statistics.dropped.items())
+        return [f"Dropped {count}: {reason}" for reason, count in dropped] + self.supervisor.notes
+
     def print_statistics(self) -> None:
-        """Print the statistics, and the supervisor's notes, such as which devices were missing."""
-        for line in (*self.statistics.format_lines(), *self.supervisor.notes):
+        """Print all statistics, and the notes on the processes."""
+        for line in (*self.statistics.format_lines(), *self.list_notes()):
             print(f"\t{line}")
 
 

@@ -82,6 +82,8 @@ class RunVerdict:
     """Why a `GOOD` verdict is not shown in green, such as "device 4 is exempt"."""
     flood: Violation | None = None
     """The flood that the headline reports."""
+    is_about_todos: bool = False
+    """Whether the headline lists the parts that are not implemented yet."""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -216,10 +218,10 @@ def _unfinished_verdict(
 ) -> RunVerdict:
     headline = format_not_implemented(*todos)
     if not result.counted_failures:
-        return RunVerdict(OPEN, headline, [], judgements)
+        return RunVerdict(OPEN, headline, [], judgements, is_about_todos=True)
     failure = _describe_failure(result)
     failure_note = failure[:1].lower() + failure[1:]
-    return RunVerdict(BAD, headline, [failure_note], judgements)
+    return RunVerdict(BAD, headline, [failure_note], judgements, is_about_todos=True)
 
 
 def _deadlock_verdict(

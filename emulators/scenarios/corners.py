@@ -82,9 +82,9 @@ def describe_mix(mix: Iterable[str]) -> str:
 
 
 def format_mix(mix: Iterable[str]) -> str:
-    """Return a text such as ``corner cases: long backlog, equal values``, or "" for no mix.
+    """Return a text such as ``edge cases: long backlog, equal values``, or "" for no mix.
 
     `mix` names the corner cases of a run. `NO_MIX` stands for none, and is left out.
     """
     names = [name.replace("_", " ") for name in mix if name != NO_MIX]
-    return f"corner cases: {', '.join(names)}" if names else ""
+    return f"edge cases: {', '.join(names)}" if names else ""

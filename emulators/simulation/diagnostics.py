@@ -67,6 +67,7 @@ class Diagnostics:
         self.failures: list[Failure] = []
         self.warnings: list[Failure] = []
         self.todos: list[str] = []
+        self.todo_locations: dict[str, SourceLocation] = {}
         self.message_limit_sender: tuple[int, SourceLocation | None] | None = None
         self.grace_period = GRACE_PERIOD  # ticks for which the others go on after a device fails
         self._reported_refusals: set[tuple[Port | None, str]] = set()
@@ -146,7 +147,7 @@ class Diagnostics:
         raising_line = location_of_error(error)
         details = []
         if raising_line is not None and raising_line != student_line:
-            details = [f"in given code, at {raising_line}", f"    {raising_line.source}"]
+            details = [f"in provided code, at {raising_line}", f"    {raising_line.source}"]
         # If a device has no `run` method, the error carries the method that was probably meant to
         # be `run`. The report then points at that method. Other errors lack this attribute.
         misnamed_method = getattr(error, "method", None)
@@ -192,7 +193,9 @@ class Diagnostics:
         """Report, once, that a part of an exercise is not implemented yet."""
         if text not in self.todos:
             self.todos.append(text)
-            self._observers.emit("todo", device=None, subject=(text, display_path(file), line))
+            file = display_path(file)
+            self.todo_locations[text] = SourceLocation(file, line, function="")
+            self._observers.emit("todo", device=None, subject=(text, file, line))
 
 
 def describe_last_message(port: Port) -> str:

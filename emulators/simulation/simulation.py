@@ -834,6 +834,11 @@ class Simulation(EmulatorStub):
         """The parts of the exercise that are not implemented yet."""
         return self.diagnostics.todos
 
+    @property
+    def todo_locations(self) -> dict[str, SourceLocation]:
+        """The line of each of the `todos`."""
+        return self.diagnostics.todo_locations
+
     def print_result(self, devices: Iterable[Device] | None = None) -> None:
         """Call `print_result` on each of `devices`, or by default on all devices in index order.
 

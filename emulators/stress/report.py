@@ -223,7 +223,7 @@ def _describe_run(
     if shows_steps:
         yield f"The run, with {_format_setup(config)}:"
     else:
-        steps = plural(len(narrative.lines), "step")
+        steps = plural(len(narrative.lines), "turn")
         yield f"The run, with {_format_setup(config)}, has {steps} (see --show-all)."
     if config.has_own_clocks:
         yield "  (each device has its own clock, and a message may take any time)"

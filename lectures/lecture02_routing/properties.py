@@ -186,7 +186,7 @@ class ShortestRoutes(Property):
 
     def looked_at(self) -> str:
         """Summarize how many routes were compared."""
-        return f"{self._route_count:,} routes"
+        return words.plural(self._route_count, "route")
 
     def exempt(self) -> dict[int, str]:
         """Return the crashed devices, each with the reason why its table is not checked."""

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from emulators.api.lectures import Event, Property, about, frozen, happened_before, required
+from emulators.api.lectures import Event, Property, about, frozen, happened_before, required, words
 from lectures.lecture03_time.chat import written
 
 _EventId = tuple[int, int]
@@ -93,7 +93,7 @@ class _StampProperty(Property):
 
     def looked_at(self) -> str:
         """Summarize how many stamps were checked."""
-        return f"{len(self.stamps)} stamps"
+        return words.plural(len(self.stamps), "stamp")
 
     def _list_other_events(self, event_id: _EventId) -> list[_EventId]:
         """Return all other events that have a stamp, in the order in which to compare them.

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterator
 from typing import NamedTuple
 
-from emulators.api.lectures import ROUND, CannotTell, Event, Property, about, frozen, seconds
+from emulators.api.lectures import ROUND, CannotTell, Event, Property, about, frozen, seconds, words
 from lectures.lecture03_time import DRIFT
 
 FIRST_READING = 4.5
@@ -192,7 +192,8 @@ class BoundedError(Property):
 
     def looked_at(self) -> str:
         """Summarize the number of readings and the largest error."""
-        return f"{len(self._errors)} readings, at most {max(self._errors, default=0):.3f} s off"
+        readings = words.plural(len(self._errors), "reading")
+        return f"{readings}, at most {max(self._errors, default=0):.3f} s off"
 
     def _get_true_time(self, event: Event) -> float:
         """Return the time, in seconds, that a perfect clock shows at an event.

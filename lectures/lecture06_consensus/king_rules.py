@@ -313,8 +313,8 @@ class KingRules(Property):
     def looked_at(self) -> str:
         """Summarize how many values were compared with the rules."""
         if self._deviation:
-            return f"{self._checked_count} values, until {self._deviation}"
-        return f"{self._checked_count} values"
+            return f"{words.plural(self._checked_count, 'value')}, until {self._deviation}"
+        return words.plural(self._checked_count, "value")
 
 
 def _to_phase(round_number: int) -> int:

@@ -67,8 +67,10 @@ class BaseMapReduceMaster(Device):
 
     def print_result(self) -> None:
         """Print the number of mappers, reducers and finished reducers."""
+        mappers = "1 mapper" if len(self.mappers) == 1 else f"{len(self.mappers)} mappers"
+        reducers = "1 reducer" if len(self.reducers) == 1 else f"{len(self.reducers)} reducers"
         print(
-            f"Master {self.index}: {len(self.mappers)} mappers, {len(self.reducers)} reducers, "
+            f"Master {self.index}: {mappers}, {reducers}, "
             f"{self.number_finished_reducers} of them finished"
         )
 

@@ -5,6 +5,7 @@ To add a field to a message, extend its class.
 
 from dataclasses import dataclass
 
+from emulators.api.lectures import words
 from emulators.api.students import MessageStub
 
 
@@ -23,7 +24,8 @@ class ClientJobStartMessage(MessageStub):
     number_partitions: int
 
     def __str__(self) -> str:
-        content = f"{len(self.filenames)} files, {self.number_partitions} partitions"
+        files = words.plural(len(self.filenames), "file")
+        content = f"{files}, {words.plural(self.number_partitions, 'partition')}"
         return _format_message("ClientJobStartMessage", self, content)
 
 
@@ -48,7 +50,8 @@ class MapTaskMessage(MessageStub):
     number_partitions: int
 
     def __str__(self) -> str:
-        content = f"{len(self.filenames)} files, {self.number_partitions} partitions"
+        files = words.plural(len(self.filenames), "file")
+        content = f"{files}, {words.plural(self.number_partitions, 'partition')}"
         return _format_message("MapTaskMessage", self, content)
 
 
@@ -62,7 +65,7 @@ class ReduceTaskMessage(MessageStub):
 
     def __str__(self) -> str:
         partition = f"partition {self.my_partition} of {self.number_partitions}"
-        content = f"{partition}, {self.number_mappers} mappers"
+        content = f"{partition}, {words.plural(self.number_mappers, 'mapper')}"
         return _format_message("ReduceTaskMessage", self, content)
 
 

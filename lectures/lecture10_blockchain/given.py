@@ -41,10 +41,8 @@ class BlockchainMessage(MessageStub):
 
     def __str__(self) -> str:
         last_hash = self.chain[-1].hash[:6] if self.chain else "nothing"
-        return (
-            f"Blockchain {self.source} -> {self.destination}:"
-            f" {len(self.chain)} blocks, the last is {last_hash}"
-        )
+        blocks = "1 block" if len(self.chain) == 1 else f"{len(self.chain)} blocks"
+        return f"Blockchain {self.source} -> {self.destination}: {blocks}, the last is {last_hash}"
 
 
 class QuitMessage(MessageStub):

@@ -7,7 +7,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.api.lectures import Picture, peek
+from emulators.api.lectures import Picture, peek, words
 from lectures.lecture10_blockchain.key_moments import NAME_LENGTH, ForkMoments
 
 _MAX_DEVICES_IN_COLUMN = 12
@@ -72,7 +72,7 @@ def _describe_chain(message: Any) -> str:
     try:
         return f"{len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
     except (AttributeError, LookupError, TypeError):  # The student's blocks have another form.
-        return f"{len(chain)} blocks"
+        return words.plural(len(chain), "block")
 
 
 def _name_block(block: Any, parent: Any) -> str:

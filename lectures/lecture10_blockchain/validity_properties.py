@@ -39,7 +39,9 @@ class ValidChains(MinerProperty):
 
         max_length = max(len(chain) for chain in found.values())
         self._unchecked_reason = "" if max_length > 1 else "no miner has found a block"
-        self._coverage = f"{words.plural(len(found), 'chain')} of up to {max_length} blocks"
+        self._coverage = (
+            f"{words.plural(len(found), 'chain')} of up to {words.plural(max_length, 'block')}"
+        )
 
     def _check_same_genesis(self, chains: dict[int, Chain]) -> None:
         """Report a violation if the miners' chains begin with different blocks."""

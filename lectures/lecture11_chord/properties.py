@@ -224,7 +224,7 @@ class RightRing(ChordProperty):
             fingers = read_routing_field(devices[node.device], "finger_table") or ()
             self._check_prev(node, prev, predecessor=ring[position - 1])
             self._check_fingers(node, fingers, ring)
-        self._coverage = f"{len(ring)} nodes with {self._bits} fingers each"
+        self._coverage = f"{words.plural(len(ring), 'node')} with {self._bits} fingers each"
 
     def is_prev(self, prev: Any, right: Node) -> bool:
         """Return whether a node's `prev` refers to `right`, its true predecessor."""

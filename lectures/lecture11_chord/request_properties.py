@@ -56,7 +56,8 @@ class FewHops(ChordProperty):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "12 requests, at most 3 of 6 hops"."""
-        return f"{self._request_count} requests, at most {self._max_hops} of {self._bits} hops"
+        requests = words.plural(self._request_count, "request")
+        return f"{requests}, at most {self._max_hops} of {self._bits} hops"
 
     def not_judged(self) -> str:
         """Return why there was nothing to check, or an empty string."""

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Envelope, Event, about, frozen
+from emulators.api.lectures import Envelope, Event, about, frozen, words
 from lectures.lecture15_game.contents import extract_numbers
 from lectures.lecture15_game.node_rule import GATEWAY, NodeRule, format_nodes
 
@@ -185,7 +185,7 @@ class AnswerRule(_ValueAgeRule):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "24 answers"."""
-        return f"{self.checked_count:,} answers"
+        return words.plural(self.checked_count, "answer")
 
     # -- messages
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import NamedTuple
 
-from emulators.api.lectures import Envelope, Event, about
+from emulators.api.lectures import Envelope, Event, about, words
 from lectures.lecture15_game.contents import extract_numbers, extract_stamp
 from lectures.lecture15_game.node_rule import NodeRule
 
@@ -202,4 +202,4 @@ class OwnStamps(NodeRule):
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "18 stamps"."""
         stamps = {stamp for _node, stamp in self.confirmed_values}
-        return f"{len(stamps):,} stamps"
+        return words.plural(len(stamps), "stamp")

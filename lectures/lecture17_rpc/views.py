@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.api.lectures import Event, Property, about
+from emulators.api.lectures import Event, Property, about, words
 from lectures.lecture17_rpc.given import FIRST_VIEW, View
 from lectures.lecture17_rpc.messages import read_view
 from lectures.lecture17_rpc.properties import AllAnswered, CallProperty
@@ -97,7 +97,7 @@ class SafeViews(ViewProperty):
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "3 views"."""
         view_count = len(self._announcements) + 1  # The first view is never announced.
-        return f"{view_count} views"
+        return words.plural(view_count, "view")
 
 
 class _ReplyWithCause(NamedTuple):

@@ -10,7 +10,7 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Property, about, seconds
+from emulators.api.lectures import Event, Property, about, seconds, words
 from lectures.lecture20_eventual_consistency.base_properties import (
     CATCH_UP,
     EventualProperty,
@@ -458,7 +458,7 @@ class Available(Property):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "12 operations"."""
-        return f"{self._response_count} operations"
+        return words.plural(self._response_count, "operation")
 
 
 class FewMessages(Property):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, Property, about, seconds
+from emulators.api.lectures import Event, Property, about, seconds, words
 from lectures.lecture20_eventual_consistency.base_properties import (
     EventualProperty,
     OperationObserver,
@@ -261,7 +261,7 @@ class Quorums(Property):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "12 operations"."""
-        return f"{self._response_count} operations"
+        return words.plural(self._response_count, "operation")
 
 
 class SloppilyAvailable(OperationObserver):
@@ -322,4 +322,4 @@ class SloppilyAvailable(OperationObserver):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "2 clients"."""
-        return f"{len(self._open_calls)} clients"
+        return words.plural(len(self._open_calls), "client")

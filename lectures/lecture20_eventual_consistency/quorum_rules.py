@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.api.lectures import Event, Property, about, seconds
+from emulators.api.lectures import Event, Property, about, seconds, words
 from lectures.lecture20_eventual_consistency.given import HOME, STAND_INS, R, snapshot
 from lectures.lecture20_eventual_consistency.put_history import PutHistory
 
@@ -287,4 +287,4 @@ class SloppyRule(Property):
 
     def looked_at(self) -> str:
         """Return a summary of what was checked, such as "2 clients"."""
-        return f"{len(self._last_calls)} clients"
+        return words.plural(len(self._last_calls), "client")

@@ -349,6 +349,6 @@ def test_the_messages_of_task_2_work_and_are_explained_without_unrelated_constan
     arguments += ["--type", "async", "--set", "level=2", "--set", "OPERATIONS_PER_CLIENT=8"]
     arguments += ["--algorithm", "ReplicationNetwork", "--seed", "1"]
     assert command_line.main([*arguments, "--check", "linearizable"]) == 1
-    explanation = "".join(capsys.readouterr()).partition("Step by step")[2]
+    explanation = "".join(capsys.readouterr()).partition("Turn by turn")[2]
     assert "sends Reply to node" in explanation
     assert "ROUTING" not in explanation

@@ -53,7 +53,7 @@ def test_centralised_uses_the_chosen_coordinator_and_later_definitions_of_its_ro
 def test_an_explanation_leaves_out_how_centralised_chose_the_class_of_a_device():
     options = "--lecture 4 --algorithm Centralised --devices 2 --entries 1 --losses 1"
     report = command("explore", *options.split()).out
-    assert "Step by step" in report
+    assert "Turn by turn" in report
     assert "index == COORDINATOR" not in report
 
 

@@ -40,7 +40,8 @@ def print_mutant_table(lecture: int, seeds: int | None) -> int:
     mutants = _require_mutants(lecture)
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
-    print("\n  X failed, - not tested, t not implemented yet, . passed; [X] is meant to catch it\n")
+    print("\n  X failed, - not tested, t not implemented yet, . passed; [X] is meant to catch it")
+    print("  n not asked by this template, ! an error in the suite or the framework\n")
     prepare_data(lecture)
     survivors = []
     with Progress("Grading", len(mutants), "mutants") as progress:

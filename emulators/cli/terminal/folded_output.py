@@ -180,6 +180,8 @@ class FoldedOutput:
 class FoldingConsole(ConsolePrinter):
     """A console that spares a `FoldedOutput` the formatting of messages that it never shows."""
 
+    on_todo = None  # type: ignore[assignment]  # The verdict lists the unfinished parts.
+
     def __init__(self, **options: bool) -> None:
         super().__init__(**options)
         self._is_deferrable: dict[type, bool] = {}

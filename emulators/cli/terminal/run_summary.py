@@ -7,11 +7,9 @@ from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT
 from emulators.base.errors import format_grouped_failures
-from emulators.base.outcomes import format_not_implemented
 from emulators.commands.run_result import RunResult
 from emulators.events.text_output import colorize
 from emulators.runs.config import OWN_CLOCKS_LABEL, REAL_PROCESS_TYPES, RunConfig
-from emulators.runs.verdict import untouched_parts
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -27,7 +25,7 @@ _LABEL_BY_NETWORK_TYPE = {
 
 
 def print_heading(config: RunConfig, recorded: Recorded | None) -> None:
-    """Print which algorithm is going to run, how, and which of its parts are not written yet.
+    """Print which algorithm is going to run, and how.
 
     `recorded` is the recording if the run is a replay.
     """
@@ -44,14 +42,11 @@ def print_heading(config: RunConfig, recorded: Recorded | None) -> None:
         seed_line += f" (repeat this run with --seed {config.seed})"
     print(seed_line, flush=True)
 
-    for part in untouched_parts(config):
-        print(colorize(format_not_implemented(part), "yellow", sys.stdout), flush=True)
-
 
 def print_report(result: RunResult, show_all: bool = False, *, with_code: bool = True) -> None:
     """Print everything that comes before the verdict of a run. Failures go to standard error.
 
-    `show_all` lists even the properties that hold, and reports every failure in full. If
+    `show_all` prints all statistics, even the properties that hold, and every failure in full. If
     `with_code` is false, the report quotes no lines of the program.
     """
     _print_sections(result, show_all)
@@ -72,11 +67,8 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
 
 def _print_sections(result: RunResult, show_all: bool) -> None:
     print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
-    print(colorize("Statistics", "bold", sys.stdout))
-    if result.run.config.type in REAL_PROCESS_TYPES:
-        result.run.emulator.print_statistics()  # this includes notes on the processes
-    else:
-        print(*result.format_statistics(), sep="\n")
+    statistics = result.format_statistics(show_all)
+    print(colorize("Statistics", "bold", sys.stdout), *statistics, sep="\n")
     if property_lines := result.format_properties(show_all):
         print(colorize("Properties", "bold", sys.stdout), *property_lines, sep="\n")
 
@@ -93,7 +85,7 @@ def _print_failures(result: RunResult, show_all: bool) -> None:
 
 
 def _print_failures_without_code(result: RunResult) -> None:
-    """Print the violations and failures, and the steps that led to them, but no program code."""
+    """Print the violations and failures, and the turns that led to them, but no program code."""
     from emulators.explanation.report_helpers import indent_chain  # A run that passes needs none.
 
     failure_explanation: list[str] = []

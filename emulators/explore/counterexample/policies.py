@@ -268,7 +268,7 @@ class ReplayPolicy(SchedulingPolicy):
         """End the run at a step that is not possible, unless such steps may be skipped."""
         if self._strict:
             raise EndOfSchedule(
-                f"its step {len(self.steps)}, {format_step(step)!r}, is not possible"
+                f"its move {len(self.steps)}, {format_step(step)!r}, is not possible"
             )
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:

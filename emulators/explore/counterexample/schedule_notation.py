@@ -13,10 +13,10 @@
     x1<0, +1<0    the message is lost, or duplicated
     +1<0.-2       in a search from a situation: the last but one earlier message is duplicated
     0:1           the second task of device 0 continues
-    0*3           the same step three times
+    0*3           the same move three times
 
 A synchronous run is written as ``rounds 5: (1) 1<0 (0)*2``: the number of rounds, followed by only
-those steps in which there is a choice. There, each draw is a step of its own.
+those moves in which there is a choice. There, each draw is a move of its own.
 """
 
 from __future__ import annotations
@@ -236,7 +236,7 @@ def parse_schedule(text: str) -> StepSchedule:
         match = _STEP_PATTERN.fullmatch(word)
         step = _parse_step(match) if match is not None else None
         if match is None or step is None:
-            raise UsageError(f"--schedule: step {number}, {word!r}, cannot be read; {_SYNTAX_HINT}")
+            raise UsageError(f"--schedule: move {number}, {word!r}, cannot be read; {_SYNTAX_HINT}")
         if step.kind == "draw" and not rounds:
             steps[0] = step  # Without rounds, only the constructors draw outside a device's step.
         else:
@@ -248,9 +248,9 @@ def parse_schedule(text: str) -> StepSchedule:
 
 
 def _check_length(length: int) -> None:
-    """Raise `UsageError` if a schedule has too many steps or rounds."""
+    """Raise `UsageError` if a schedule has too many moves or rounds."""
     limit = input_limits.MAX_SCHEDULE_STEPS
-    input_limits.check_limit(length, limit, "steps or rounds in --schedule")
+    input_limits.check_limit(length, limit, "moves or rounds in --schedule")
 
 
 def _parse_step(match: re.Match[str]) -> ScheduleStep | None:

@@ -607,7 +607,7 @@ class ProcessAutomaton:
     def limit_draws(self, count: int) -> None:
         """Stop a search without a time limit if random draws branch too often within one state."""
         if count > _MAX_DRAWS and self.deadline == inf and self.program.work_limit.is_enforced:
-            raise Unsupported("random draws have too many outcomes within one step")
+            raise Unsupported("random draws have too many outcomes within one move")
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct the device, up to the start of `run`.

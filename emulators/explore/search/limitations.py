@@ -52,7 +52,7 @@ def _describe_bounds_of_each_device(system: TransitionSystem) -> Iterator[str]:
         elif local_states.truncated_states:
             yield (
                 f"device {index} counts further than a search can follow; only "
-                f"{MAX_COUNTING_STATES} internal steps in a row were explored in every order"
+                f"{MAX_COUNTING_STATES} of its own moves in a row were explored in every order"
             )
         if local_states.stopped_counts:
             yield f"device {index} counts while it waits, which was treated as a timeout"

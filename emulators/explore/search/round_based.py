@@ -126,7 +126,7 @@ class RoundLocalStates(LocalStates):
     def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
         """Yield the incomplete turn `one`, extended by each possible next step."""
         if len(one.steps) > _MAX_STEPS_PER_TURN:
-            raise self._endless_turn_error(f"takes more than {_MAX_STEPS_PER_TURN:,} steps")
+            raise self._endless_turn_error(f"makes more than {_MAX_STEPS_PER_TURN:,} moves")
         state = one.device_state
         options: Iterable[tuple[ScheduleStep, Inbox]]
         if spontaneous_steps := self.automaton.spontaneous_steps(state):

@@ -26,7 +26,7 @@ These texts appear in reports, but come from elsewhere:
   ``verdicts/single_case.py``, and the comparison with passed runs in ``failures/closeness.py``.
 - "Step through it" is in `emulators.runs.replay_hint`.
 - The steps that lead to a failure are from `emulators.explanation`, whose docstring lists where
-  each part is worded. "Step by step, in …" is in ``explanation/answer.py``. "starts", "wakes up",
+  each part is worded. "Turn by turn, in …" is in ``explanation/answer.py``. "starts", "wakes up",
   "a timer of … fires" and "receives 3 messages together" are in ``explanation/headlines.py``.
   The sentence for a single event is in ``events/wording.py``.
 - The names of outcomes, such as "not tested", are in `emulators.base.outcomes`. Those of a

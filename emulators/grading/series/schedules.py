@@ -355,7 +355,7 @@ def _describe_extent(answer: ExploreAnswer, options: SearchOptions) -> str:
         return f"some {schedules} (the search ran out of states after {answer.states:,})"
     states = format_state_count(answer.states)
     if answer.stop_reason == "work":
-        return f"some {schedules} (the search ran out of steps after {states})"
+        return f"some {schedules} (the search reached its work limit after {states})"
     if not _has_covered_all_schedules(answer, options):
         return f"some {schedules} ({states})"
     if options.timers is None:

@@ -103,7 +103,7 @@ class AddressChecker:
         student_line = self._diagnostics.current_location()
         sending_line = location_of_frame(sys._getframe())
         if sending_line is not None and sending_line != student_line:
-            details = [f"in given code, at {sending_line}", f"    {sending_line.source}"]
+            details = [f"in provided code, at {sending_line}", f"    {sending_line.source}"]
         self._diagnostics.report(
             Failure(
                 device=envelope.sender,

@@ -58,7 +58,7 @@ class WhyPane(QWidget):
         self.question.setIndent(_LEFT_MARGIN)
 
         self.steps = ParagraphView(
-            "Answer", "The steps that matter. Up and Down select one; Shift+Return goes there"
+            "Answer", "The turns that matter. Up and Down select one; Shift+Return goes there"
         )
         self.steps.describe_link = lambda target: "Go to this step"
         self.steps.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)

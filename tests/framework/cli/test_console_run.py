@@ -80,20 +80,34 @@ def test_a_sync_run_is_printed_in_the_published_shape():
         "Device 1: got 1 ping and answered it\n"
         "Statistics\n"
         "\t2 of 2 messages received\n"
+        "\tSimulated time 0.200 s (took … s), 3 rounds\n"
+        "Finished: termination and all_received hold.\n"
+    )
+
+
+def test_show_all_prints_all_statistics():
+    assert (
+        "Statistics\n"
+        "\t2 of 2 messages received\n"
         "\t3 rounds, 0.7 messages each\n"
         "\t34 bytes, 17 per message\n"
         "\tAt most 1 message waiting for a device\n"
         "\tSimulated time 0.200 s (took … s)\n"
         "\t  Device 0: sent 1, received 1\n"
         "\t  Device 1: sent 1, received 1\n"
-        "Finished: both properties hold.\n"
-    )
+    ) in untimed(command(*PING, "--devices", 2, "--show-all").out)
 
 
 def test_what_is_not_implemented_is_said_once_with_its_place():
     out = command("--lecture", 1, "--algorithm", "Gossip", "--seed", 1).out
-    said = re.findall(r"Not implemented yet: .* \(exercises/exercise1.py, line \d+\)", out)
-    assert len(said) == 1
+    assert out.count("Not implemented yet") == 1
+    assert re.search(r"\nNot implemented yet: .* \(exercises/exercise1.py, line \d+\)\n\Z", out)
+
+
+def test_several_unfinished_tasks_get_a_line_each():
+    out = command("--lecture", 9, "--algorithm", "MapReduceNetwork", "--seed", 1).out
+    _, tasks = out.split("Not implemented yet:\n")
+    assert re.fullmatch(r"(  .* \(exercises/exercise9.py, line \d+\)\n){3}", tasks)
 
 
 def test_quiet_leaves_out_messages_and_rounds_and_nothing_else():

@@ -125,7 +125,7 @@ def test_a_game_in_which_nothing_is_answered_is_not_green(tmp_path):
 @pytest.mark.parametrize("search", [(), ("explore",), ("stress",)])
 def test_the_steps_come_before_the_rule_that_is_broken(mute, search):
     rows = command(*search, *mute).out.splitlines()
-    assert "Step by step" in "\n".join(rows[:-4])
+    assert "Turn by turn" in "\n".join(rows[:-4])
     assert "knows every secret" in "\n".join(rows[-7:])
 
 

@@ -178,7 +178,7 @@ def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
         lambda find, original: Why(problem="no"),
     )
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
-    assert re.search(r"\n +20 .*\n +\.\.\. \d+ more steps", folded)
+    assert re.search(r"\n +20 .*\n +\.\.\. \d+ more turns", folded)
     assert folded.splitlines()[-10:-2] == whole.splitlines()[-10:-2]
     assert folded.count("\n") < 90 < whole.count("\n")
 

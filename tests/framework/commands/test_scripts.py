@@ -62,7 +62,7 @@ def test_a_result_has_what_the_command_writes_as_json():
 def test_a_function_prints_nothing_but_its_result_has_the_report(capsys):
     result = run(PingPong, seed=1)
     assert capsys.readouterr() == ("", "")
-    assert str(result).startswith("Results\nDevice 0: got 2 of 2 pongs")
+    assert str(result).startswith(f"Seed {result.seed}\nResults\nDevice 0: got 2 of 2 pongs")
 
 
 def test_only_a_result_that_has_passed_is_true():

@@ -28,7 +28,7 @@ class Teller(Device):
         send_to_all(self, Note("given"))
 '''
 WRONG = TEMPLATE.replace("Given.", "Read.") + "        send_to_all(self, 5)\n"
-OWN = "line 18, in run\n      send_to_all(self, 5)\n  in given code, at "
+OWN = "line 18, in run\n      send_to_all(self, 5)\n  in provided code, at "
 
 
 def run(course, source, *options, in_place=False):
@@ -50,11 +50,11 @@ def test_a_failure_leads_with_the_students_line_and_names_the_given_one(tmp_path
 
 def test_a_function_that_the_student_has_changed_is_the_students(tmp_path):
     report = run(tmp_path, WRONG.replace("= device.index", "= device.index + 0")).err
-    assert ("line 11, in send_to_all" in report, "given code" in report) == (True, False)
+    assert ("line 11, in send_to_all" in report, "provided code" in report) == (True, False)
 
 
 def test_a_template_that_is_edited_in_place_is_known_from_the_list(tmp_path):
-    assert "given code" not in run(tmp_path, WRONG, in_place=True).err
+    assert "provided code" not in run(tmp_path, WRONG, in_place=True).err
     run(tmp_path, TEMPLATE, in_place=True)
     untouched.update_template_manifest(tmp_path)
     assert OWN in run(tmp_path, WRONG, in_place=True).err
@@ -84,7 +84,7 @@ def test_a_handout_knows_what_it_has_given(tmp_path):
     wrong = "\n\nclass Mine(King):\n    def run(self):\n        self.b_multicast(5)\n"
     file.write_text(file.read_text(encoding="utf-8") + wrong, encoding="utf-8")
     done = process(str(file.parents[1] / "exercise_runner.py"), "--lecture=6", "--algorithm=Mine")
-    assert "in run\n      self.b_multicast(5)\n  in given code" in done.stderr
+    assert "in run\n      self.b_multicast(5)\n  in provided code" in done.stderr
 
 
 @pytest.mark.slow

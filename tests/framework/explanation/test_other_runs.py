@@ -1,4 +1,4 @@
-"""A report shows no steps if the program does something else when its run is repeated."""
+"""A report shows no turns if the program does something else when its run is repeated."""
 
 import re
 
@@ -84,7 +84,7 @@ def report_of(folder, algorithm, *words):
 def test_a_run_has_no_steps_from_another_run(tmp_path, algorithm):
     report = report_of(tmp_path, algorithm, "--type", "async", "--quiet")
     assert DIVERGENCE in report
-    assert "Step by step" not in report
+    assert "Turn by turn" not in report
 
 
 @pytest.mark.parametrize(
@@ -92,7 +92,7 @@ def test_a_run_has_no_steps_from_another_run(tmp_path, algorithm):
     ["NamesAnObject", "SendsAnAddress", pytest.param("Recurses", marks=pytest.mark.slow)],
 )
 def test_an_address_or_the_depth_of_the_stack_is_no_difference(tmp_path, algorithm):
-    assert "Step by step" in report_of(tmp_path, algorithm, "--type", "async", "--quiet")
+    assert "Turn by turn" in report_of(tmp_path, algorithm, "--type", "async", "--quiet")
 
 
 @pytest.mark.slow
@@ -105,7 +105,7 @@ def test_stress_shows_a_run_that_differs_only_in_an_address_or_the_stack(tmp_pat
 def test_stress_has_no_steps_from_another_run(tmp_path):
     report = report_of(tmp_path, "Deadlocks", "stress")
     assert DIVERGENCE in report
-    assert "Step by step" not in report
+    assert "Turn by turn" not in report
     assert "The run, with" not in report
 
 
@@ -115,7 +115,7 @@ def test_grade_has_neither_steps_nor_a_recording_of_another_run(tmp_path):
     options = ("--exercises", tmp_path, "--seeds", 1, "--out", tmp_path / "out")
     report = in_one_process("grade", "--lecture", 1, "--algorithm", "Gossip", *options).out
     assert DIVERGENCE in report
-    assert "Step by step" not in report
+    assert "Turn by turn" not in report
     assert list(tmp_path.rglob("*.jsonl")) == []
 
 

@@ -143,7 +143,7 @@ def test_a_line_that_ran_only_in_another_turn_says_so(tmp_path):
                 assert number < 7
     """
     why = explain(config_of(tmp_path, text), FAILURE)
-    assert line_with(why, "continue").values == "in an earlier turn"
+    assert line_with(why, "continue").values == "in an earlier iteration"
 
 
 @pytest.mark.parametrize(

@@ -279,7 +279,7 @@ BY_ROUNDS --check 'device[1].round < 4' --type sync -> VIOLATED
 POLLS --type sync -> UNKNOWN
     ^device 0 runs forever without waiting for a round
 POLLS --edit '= 0' "= getattr(self, 'tries', 0) + 1" --type sync -> UNKNOWN
-    ^device 0 takes more than 2,000 steps without waiting for a round
+    ^device 0 makes more than 2,000 moves without waiting for a round
 TokenRing --devices 2 --type sync --network 'loss = 0.1' -> BOUNDED
     ^the scenario's losses, cuts, duplicates and crashes are not explored in rounds$
 TokenRing --check can_finish --network 'loss = 0.1' -> VIOLATED

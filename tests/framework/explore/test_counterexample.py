@@ -80,7 +80,7 @@ def test_the_end_of_a_schedule_is_not_taken_for_the_end_of_the_run(tmp_path):
 
 @pytest.mark.parametrize("more", [("7<0",), ("rounds 2: 7<0", "--type", "sync")])
 def test_a_step_of_a_device_that_does_not_exist_does_not_fit(tmp_path, more):
-    assert "its step 1, '7<0', is not possible" in explored(tmp_path, ORDER, "--schedule", *more)
+    assert "its move 1, '7<0', is not possible" in explored(tmp_path, ORDER, "--schedule", *more)
 
 
 SPEAKER = """
@@ -147,7 +147,7 @@ def test_the_constructor_of_a_restarted_device_reads_that_devices_clock(tmp_path
 @pytest.mark.parametrize("text", ["0 1<0 x3", "0 <1", "a", "1<", "0~1~"])
 def test_what_is_no_step_is_refused_with_its_place(text):
     told = refusal(*EXPLORE, "TokenRing", "--schedule", text)
-    assert re.search(r"--schedule: step \d, .*cannot be read; 0: device 0", told)
+    assert re.search(r"--schedule: move \d, .*cannot be read; 0: device 0", told)
 
 
 # -- on the command line

@@ -110,5 +110,5 @@ def test_the_run_that_was_found_replays_steps_and_is_followed_again(tmp_path):
 def test_a_schedule_may_restart_at_a_wait_before_a_send_and_after_it(tmp_path):
     schedule = "0^(1) 1^0 1^0+ 2 0 0<1^0+ 1 1<0 0 0<2 2<0"
     said = command(*explore(tmp_path, DRAWING, 4), "--schedule", schedule, "--show-all").out
-    said = said.partition("Step by step")[0]
+    said = said.partition("Turn by turn")[0]
     assert (said.count("restarts"), said.count("device 1 sends")) == (4, 2)

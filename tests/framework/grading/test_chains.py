@@ -90,7 +90,7 @@ def test_a_short_continuation_of_the_headline_stays_in_the_verdict():
 
 def test_notes_stand_between_the_steps_and_the_last_verdict():
     text = ending(replace(failed(FIRST, 5), notes=("line 3 has no effect",)))
-    assert text.index("Step by step") < text.index("Note: line 3") < text.index("FAILED")
+    assert text.index("Turn by turn") < text.index("Note: line 3") < text.index("FAILED")
 
 
 def test_a_verdict_is_wrapped_to_80_columns():
@@ -101,7 +101,7 @@ def test_a_verdict_is_wrapped_to_80_columns():
 
 def test_in_full_a_failure_begins_with_its_verdict():
     text = ending(failed(FIRST, 5), in_full=True)
-    assert text.index("FAILED") < text.index("Step by step")
+    assert text.index("FAILED") < text.index("Turn by turn")
 
 
 def test_each_failing_task_gets_its_explanation():

@@ -13,6 +13,8 @@ from emulators.properties.property_verdict import (
 )
 
 HOLDING = PropertyVerdict("safety", "", HOLDS, "3 entries")
+IN_ORDER = PropertyVerdict("fifo", "", HOLDS, "")
+NO_DEADLOCK = PropertyVerdict("deadlock", "", HOLDS, "")
 IDLE = PropertyVerdict("fairness", "", NOTHING_TO_JUDGE, "nobody asked")
 WAIVED = PropertyVerdict("termination", "", NOT_JUDGED, CLIENTS_OFF_REASON)
 TOO_LARGE = PropertyVerdict("order", "", UNDECIDED, "the run is too large")
@@ -23,14 +25,15 @@ BROKEN = PropertyVerdict("own", "", NOT_JUDGED, "the property itself fails")
     ("verdicts", "text", "is_passing"),
     [
         ([HOLDING], "safety holds", True),
-        ([HOLDING] * 2, "both properties hold", True),
+        ([HOLDING, IN_ORDER], "safety and fifo hold", True),
+        ([HOLDING, NO_DEADLOCK, IN_ORDER], "no deadlock, and safety and fifo hold", True),
         ([HOLDING] * 8, "all 8 properties hold", True),
-        ([HOLDING, IDLE, WAIVED], "1 property holds, and 2 had nothing to check", True),
+        ([HOLDING, IDLE, WAIVED], "safety holds; 2 properties had nothing to check", True),
         ([], "", False),
         ([IDLE], "fairness had nothing to check (nobody asked)", False),
         ([IDLE, WAIVED], "2 properties had nothing to check", False),
-        ([HOLDING, TOO_LARGE], "1 property holds; order: cannot tell: the run is too large", False),
-        ([HOLDING, BROKEN], "1 property holds; own: not checked: the property itself fails", False),
+        ([HOLDING, TOO_LARGE], "safety holds; order: cannot tell: the run is too large", False),
+        ([HOLDING, BROKEN], "safety holds; own: not checked: the property itself fails", False),
         ([TOO_LARGE] * 3, "3 properties: cannot tell: the run is too large", False),
     ],
 )

@@ -47,7 +47,8 @@ def test_the_program_s_own_texts_stay_as_they_are(tmp_path):
 
 
 def test_the_statistics_of_a_passing_run_have_names(tmp_path):
-    assert "Bob: sent 0, received 0" in run(tmp_path, NAMED, passes=True)
+    options = ("--algorithm", "Talk", "--devices", 2, "--show-all")
+    assert "Bob: sent 0, received 0" in run(tmp_path, NAMED, *options, passes=True)
 
 
 def test_a_replay_names_the_device_at_which_it_diverges(tmp_path):

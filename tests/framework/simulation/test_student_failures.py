@@ -89,7 +89,7 @@ def test_a_failure_is_said_at_once_and_explained_at_the_end_and_the_others_go_on
     answer = failing(row, "--type", network)
     report = report_of(answer)
     when = r"in round \d+ \(\S+ virtual seconds\)" if network == "sync" else r"at \S+ virtual secon"
-    assert report.startswith("  Step by step, in demo.py:\n")
+    assert report.startswith("  Turn by turn, in demo.py:\n")
     assert re.search(rf"\n\nDevice 1 failed (in its thread \S+ )?{when}", report)
     assert answer.err.count(answer.err.splitlines()[0]) == 2
     assert re.search(r"Step through it: .* --seed 1 .*--gui\n\Z", answer.err)

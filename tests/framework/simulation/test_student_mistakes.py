@@ -252,7 +252,7 @@ def test_the_run_button_of_an_editor_runs_the_file():
     done = process("exercises/demo.py")
     assert (done.returncode, done.stderr) == (0, "")
     assert "python3 exercise_runner.py --lecture 0 --algorithm PingPong\n" in done.stdout
-    assert done.stdout.splitlines()[-1] == "Finished: both properties hold."
+    assert done.stdout.splitlines()[-1] == "Finished: termination and all_received hold."
 
 
 @pytest.mark.slow

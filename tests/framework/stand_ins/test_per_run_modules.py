@@ -118,7 +118,7 @@ def test_an_error_inside_it_is_reported_at_the_students_call(template):
     write_device(template, "self.half(None)")
     failure = run(42, "Mine", exercises=template.parent).failures[0]
     assert (failure.place.source, failure.ours) == ("self.half(None)", False)
-    assert failure.details[0].startswith("in given code, at ")
+    assert failure.details[0].startswith("in provided code, at ")
     assert "return number / 2" in failure.details[1]
 
 

@@ -1,4 +1,4 @@
-/** The CodeMirror editors: one for the student's program, and a read-only one for given code. */
+/** The CodeMirror editors: one for the student's program, and a read-only one for provided code. */
 
 import {
   autocompletion,
@@ -147,7 +147,7 @@ export class CodeViewer {
     const extensions = [
       sharedExtensions,
       EditorState.readOnly.of(true),
-      EditorView.contentAttributes.of({ "aria-label": "Given code", tabindex: "0" }),
+      EditorView.contentAttributes.of({ "aria-label": "Provided code", tabindex: "0" }),
     ];
     this.#view.setState(EditorState.create({ doc: text, extensions }));
   }

@@ -235,6 +235,6 @@ function presentResult(
 
 /** Say what a blocked case waits for, given the task of the case that blocks it, if it has one. */
 function describeBlocker(blockingTask: Task | undefined, currentTask: Task): string {
-  if (!blockingTask) return "given code is broken";
+  if (!blockingTask) return "provided code is broken";
   return blockingTask === currentTask ? "needs a check above" : `needs task ${blockingTask.label}`;
 }

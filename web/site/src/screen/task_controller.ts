@@ -201,7 +201,7 @@ export class TaskController {
   #describeRunningCase(grading: GradingJob, caseName: string): string {
     const testCase = this.#findCase(caseName);
     const task = this.#progress.findTaskOfCase(caseName);
-    if (!testCase || !task) return "First, the given code";
+    if (!testCase || !task) return "First, the provided code";
     const opening = grading.requestedCases.includes(caseName) ? "Task" : "First, task";
     return `${opening} ${task.label}: ${toPlainText(testCase.sentence)}`;
   }
@@ -393,12 +393,12 @@ export class TaskController {
   #getTaskPrefix(caseName: string): string {
     const task = this.#progress.findTaskOfCase(caseName);
     if (task === this.currentTask) return "";
-    return task ? `Task ${task.label}: ` : "Given code: ";
+    return task ? `Task ${task.label}: ` : "Provided code: ";
   }
 
-  /** Return what a case checks, as plain text. A case that no task lists checks the given code. */
+  /** Return what a case checks, as plain text. A case that no task lists checks the provided code. */
   #getCaseSentence(caseName: string): string {
-    return toPlainText(this.#findCase(caseName)?.sentence ?? "The given code still works.");
+    return toPlainText(this.#findCase(caseName)?.sentence ?? "The provided code still works.");
   }
 
   #findCase(caseName: string): Case | undefined {
