@@ -134,7 +134,8 @@ def test_the_list_of_one_algorithm_shows_what_is_declared():
 def test_its_solution_keeps_its_promises(network):
     done = in_course(*LARGEST, *SOLVED, "--type", network, "--check", "all")
     assert done.status == 0
-    assert done.out.splitlines()[-1].startswith("Finished: all 3 properties hold.")
+    verdict = "Finished: nothing_invented, largest_known and termination hold."
+    assert done.out.splitlines()[-1].startswith(verdict)
 
 
 def test_a_script_mentions_grade_after_it_has_left_the_course():

@@ -356,7 +356,7 @@ def test_the_deadlock_of_a_template_is_unfinished_work_in_its_replay_too(recordi
     words = "explore --lecture 1 --algorithm Gossip --devices 3 --crashes 1 --check deadlock"
     found = command(*words.split(), "--record", recording)
     assert last_line(found).startswith("Not implemented yet")
-    assert last_line(command("--replay", recording)) == last_line(found)
+    assert last_line(command("--replay", recording)).startswith(f"{last_line(found)} (exercises/")
 
 
 @pytest.mark.sampled(every=12)
@@ -513,7 +513,7 @@ def test_a_search_of_an_unfinished_run_says_that_it_is_not_implemented(recording
 def test_todo_excuses_any_waiting_but_no_error(waiting, recording, algorithm, status, mode):
     answer = command(*COMMANDS[mode].split(), *waiting, algorithm, "--record", recording)
     assert answer.status == status
-    assert "Not implemented yet: send the greeting" in last_line(answer)
+    assert answer.out.splitlines()[-1 - status].startswith("Not implemented yet: send the greeting")
     assert command("--replay", recording, *waiting[:2]).status == status
 
 
