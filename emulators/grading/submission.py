@@ -364,7 +364,7 @@ class Submission(StudentProgram):
         **asked: Any,
     ) -> Schedules:
         """Return a search through all possible message orders. This is practical for only a few
-        devices, or for a few steps after a story.
+        devices, or for a few moves after a story.
 
         Call `satisfy` on the result with the names of properties, and optionally with `rules`. The
         search also checks that no device fails. Check only what must hold under arbitrary delays.

@@ -419,7 +419,7 @@ TokenRing --restarts 1 --victims 3: --victims: the devices are 0 to 2
 TokenRing --victims 0: add --crashes or --restarts
 TokenRing --schedule '0~1+': cannot be read
 TokenRing --byzantine one: 'one' is not a list of devices such as 0,2
-TokenRing --schedule '0 1<x': --schedule: step 2, '1<x', cannot be read
+TokenRing --schedule '0 1<x': --schedule: move 2, '1<x', cannot be read
 TokenRing --strategy bsf: did you mean bfs?
 TokenRing --pace 1: --pace is for a single run, not for a search
 TokenRing --check 'device[0]=1': (to compare, write ==, >= or <=)

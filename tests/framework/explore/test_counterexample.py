@@ -63,7 +63,7 @@ def test_the_message_that_should_have_come_later_is_named_where_that_saves_the_r
         (("== 1", "in (1, 2)"), "this schedule violates nothing"),
         (
             ("Note(self.index, 0", "Note(self.index, 1"),
-            r"no longer fits the program: its step \d, '0<2', is not",
+            r"no longer fits the program: its move \d, '0<2', is not",
         ),
     ],
     ids=["unchanged", "mended", "another program"],
