@@ -143,5 +143,6 @@ class WindowRunState:
             print("Results")
             print_results(emulator)
             print("Statistics")
-            emulator.print_statistics()
+            statistics = "\n\t".join(emulator.statistics.format_lines())
+            print("\t" + build_current_result(self.config, emulator).name_devices_in(statistics))
         self.output.default_steps = 0
