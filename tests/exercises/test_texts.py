@@ -6,6 +6,7 @@ import pytest
 
 from docs.lectures.pictures.draw_runs import RUNS, draw_run
 from emulators.course.catalog import BUILTIN_COURSE
+from emulators.handout.task_texts import parse_tasks
 from emulators.stand_ins.loader import PROJECT_ROOT
 
 FOLDER = PROJECT_ROOT / "docs" / "lectures"
@@ -22,6 +23,13 @@ def test_all_that_a_text_lets_one_type_is_a_command(number):
     typed = [line for _, block in CONSOLE.findall(TEXTS[number]) for line in block.splitlines()]
     assert typed
     assert all(COMMAND.fullmatch(line) for line in typed if line.strip() not in ("", "…"))
+
+
+@pytest.mark.parametrize("number", sorted(TEXTS))
+def test_required_tasks_come_before_bonus_tasks(number):
+    is_bonus = [task.bonus for task in parse_tasks(TEXTS[number])]
+    assert is_bonus
+    assert is_bonus == sorted(is_bonus)
 
 
 def test_every_lecture_has_a_text_and_the_index_names_it():

@@ -90,15 +90,15 @@ class NumberedToken(MessageStub):
 class HeartbeatTokenRing(TokenRing):
     """A token ring with failure detection. A device fails permanently by returning from `run`.
 
-    Step 1: Each device sends heartbeats to the other members of its ring and removes any member
+    Part 1: Each device sends heartbeats to the other members of its ring and removes any member
     that is silent for SUSPECT_AFTER. The token visits the members in index order and then wraps
     around.
 
-    Step 2: The token's stamp increases each time it is passed on, and heartbeats spread the newest
+    Part 2: The token's stamp increases each time it is passed on, and heartbeats spread the newest
     stamp. If the stamp does not increase for TOKEN_LOST_AFTER, the lowest-numbered member creates a
     token with the next generation number. If an older token reappears, it is dropped.
 
-    Step 3: A new device sends Join to all the others. A device adds any unknown sender to its ring,
+    Part 3: A new device sends Join to all the others. A device adds any unknown sender to its ring,
     so the new device learns about the others from their heartbeats.
 
     Message delays and critical sections must be short compared with the two timeouts. Otherwise, a
