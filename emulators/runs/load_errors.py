@@ -126,10 +126,12 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     message = f"{searched_in} has no algorithm {name!r}"
     if module := _find_module_that_template_imports(name, config.lecture):
         return UnknownAlgorithm(f"{message}: restore the import `from {module} import {name}`")
+    lecture = current_course().get(config.lecture, Lecture())
+    if name in lecture.algorithms and algorithms:  # A task asks for it, so it is no typo.
+        return UnknownAlgorithm(f"{message} yet: add that class to {exercise_file(config).name}")
     other_lecture = _find_lecture_with_class(name, config) if name else None
 
     # A role, such as a server, cannot run alone. Offer roles only if there is nothing else.
-    lecture = current_course().get(config.lecture, Lecture())
     runnable, _ = algorithms_and_parts(lecture, exercise_file(config))
     choices = runnable or algorithms
 
