@@ -11,12 +11,11 @@ import sys
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
-from types import TracebackType
+from traceback import walk_tb
 from typing import Literal
 
 from emulators.base.phrases import devices
 from emulators.base.source_locations import (
-    CodeLine,
     ProvidedCodeTest,
     SourceLocation,
     display_path,
@@ -133,15 +132,8 @@ def location_of_error(
         return error.place
     if isinstance(error, SyntaxError) and error.filename and not is_library_file(error.filename):
         return SourceLocation(display_path(error.filename), error.lineno or 0, "the file")
-    outermost_first = list(_walk_traceback(error.__traceback__))
+    outermost_first = [(frame.f_code, line) for frame, line in walk_tb(error.__traceback__)]
     return first_student_location(reversed(outermost_first), is_given)
-
-
-def _walk_traceback(traceback: TracebackType | None) -> Iterable[CodeLine]:
-    """Yield the code and line number of each entry of a traceback, the outermost first."""
-    while traceback is not None:
-        yield traceback.tb_frame.f_code, traceback.tb_lineno
-        traceback = traceback.tb_next
 
 
 @dataclass

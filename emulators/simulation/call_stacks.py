@@ -8,6 +8,7 @@ import threading
 from types import CodeType, FrameType
 
 from emulators.base.source_locations import is_framework_file, is_library_file
+from emulators.inspection.frames import walk_stack
 
 CallStack = tuple[tuple[CodeType, int], ...]
 """The code and the line number of each of the student's frames, the innermost first."""
@@ -51,12 +52,8 @@ def is_student_frame(frame: FrameType) -> bool:
 
 def student_call_stack(frame: FrameType | None) -> CallStack:
     """Return the code and the line of each call in the student's code that has led to a frame."""
-    calls = []
-    while frame is not None:
-        if is_student_frame(frame):
-            calls.append((frame.f_code, frame.f_lineno))
-        frame = frame.f_back
-    return tuple(calls)
+    student_frames = filter(is_student_frame, walk_stack(frame))
+    return tuple((caller.f_code, caller.f_lineno) for caller in student_frames)
 
 
 def is_importing(frame: FrameType | None) -> bool:

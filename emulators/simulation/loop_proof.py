@@ -16,6 +16,7 @@ from typing import Any
 
 from emulators.base.errors import EndlessLoop
 from emulators.base.source_locations import is_program_file
+from emulators.inspection.frames import walk_stack
 from emulators.simulation.loop_code import FileOutline, LineNames, names_by_line
 from emulators.simulation.loop_state import HiddenState, StateReader
 
@@ -72,12 +73,10 @@ class LoopProof:
 
     def start(self, innermost_frame: FrameType) -> None:
         """Trace the current thread from now on. It must not have a trace function yet."""
-        frame: FrameType | None = innermost_frame
-        while frame is not None:
+        for frame in walk_stack(innermost_frame):
             if is_program_file(frame.f_code.co_filename):
                 frame.f_trace = self._trace
                 self._traced_frames.append(frame)
-            frame = frame.f_back
         # Before Python 3.12, ``while True: pass`` is a jump to itself, which has no line events.
         if sys.version_info < (3, 12) and innermost_frame in self._traced_frames:
             innermost_frame.f_trace_opcodes = True

@@ -39,6 +39,7 @@ from emulators.base.source_locations import (
     location_of_frame,
 )
 from emulators.bootstrap.file_locations import IN_BROWSER
+from emulators.inspection.frames import find_running_call
 from emulators.simulation import suite_time
 from emulators.simulation.alarm import cancel_alarm, set_alarm
 from emulators.simulation.call_stacks import (
@@ -177,9 +178,7 @@ def _first_frame_outside_signal_handler() -> FrameType | None:
     The signal's handler is the caller of `check_from_this_thread`. Return None if there is no such
     call on the stack.
     """
-    frame: FrameType | None = sys._getframe()
-    while frame is not None and frame.f_code is not check_from_this_thread.__code__:
-        frame = frame.f_back
+    frame = find_running_call(check_from_this_thread)
     handler = frame.f_back if frame else None
     return handler.f_back if handler else None
 
