@@ -59,6 +59,7 @@ from emulators.runs.prepared_run import prepared as prepared_in_simulator
 from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.recording_reader import with_recorded_decisions
 from emulators.runs.schedule import RealRunSchedule
+from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.validation import validate_config
 from emulators.scenarios.latency import Latency
 from emulators.scenarios.network import Network
@@ -549,7 +550,8 @@ def prepared_in_processes(
             LoadedRun(simulated_config, Scheduler(Seeded(0)))  # nothing runs, so any seed will do
 
     with contextlib.ExitStack() as stack:
-        stack.enter_context(_ignore_sigpipe())
+        # Writing to a process that has ended must raise, instead of killing this one.
+        stack.enter_context(handle_signals({"SIGPIPE": signal.SIG_IGN}))
         recording = None
         if record is not None:
             recording = stack.enter_context(open_recording_for_writing(record))
@@ -567,20 +569,6 @@ def _ignore(*arguments: object) -> None:
 
 def _has_chosen_checks(config: RunConfig) -> bool:
     return bool(config.checks) and config.checks != (NO_CHECKS,) and not config.uses_default_checks
-
-
-@contextlib.contextmanager
-def _ignore_sigpipe() -> Iterator[None]:
-    """Within the block, writing to a process that has ended raises instead of killing this one."""
-    previous_handler = None
-    # Only the main thread may set a handler (ValueError), and Windows has no SIGPIPE.
-    with contextlib.suppress(ValueError, AttributeError):
-        previous_handler = signal.signal(signal.SIGPIPE, signal.SIG_IGN)
-    try:
-        yield
-    finally:
-        if previous_handler is not None:
-            signal.signal(signal.SIGPIPE, previous_handler)
 
 
 def _choose_seed(local_device: LocalDevice | None) -> int:

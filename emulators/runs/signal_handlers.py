@@ -35,7 +35,9 @@ def interruptible(made: ActiveRun) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def handle_signals(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None]:
+def handle_signals(
+    handlers: Mapping[str, Callable[[int, Any], Any] | signal.Handlers],
+) -> Iterator[None]:
     """Install signal handlers for the duration of the block. The keys are names such as "SIGINT".
 
     Signals that the platform lacks are skipped, and SIGHUP stays ignored under `nohup`.
