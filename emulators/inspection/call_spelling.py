@@ -35,17 +35,8 @@ class CallableInt(int):
         """Return the value as an ordinary int."""
         return int(self)
 
-    def __repr__(self) -> str:
-        return int.__repr__(self)
-
     def __reduce__(self) -> tuple[type[int], tuple[int]]:
         return int, (int(self),)
-
-    def __copy__(self) -> int:
-        return int(self)
-
-    def __deepcopy__(self, memo: object) -> int:
-        return int(self)
 
 
 class CallableFlag(int):
