@@ -29,7 +29,7 @@ from emulators.MessageStub import MessageStub
 new_object = object.__new__
 new_tuple = tuple.__new__
 
-_ADDRESS_FIELDS = ("_source", "_destination")
+ADDRESS_ATTRIBUTES = ("_source", "_destination")
 
 
 RawEnvelope = tuple[int, int, int, Any, type[MessageStub], dict[str, Any], bool, int]
@@ -106,7 +106,7 @@ class Envelope(NamedTuple):
 
     def carried(self) -> Iterator[Any]:
         """Return all values in the message, at any depth, except its sender and destination."""
-        values = [value for name, value in self.fields.items() if name not in _ADDRESS_FIELDS]
+        values = [value for name, value in self.fields.items() if name not in ADDRESS_ATTRIBUTES]
         # `parts` yields the list itself first, and counts it as a level.
         return islice(parts(values, MAX_PARTS_DEPTH + 1), 1, None)
 

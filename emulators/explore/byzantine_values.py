@@ -10,7 +10,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from emulators.base.usage_error import UsageError
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import ADDRESS_ATTRIBUTES, as_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
 from emulators.runs.config import RunConfig
@@ -23,7 +23,6 @@ from emulators.stand_ins.output_capture import suppress_output
 _SAMPLE_RUNS = 8
 _MAX_MESSAGES_PER_RUN = 2000
 _MAX_VALUES_PER_FIELD = 3
-_ADDRESS_FIELDS = ("_source", "_destination")
 
 SampledValues = dict[str, dict[object, object]]
 """The values of each field, such as ``Vote.value``, keyed by the pair of their type and value."""
@@ -75,7 +74,7 @@ class _ValueCollector(Observer):
         _, _, _, raw_envelope = event
         envelope = as_envelope(raw_envelope)
         for name, value in envelope.fields.items():
-            if name in _ADDRESS_FIELDS or type(value) not in (bool, int, float, str):
+            if name in ADDRESS_ATTRIBUTES or type(value) not in (bool, int, float, str):
                 continue
             known_values = self.values.setdefault(f"{envelope.cls.__name__}.{name}", {})
             if len(known_values) < _MAX_VALUES_PER_FIELD:

@@ -9,19 +9,19 @@ from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from enum import Enum
 from itertools import islice
 from typing import Any
 
 from emulators.base.errors import describe, safe_str
 from emulators.Device import Device
-from emulators.inspection.attributes import variables_of
+from emulators.events.copies import all_immutable
+from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 
 _MAX_DEPTH = 3
-_SCALAR_TYPES = frozenset({int, float, str, bytes, bool, type(None)})
 _BRACKETS: dict[type, tuple[str, str]] = {list: ("[", "]"), tuple: ("(", ")"), set: ("{", "}")}
 _FRAMEWORK_ATTRIBUTES = ("_medium", "_id", "_number_of_devices", "_finished")
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
@@ -64,7 +64,7 @@ def _format_collection_or_repr(value: Any, parents: tuple[object, ...], max_leng
         all_items = value.items() if cls is dict else value
         value = cls(islice(all_items, max_items))
     contents = value.values() if cls is dict else value
-    if _is_too_deep_or_cyclic(value, parents) or _are_all_scalars(contents):
+    if _is_too_deep_or_cyclic(value, parents) or all_immutable(map(type, contents)):
         return repr(value)
     item_parents = (*parents, value)
     if cls is dict:
@@ -92,10 +92,6 @@ def _join_until_full(items: Iterator[str], max_length: int) -> str:
     return _SEPARATOR.join(included)
 
 
-def _are_all_scalars(values: Iterable[Any]) -> bool:
-    return all(type(value) in _SCALAR_TYPES for value in values)
-
-
 def _is_too_deep_or_cyclic(value: object, parents: tuple[object, ...]) -> bool:
     return len(parents) == _MAX_DEPTH or any(parent is value for parent in parents)
 
@@ -118,7 +114,7 @@ def _format_object(value: Any, parents: tuple[object, ...], max_length: int) -> 
         if name not in _FRAMEWORK_ATTRIBUTES and not isinstance(item, (Device, Medium))
     }
     scalars = {
-        name: item for name, item in visible_attributes.items() if type(item) in _SCALAR_TYPES
+        name: item for name, item in visible_attributes.items() if type(item) in IMMUTABLE_TYPES
     }
     scalars_first = scalars | visible_attributes  # the scalars keep their positions
     item_parents = (*parents, value)

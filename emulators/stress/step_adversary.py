@@ -31,7 +31,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ticks
-from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope
+from emulators.events.envelopes import ADDRESS_ATTRIBUTES, DESTINATION, SENDER, SERIAL, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
@@ -65,7 +65,6 @@ _MAX_DELIVERIES = 40
 _MAX_CLIENT_WAKES = 6
 """How often clients are woken while the adversary waits for a request."""
 _NO_DEVICE = -1
-_ADDRESS_FIELDS = ("_source", "_destination")
 _PASSIVE_EPISODE_FACTOR = 3
 """Passive victims get this many times as many episodes, because each is only one request."""
 _MAX_TIMEOUT_ATTEMPTS = 3
@@ -697,7 +696,7 @@ def _choose_stale_message(envelopes: list[RawEnvelope], rng: Random) -> RawEnvel
     integer_fields = [
         name
         for name, value in fields_of(envelopes[0]).items()
-        if type(value) is int and name not in _ADDRESS_FIELDS
+        if type(value) is int and name not in ADDRESS_ATTRIBUTES
     ]
     no_field = ""  # gives all messages the value 0, which leaves the choice to the shuffle
     chosen_field = rng.choice(integer_fields * 2 + [no_field])  # a real field is twice as likely
