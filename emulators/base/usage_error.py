@@ -96,6 +96,12 @@ def closest_match(name: str, names: Iterable[str], cutoff: float = 0.6) -> str:
     return name_by_key[matches[0]] if matches else ""
 
 
+def format_suggestion(name: str, names: Iterable[str], cutoff: float = 0.6) -> str:
+    """Return "; did you mean …?" to end a message, or an empty string if no name is similar."""
+    suggestion = closest_match(name, names, cutoff)
+    return f"; did you mean {suggestion}?" if suggestion else ""
+
+
 def _spelling_key(name: str) -> str:
     """Return a name in lower case, without leading dashes and underscores."""
     return name.lower().lstrip("-_")

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError, format_suggestion
 from emulators.bootstrap.progress import Progress
 from emulators.experiments.jobs import CompletedSample, SampleJob, collect_samples
 from emulators.experiments.journal import ExperimentJournal
@@ -180,6 +180,4 @@ def _unknown_measure_error(name: str, samples: Iterable[Sample]) -> UsageError:
     available = distinct(measure for sample in samples for measure in sample.offers)
     message = f"there is no measure {name!r}; choose from {', '.join(available)}"
     without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
-    if suggestion := closest_match(without_aggregate, available):
-        message += f"; did you mean {suggestion}?"
-    return UsageError(message)
+    return UsageError(message + format_suggestion(without_aggregate, available))

@@ -8,9 +8,10 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base import input_limits
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.virtualenv import format_pip_command
+from emulators.scenarios.config_table import reject_unknown_keys
 
 HOSTS_EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'
 _SETTINGS = ("devices", "keys")
@@ -32,7 +33,7 @@ class Hosts:
         """Read a hosts file. Raise `UsageError` if it contains a mistake."""
         settings = input_limits.read_toml(path, "hosts")
         for name in settings:
-            _check_setting_name(path, name)
+            reject_unknown_keys([name], _SETTINGS, str(path))
         folder = settings.get("keys")
         if folder is not None and not isinstance(folder, str):
             raise UsageError(f"{path}: keys is {folder!r}; it must be the folder with the keys")
@@ -52,15 +53,6 @@ class Hosts:
         ]
         secret_key = _read_key(secret_key_file(self.key_folder, index))
         return secret_key, public_keys
-
-
-def _check_setting_name(path: Path, name: str) -> None:
-    if name in _SETTINGS:
-        return
-    suggestion = closest_match(name, _SETTINGS)
-    if suggestion:
-        raise UsageError(f"{path}: unknown key {name} (did you mean {suggestion}?)")
-    raise UsageError(f"{path}: unknown key {name}; choose from {', '.join(_SETTINGS)}")
 
 
 def _parse_addresses(path: Path, entries: Any) -> list[str]:

@@ -11,7 +11,7 @@ from types import CodeType, FrameType
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import EndlessLoop, Unresponsive, describe, explain_missing_package
 from emulators.base.source_locations import display_path, is_engine_file
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError, format_suggestion
 from emulators.Device import Device
 from emulators.events.model import is_framework_class
 
@@ -159,7 +159,6 @@ def _describe_error(error: BaseException) -> str:
     if isinstance(error, AttributeError) and isinstance(error.obj, Device) and error.name:
         device = error.obj
         attribute_names = list(vars(device)) + dir(type(device))
-        suggestion = closest_match(error.name, attribute_names, _MIN_TYPO_SIMILARITY)
-        advice = f"; did you mean {suggestion}?" if suggestion else ""
+        advice = format_suggestion(error.name, attribute_names, _MIN_TYPO_SIMILARITY)
         return f"device {device._id} has no attribute {error.name!r}{advice}"
     return explain_missing_package(error) or describe(error)

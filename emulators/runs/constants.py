@@ -7,7 +7,7 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.base.usage_error import closest_match
+from emulators.base.usage_error import format_suggestion
 from emulators.course.roles import reevaluate_roles
 
 _BOOLEAN_WORDS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
@@ -50,9 +50,7 @@ def _unknown_constant_error(modules: list[ModuleType], name: str) -> UsageError:
         if not global_name.startswith("_") and isinstance(value, (int, float, str, tuple, list))
     ]
     message = f"--set {name}: the exercise has no constant of that name"
-    if suggestion := closest_match(name, constants):
-        message += f"; did you mean {suggestion}?"
-    return UsageError(message)
+    return UsageError(message + format_suggestion(name, constants))
 
 
 def _convert_value(name: str, value: Any, old_value: Any) -> Any:

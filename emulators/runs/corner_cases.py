@@ -13,7 +13,7 @@ from typing import Any
 
 from emulators.base.phrases import listed
 from emulators.base.time_units import Limits
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError, format_suggestion
 from emulators.course.declaration import Assumptions
 from emulators.runs.config import RunConfig
 from emulators.runs.program import constant_of
@@ -123,9 +123,7 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
 
 def _unknown_corner_case_error(name: str, corners: Mapping[str, Corner]) -> UsageError:
     message = f"--mix {name}: there is no such edge case; choose from {listed(corners)}"
-    if suggestion := closest_match(name, corners):
-        message += f"; did you mean {suggestion}?"
-    return UsageError(message)
+    return UsageError(message + format_suggestion(name, corners))
 
 
 def undeclared_corner_cases(config: RunConfig) -> list[str]:

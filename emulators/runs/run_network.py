@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from emulators.base.errors import UsageError, describe
 from emulators.base.time_units import DEFAULT_LATENCY
-from emulators.base.usage_error import closest_match
+from emulators.base.usage_error import format_suggestion
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.runs.config import RunConfig
@@ -78,6 +78,4 @@ def _load_class(name: str, loader: Loader) -> type:
         return loaded_class
     class_names = [key for key, value in vars(module).items() if isinstance(value, type)]
     message = f"[[byzantine]] {name}: there is no class {class_name}"
-    if suggestion := closest_match(class_name, class_names):
-        message += f"; did you mean {suggestion}?"
-    raise UsageError(message)
+    raise UsageError(message + format_suggestion(class_name, class_names))

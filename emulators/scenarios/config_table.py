@@ -8,7 +8,7 @@ location, the value and that text.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import MISSING, Field, field, fields
 from typing import TYPE_CHECKING, Any
 
@@ -59,7 +59,7 @@ class ConfigTable:
             raise UsageError(f"{where}: {short_repr(table)} is not a table of keys and values")
 
         field_by_key = _fields_by_key(cls)
-        _reject_unknown_keys(table, field_by_key, where)
+        reject_unknown_keys(table, field_by_key, where)
         values = {
             declared.name: _read_field(declared, table[key], f"{where}, {key}")
             for key, declared in field_by_key.items()
@@ -98,8 +98,9 @@ def _fields_by_key(table_class: type) -> dict[str, Field[Any]]:
     return {config_key(declared): declared for declared in fields(table_class) if declared.metadata}
 
 
-def _reject_unknown_keys(table: Mapping[Any, Any], known_keys: Collection[str], where: str) -> None:
-    for key in table:
+def reject_unknown_keys(keys: Iterable[Any], known_keys: Collection[str], where: str) -> None:
+    """Raise `UsageError` for the first unknown key, and suggest what may have been meant."""
+    for key in keys:
         if key not in known_keys:
             hint = closest_match(str(key), known_keys)
             if hint:

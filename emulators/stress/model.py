@@ -11,7 +11,7 @@ from dataclasses import replace
 from itertools import product
 from typing import Any
 
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError, format_suggestion
 from emulators.course.declaration import Assumptions
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
@@ -106,8 +106,7 @@ def _validate_fault_names(faults: Iterable[str]) -> frozenset[str]:
     names = list(faults)
     for name in names:
         if name not in MODEL_FAULTS:
-            suggestion = closest_match(name, MODEL_FAULTS)
-            hint = f"; did you mean {suggestion}?" if suggestion else ""
+            hint = format_suggestion(name, MODEL_FAULTS)
             raise UsageError(
                 f"there is no fault {name!r}; choose from {', '.join(MODEL_FAULTS)}{hint}"
             )
