@@ -24,6 +24,7 @@ from emulators.base.old_rules import OldRules
 from emulators.base.output_checks import check_output_file
 from emulators.base.phrases import mentions_devices
 from emulators.base.time_units import Limits
+from emulators.base.usage_error import reporting_write_errors
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.Device import Device
 from emulators.events.log_files import LogFileWriter
@@ -437,24 +438,20 @@ def open_recording_for_writing(
 
     _refuse_other_file(path)
     back_up_bookmarks(path, known_bookmarks)
-    try:
+    with reporting_write_errors(path):
         return AtomicWriter(path, useful_in_part=True)
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
 
 def _refuse_other_file(path: Path) -> None:
     from emulators.events.recording_reader import is_recording
 
-    try:
+    with reporting_write_errors(path):
         has_content = path.is_file() and path.stat().st_size > 0
         if has_content and not is_recording(path):
             from emulators.processes.history_files import is_history_part  # few runs need it
 
             if not is_history_part(path):
                 raise UsageError(f"{path} exists and is not a recording: choose another name")
-    except OSError as error:
-        raise UsageError(f"cannot write {path}: {error.strerror}") from None
 
 
 def replay_silently(recorded: Recorded, exercises: Path) -> tuple[int | None, str]:
