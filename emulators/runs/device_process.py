@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import ast
 import contextlib
-import ctypes
 import os
 import shutil
 import sys
@@ -50,6 +49,7 @@ from emulators.simulation import watchdog
 from emulators.simulation.alarm import prepare_for_ctrl_z
 from emulators.simulation.call_stacks import frame_of_thread
 from emulators.simulation.internal_options import InternalOptions
+from emulators.simulation.thread_interrupts import raise_in_thread
 from emulators.stand_ins.output_capture import TextCapture
 
 _GRACE_SECONDS = 0.5
@@ -375,9 +375,7 @@ def _interrupt_busy_code(timing: RealTiming) -> None:
         if student_location is not None and isinstance(timing.scheduler.current, Task):
             timing.was_interrupted = True
             # Only the C API can raise an exception in another thread.
-            ctypes.pythonapi.PyThreadState_SetAsyncExc(
-                ctypes.c_ulong(thread_id), ctypes.py_object(Killed)
-            )
+            raise_in_thread(thread_id, Killed)
 
 
 def _flush_output() -> None:

@@ -16,11 +16,9 @@ _MAX_SECONDS_OF_CALL = 1.0
 """Real seconds for which a requested call counts as under way."""
 
 
-def raise_in_thread(thread_id: int) -> None:
-    """Make another thread raise `Unresponsive` as soon as it runs Python code."""
-    ctypes.pythonapi.PyThreadState_SetAsyncExc(
-        ctypes.c_ulong(thread_id), ctypes.py_object(Unresponsive)
-    )
+def raise_in_thread(thread_id: int, error: type[BaseException] = Unresponsive) -> None:
+    """Make another thread raise `error` as soon as it runs Python code."""
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread_id), ctypes.py_object(error))
 
 
 class MainThreadCaller:
