@@ -16,7 +16,7 @@ from typing import NamedTuple
 from emulators.base.traversal import find_reachable
 from emulators.inspection.class_source import FunctionNode
 from emulators.inspection.fingerprints import exact_fingerprint, only_prints_or_logs
-from emulators.inspection.name_usage import collect_global_declarations
+from emulators.inspection.name_usage import collect_global_declarations, find_root_variable
 from emulators.inspection.source import cached_syntax_tree
 
 _LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
@@ -252,9 +252,7 @@ def _is_local(target: ast.expr, declared_global: set[str]) -> bool:
     """
     if isinstance(target, ast.Name):
         return target.id not in declared_global
-    while isinstance(target, (ast.Attribute, ast.Subscript)):
-        target = target.value
-    return not isinstance(target, ast.Name) or target.id == "self"
+    return find_root_variable(target) in (None, "self")
 
 
 def _bound_names(statement: ast.stmt) -> list[str]:

@@ -171,18 +171,20 @@ def _locate_module(module: _ModulePath, course_roots: Sequence[Path]) -> tuple[s
     return None
 
 
+def modules_imported_by(node: ast.Import | ast.ImportFrom) -> list[str]:
+    """Return the modules that an import may load: for ``from a import b``, both a and a.b."""
+    if isinstance(node, ast.Import):
+        return [alias.name for alias in node.names]
+    submodules = [f"{node.module}.{alias.name}" for alias in node.names]
+    return [node.module or "", *submodules]
+
+
 def imported_module_names(source: bytes) -> list[str]:
     """Return the dotted names of the modules that a source may import. Raises SyntaxError.
 
     For ``from a import b``, these are both a and a.b, even if b is not a module.
     """
-    names: list[str] = []
-    for node in import_statements(source):
-        if isinstance(node, ast.Import):
-            names += [alias.name for alias in node.names]
-        else:
-            names += [str(node.module), *(f"{node.module}.{alias.name}" for alias in node.names)]
-    return names
+    return [name for node in import_statements(source) for name in modules_imported_by(node)]
 
 
 def imported_lecture_modules(source: bytes) -> list[str]:

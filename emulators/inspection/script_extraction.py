@@ -20,6 +20,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
 from emulators.bootstrap.file_locations import IMPORT_PATHS_GLOBAL
+from emulators.inspection.imported_files import modules_imported_by
 from emulators.inspection.name_usage import (
     DefinitionNode,
     ImportNode,
@@ -225,7 +226,7 @@ class _Extractor:
             return True
         statement = self._defining_statement(name)
         if isinstance(statement, ImportNode):
-            packages = [module.partition(".")[0] for module in _modules_imported_by(statement)]
+            packages = [module.partition(".")[0] for module in modules_imported_by(statement)]
             return all(package in _PURE_MODULES for package in packages)
         if isinstance(statement, ast.ClassDef) and isinstance(value, type) and _is_record(value):
             used_names = find_read_names(statement)
@@ -258,7 +259,7 @@ class _Extractor:
         """
         for node in statements:
             if isinstance(node, ImportNode):
-                self._imported_modules.update(_modules_imported_by(node))
+                self._imported_modules.update(modules_imported_by(node))
         return [node for node in statements if not self._is_in_slice(node)]
 
     def result(self) -> ExtractedSource:
@@ -325,14 +326,6 @@ def _visible_values(
         for method in _functions_of(cls):
             values.update(closure_variables(method))
     return values
-
-
-def _modules_imported_by(node: ast.Import | ast.ImportFrom) -> list[str]:
-    """Return the modules that an import may load: for ``from a import b``, both a and a.b."""
-    if isinstance(node, ast.Import):
-        return [alias.name for alias in node.names]
-    submodules = [f"{node.module}.{alias.name}" for alias in node.names]
-    return [node.module or "", *submodules]
 
 
 def _import_folders(modules: Iterable[str]) -> list[str]:
