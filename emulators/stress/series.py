@@ -181,8 +181,7 @@ class StressTally:
 
 
 class SeriesResult(NamedTuple):
-    """The result of the series with this `offset`. A series ends at its first `failure`."""
+    """The result of a series, which ends at its first `failure`."""
 
-    offset: int
     tally: StressTally
     failure: FoundFailure | None

@@ -97,11 +97,11 @@ class SeriesRunner:
             for number, model, trial, defect in self.iter_trials(series, tally, go_on):
                 if defect is not None:
                     failure = FoundFailure(number, model, trial.config, defect.signature)
-                    return SeriesResult(series.offset, tally, failure)
+                    return SeriesResult(tally, failure)
                 if tally.todos:
                     break
                 del trial  # so that the garbage collection between runs can free it
-        return SeriesResult(series.offset, tally, failure=None)
+        return SeriesResult(tally, failure=None)
 
     def iter_trials(
         self, series: Series, tally: StressTally, go_on: Callable[[], bool] = lambda: True
