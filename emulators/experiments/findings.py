@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.outcomes import PROGRAM_NOT_IMPLEMENTED, UNDECIDED
+from emulators.base.phrases import plural
 from emulators.course.laws import ABOUT, AT_MOST, CostLaw
 from emulators.experiments.plan import DEVICES, ExperimentPlan, format_option_value
 from emulators.experiments.results import MeasuredCurve, PointResults
@@ -109,11 +110,9 @@ def _describe_omissions(curve: MeasuredCurve, usable_count: int) -> str:
     if empty_points := total - usable_count - len(limits):
         reasons.append(f"{empty_points} of {total} points without a value")
     if failed := sum(row.failed_count for row, _ in curve.measured_rows):
-        noun = "run" if failed == 1 else "runs"
-        reasons.append(f"{failed:,} failed {noun}")
+        reasons.append(plural(failed, "failed run"))
     if empty_runs := sum(row.count_missing(curve.measure) for row in curve.rows):
-        noun = "run" if empty_runs == 1 else "runs"
-        reasons.append(f"{empty_runs:,} {noun} without a value")
+        reasons.append(f"{plural(empty_runs, 'run')} without a value")
     return f"left out: {', '.join(reasons)}" if reasons else ""
 
 

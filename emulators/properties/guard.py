@@ -27,7 +27,7 @@ from emulators.base.outcomes import (
     UNDECIDED,
     VIOLATED,
 )
-from emulators.base.phrases import listed
+from emulators.base.phrases import listed, plural
 from emulators.events.model import (
     CALL,
     CHANGE,
@@ -615,12 +615,8 @@ def _outcome_of_error(error: Exception) -> tuple[str, str, str]:
 
 def _format_event_count(kind: str, count: int) -> str:
     """Return a phrase such as ``1 send event`` or ``12 states of devices``."""
-    noun = _EVENT_NOUNS.get(kind, f"{kind} event")
-    if count != 1:
-        noun += "s"
-    if kind == CHANGE:
-        noun += " of devices"
-    return f"{count:,} {noun}"
+    text = plural(count, _EVENT_NOUNS.get(kind, f"{kind} event"))
+    return f"{text} of devices" if kind == CHANGE else text
 
 
 class _ReadTrackingDevices(Mapping[int, Any]):

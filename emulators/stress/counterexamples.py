@@ -181,10 +181,9 @@ def model_of_run(config: RunConfig, **bounds: object) -> FailureModel:
 
     `bounds` are keywords of `models_of`. Raises `UsageError` if the program cannot be run.
     """
-    in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
     options: dict[str, Any] = {
         **bounds,
-        "types": ["sync" if in_rounds else "async"],
+        "types": ["sync" if config.starts_in_rounds else "async"],
         "devices": [config.devices],
         "constants": {},
     }
