@@ -90,7 +90,8 @@ class DeviceLifecycle:
         self.stays_open = False
         self.is_crashing_mid_step = False
         self.closed = False
-        self._pending_restarts = 0
+        self.pending_restarts = 0
+        """How many restarts are expected. The run does not end before they are over."""
         self._steps_at_crash: dict[Port, int] = {}  # for each device that is down
         self._stable_storage: dict[int, dict[str, Any]] = {}  # what survives a crash, by device
         self._last_seen_running: Port | None = None
@@ -279,7 +280,7 @@ class DeviceLifecycle:
 
     def all_ended(self) -> bool:
         """Return whether every device has returned, failed or crashed, and none will restart."""
-        if self._pending_restarts:
+        if self.pending_restarts:
             return False
         # Remembering one device that still runs saves most calls from looking at any other.
         if self._last_seen_running is not None and not self._last_seen_running.ended:
@@ -316,27 +317,22 @@ class DeviceLifecycle:
         scheduler = self._simulation.scheduler
         if any(_count_steps(port) != steps for port, steps in self._steps_at_crash.items()):
             scheduler.on_broken_invariant("a crashed device takes no step")
-        if self._pending_restarts < 0:
+        if self.pending_restarts < 0:
             scheduler.on_broken_invariant("only an expected restart comes due")
 
     # -- crashes and restarts
 
-    @property
-    def pending_restarts(self) -> int:
-        """The number of restarts that are expected. The run does not end before they are over."""
-        return self._pending_restarts
-
     def expect_restart(self) -> None:
         """Announce a restart. Until it is due, the run goes on even if all devices have ended."""
-        self._pending_restarts += 1
+        self.pending_restarts += 1
 
     def stop_expecting_restart(self) -> None:
         """Undo one `expect_restart`, because the restart is due or will not happen."""
-        self._pending_restarts -= 1
+        self.pending_restarts -= 1
 
     def expect_no_restarts(self) -> None:
         """Undo every `expect_restart`, because none of the restarts will happen."""
-        self._pending_restarts = 0
+        self.pending_restarts = 0
 
     def crash(self, port: Port, *, saves_storage: bool = True) -> None:
         """Crash a running device: save its stable attributes, and end its tasks and timers."""
