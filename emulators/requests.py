@@ -52,7 +52,10 @@ def request(
     if not servers:
         raise StudentError("a request has no recipients", "name at least one device in to=[…]")
     first_server = servers.index(message.destination) if message.destination in servers else 0
-    _assign_request_id(client, message)
+
+    request_id = vars(client).get(LAST_REQUEST, 0) + 1
+    vars(client)[LAST_REQUEST] = request_id
+    vars(message)["request_id"] = request_id  # unlike an assignment, this works if it is frozen
 
     turn = 0  # how many servers have been asked in the current pass through the list
     while True:
@@ -65,13 +68,6 @@ def request(
         answer = _attempt(client._medium, message, timeout, accepts, others, is_last=turn == 0)
         if answer is not None:
             return answer
-
-
-def _assign_request_id(client: Device, message: MessageStub) -> None:
-    """Give a message the client's next request number."""
-    request_id = vars(client).get(LAST_REQUEST, 0) + 1
-    vars(client)[LAST_REQUEST] = request_id
-    vars(message)["request_id"] = request_id  # unlike an assignment, this works if it is frozen
 
 
 @calls_program

@@ -98,7 +98,11 @@ class Experiment:
         elif kind == "json":
             write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
         elif kind in ("svg", "png", "pdf"):
-            self._save_figure(path, kind)
+            content, missing_glyphs = self._render_figure(kind)
+            write_bytes(path, content)
+            if missing_glyphs:
+                advice = "save the figure as .svg to keep them"
+                warn(format_glyph_warning(path.name, missing_glyphs, advice))
         else:
             raise UsageError(f"{path} must end in .svg, .png, .pdf, .csv or .json")
 
@@ -146,13 +150,6 @@ class Experiment:
         if isinstance(points, list):  # pandas is not installed
             return _preformatted(report.align_columns(report.table_cells(self.results)))
         return str(points._repr_html_())
-
-    def _save_figure(self, path: Path, file_format: str) -> None:
-        content, missing_glyphs = self._render_figure(file_format)
-        write_bytes(path, content)
-        if missing_glyphs:
-            advice = "save the figure as .svg to keep them"
-            warn(format_glyph_warning(path.name, missing_glyphs, advice))
 
     def _render_figure(self, file_format: str) -> tuple[bytes, list[str]]:
         """Return the figure as the content of a file, and the characters that its font lacks."""

@@ -207,10 +207,6 @@ def is_noop_or_print(statement: ast.AST) -> bool:
     match statement:
         case ast.Expr(ast.Call(ast.Name("print"))):
             return True
-    return _is_noop(statement)
-
-
-def _is_noop(statement: ast.AST) -> bool:
     if isinstance(statement, ast.Return):
         value = statement.value
         return value is None or (isinstance(value, ast.Constant) and value.value is None)

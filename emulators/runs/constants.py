@@ -19,7 +19,12 @@ def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> No
     Raises `UsageError` for an unknown constant or an unsuitable value.
     """
     for name, value in settings.items():
-        _set_constant(modules, name, value)
+        owners = _find_all_owners(modules, name)
+        if not owners or name.startswith("__"):
+            raise _unknown_constant_error(modules, name)
+        for owner in owners:
+            old_value = vars(owner)[name]
+            setattr(owner, name, _convert_value(name, value, old_value))
     if settings:
         reevaluate_roles(modules)  # the number of devices in a role may depend on a constant
 
@@ -30,16 +35,6 @@ def apply_known_settings(settings: Mapping[str, Any], modules: list[ModuleType])
         name: value for name, value in settings.items() if _find_all_owners(modules, name)
     }
     apply_settings(known_settings, modules)
-
-
-def _set_constant(modules: list[ModuleType], name: str, value: Any) -> None:
-    """Change a constant in all modules and classes of the exercise that define it."""
-    owners = _find_all_owners(modules, name)
-    if not owners or name.startswith("__"):
-        raise _unknown_constant_error(modules, name)
-    for owner in owners:
-        old_value = vars(owner)[name]
-        setattr(owner, name, _convert_value(name, value, old_value))
 
 
 def _unknown_constant_error(modules: list[ModuleType], name: str) -> UsageError:

@@ -111,7 +111,8 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_corner_cases(config)
     for name in names:
         if name not in corners:
-            raise _unknown_corner_case_error(name, corners)
+            message = f"--mix {name}: there is no such edge case; choose from {listed(corners)}"
+            raise UsageError(message + format_suggestion(name, corners))
     if _has_explicit_limits(config):  # the user's limits take precedence
         corners = {name: corner._replace(limits=None) for name, corner in corners.items()}
     if may_resize:
@@ -119,11 +120,6 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
         if needed_devices:
             config = replace(config, devices=needed_devices)
     return with_mix(config, names, corners)
-
-
-def _unknown_corner_case_error(name: str, corners: Mapping[str, Corner]) -> UsageError:
-    message = f"--mix {name}: there is no such edge case; choose from {listed(corners)}"
-    return UsageError(message + format_suggestion(name, corners))
 
 
 def undeclared_corner_cases(config: RunConfig) -> list[str]:

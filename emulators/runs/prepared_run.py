@@ -241,7 +241,10 @@ class Run:
 
         if self.recorder is not None:
             self.recorder.close(outcome, emulator.scheduler.now)
-        self._report_write_errors()
+            report_recording_error(emulator, self.recorder.write_error)
+        for observer in emulator.observers:
+            if isinstance(observer, LogFileWriter):
+                report_recording_error(emulator, observer.write_error)
 
         # Store what an adversary did, so that the configuration of the result repeats the run.
         if emulator.attack_injector is not None and self.config.attack is None:
@@ -253,13 +256,6 @@ class Run:
         self.go_in_series()
         if self.recorder is not None and self.recorder.write_error:
             raise UsageError(f"the recording could not be written: {self.recorder.write_error}")
-
-    def _report_write_errors(self) -> None:
-        if self.recorder is not None:
-            report_recording_error(self.emulator, self.recorder.write_error)
-        for observer in self.emulator.observers:
-            if isinstance(observer, LogFileWriter):
-                report_recording_error(self.emulator, observer.write_error)
 
 
 def find_outcome(stopped_by: str, failures: list[Failure], is_interrupted: bool) -> RunOutcome:

@@ -90,21 +90,16 @@ def _parse_cut(text: str) -> Partition:
     link_text, _, times = text.partition("@")
     try:
         start, heal = _parse_times(times)
-        link = _parse_link(link_text)
+        first, _, second = link_text.partition("-")
+        if not first.isdecimal() or not second.isdecimal() or int(first) == int(second):
+            raise InvalidValue("two different devices, such as 0-9")
+        link = int(first), int(second)
     except InvalidValue:
         raise UsageError(
             f"--cut: {short_repr(text)} is not A-B@WHEN[:HEAL], as in 0-9@50 (the link between "
             "devices 0 and 9 in round 50, or after 50 virtual seconds), 0-9@50:80 (restored at 80)"
         ) from None
     return Partition(link=link, start=start, heal=heal)
-
-
-def _parse_link(text: str) -> tuple[int, int]:
-    """Parse two different device indices, written as ``A-B``. Raises `InvalidValue`."""
-    first, _, second = text.partition("-")
-    if not first.isdecimal() or not second.isdecimal() or int(first) == int(second):
-        raise InvalidValue("two different devices, such as 0-9")
-    return int(first), int(second)
 
 
 def _parse_times(text: str) -> tuple[TimeSpec, TimeSpec | None]:

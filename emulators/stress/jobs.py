@@ -22,19 +22,17 @@ def run_series_in_worker(series: Series) -> SeriesResult:
     """Perform a series in a worker. A checkpoint before each run lets the pool stop it."""
     global _runner
     worker = current_worker()
-    local_series = _localize_series(series, worker.paths)
-    if _runner is None:
-        _runner = SeriesRunner(local_series.models)
-    result = _runner.run_series(local_series, worker.checkpoint)
-    return _restore_paths(result, local_series, series, worker.paths)
 
-
-def _localize_series(series: Series, paths: BundlePaths) -> Series:
-    """Prepare the lecture's data, and return the series with the paths of this worker's copies."""
+    paths = worker.paths
     paths.prepare_lecture_data(series.models[0].config)
     models = [replace(model, config=paths.localize_config(model.config)) for model in series.models]
     has_copied_files = bool(paths.bundle.files)
-    return series._replace(models=models) if has_copied_files else series
+    local_series = series._replace(models=models) if has_copied_files else series
+
+    if _runner is None:
+        _runner = SeriesRunner(local_series.models)
+    result = _runner.run_series(local_series, worker.checkpoint)
+    return _restore_paths(result, local_series, series, paths)
 
 
 def _restore_paths(

@@ -147,10 +147,7 @@ class _Search:
                 self._run_locally(next_series)
             else:
                 break
-        self._apply_decisive_result()
 
-    def _apply_decisive_result(self) -> None:
-        """Put the result that ended the search, if any, into the outcome, or raise its error."""
         result = self._decisive_result
         if isinstance(result, WorkerLost):
             self._outcome.lost_worker = result

@@ -238,7 +238,8 @@ class Shrinker:
         The result is None unless the run has the defect that is being shrunk. With `record_moves`,
         the result includes the steps that happened.
         """
-        return self._try_variant(config, _original_draws(config), record_moves=record_moves)
+        draws = ReplayableDraws(config.decision_source(Seeded(config.seed or 0)))
+        return self._try_variant(config, draws, record_moves=record_moves)
 
     def _try_variant(
         self,
@@ -404,11 +405,6 @@ def checks_that_detect(checks: tuple[str, ...], flaw: Defect) -> tuple[str, ...]
 
 
 # -- setting up a trial, and reading its results
-
-
-def _original_draws(config: RunConfig) -> ReplayableDraws:
-    """Return a source that makes the random decisions of a configuration, and records them."""
-    return ReplayableDraws(config.decision_source(Seeded(config.seed or 0)))
 
 
 def _build_trial(

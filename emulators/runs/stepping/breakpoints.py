@@ -158,12 +158,6 @@ class BreakCondition:
 
     def validate(self, emulator: SteppingEmulator) -> None:
         """Raise `UsageError` for a device, message type or attribute that the run cannot have."""
-        self._validate_device_indices(emulator)
-        message_classes = find_message_classes()
-        self._validate_message_types(message_classes)
-        self._validate_attributes(emulator, message_classes.values())
-
-    def _validate_device_indices(self, emulator: SteppingEmulator) -> None:
         ids = emulator.ids
         for index in self._expression.device_indices:
             if index not in ids:
@@ -171,6 +165,9 @@ class BreakCondition:
                     f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
                     f"to {len(ids) - 1}"
                 )
+        message_classes = find_message_classes()
+        self._validate_message_types(message_classes)
+        self._validate_attributes(emulator, message_classes.values())
 
     def _validate_message_types(self, known_types: Collection[str]) -> None:
         unknown_types = self._expression.message_types - set(known_types)
