@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from emulators.base.device_names import with_names
+from emulators.base.device_names import capitalize_first, with_names
 from emulators.base.errors import Failure
 from emulators.base.outcomes import (
     GOOD,
@@ -180,7 +180,7 @@ def format_verdict(answer: ExploreAnswer) -> str:
         answer.unchecked_note,
         _describe_untried(answer),
     ]
-    sentences = [_as_sentence(note) for note in notes if note]
+    sentences = [f"{capitalize_first(note)}." for note in notes if note]
     return " ".join([_format_summary(answer, answer.judgements), *sentences])
 
 
@@ -256,10 +256,6 @@ def _format_properties(answer: ExploreAnswer) -> Iterator[str]:
             yield f"  {_format_holding_sentence(judgement.name, is_complete)}"
         else:
             yield f"  {judgement}."
-
-
-def _as_sentence(note: str) -> str:
-    return f"{note[0].upper()}{note[1:]}."
 
 
 def _describe_extent(answer: ExploreAnswer) -> str:
