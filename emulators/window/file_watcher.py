@@ -9,7 +9,7 @@ from __future__ import annotations
 from PyQt6.QtCore import QFileSystemWatcher, QObject, QTimer
 
 from emulators.checklists.program_version import ProgramVersion
-from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.qt_helpers import create_delayed_call, signal
 
 _SETTLE_MS = 20
 """A file counts as completely written once it has not changed for this long."""
@@ -31,9 +31,7 @@ class FileWatcher(QObject):
         self._system_watcher = QFileSystemWatcher(self)
         self._system_watcher.fileChanged.connect(self._on_path_changed)
         self._system_watcher.directoryChanged.connect(self._on_path_changed)
-        self._settle_timer = QTimer(self)
-        self._settle_timer.setSingleShot(True)
-        self._settle_timer.timeout.connect(self._compare_files)
+        self._settle_timer = create_delayed_call(self, self._compare_files)
         self._poll_timer = QTimer(self)
         self._poll_timer.timeout.connect(self._poll)
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from PyQt6.QtCore import QObject, QTimer
+from PyQt6.QtCore import QObject
 
 from emulators.base.outcomes import BAD
 from emulators.checklists.job import Concluded, Explanation, JobUpdate, PassedAhead
@@ -25,7 +25,7 @@ from emulators.window.start.job_process import (
     describe_sudden_exit,
 )
 from emulators.window.start.student_work import ResultOrigin, StudentWork
-from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.qt_helpers import create_delayed_call, signal
 
 _SPARE_DELAY_MS = 400
 """Starting the next spare process at once would slow down the first verdict of a check."""
@@ -61,9 +61,7 @@ class Checker(QObject):
         self._work_to_preload: StudentWork | None = None
         self._preloaded_digests: dict[StudentWork, str] = {}
         """The digest of each lecture at the time when the spare process imported it."""
-        self._spare_timer = QTimer(self)
-        self._spare_timer.setSingleShot(True)
-        self._spare_timer.timeout.connect(self._preload_lecture)
+        self._spare_timer = create_delayed_call(self, self._preload_lecture)
 
     @property
     def is_running(self) -> bool:

@@ -22,7 +22,7 @@ from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCE
 from emulators.course.catalog import current_course
 from emulators.processes.process_tree import ProcessTree
 from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.qt_helpers import create_delayed_call, signal
 
 EXIT_NOT_STARTED = 2
 EXIT_CRASHED = -1
@@ -62,9 +62,7 @@ class JobProcess(QObject):
         self._stderr_decoder = decoder_class(errors="replace")
         self._poll_timer = QTimer(self)
         self._poll_timer.timeout.connect(self._read_updates)
-        self._kill_timer = QTimer(self)
-        self._kill_timer.setSingleShot(True)
-        self._kill_timer.timeout.connect(self._kill_process_tree)
+        self._kill_timer = create_delayed_call(self, self._kill_process_tree)
         self._process = self._create_process()
 
     def _create_process(self) -> QProcess:

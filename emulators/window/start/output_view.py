@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from PyQt6.QtCore import QTimer
 from PyQt6.QtGui import QColor, QFontDatabase, QResizeEvent, QTextCharFormat, QTextCursor
 
+from emulators.window.widgets.qt_helpers import create_delayed_call
 from emulators.window.widgets.text_fields import OutputText
 
 _MAX_LINES = 20_000
@@ -44,9 +44,7 @@ class OutputView(OutputText):
         self._buffer: deque[_Chunk] = deque()
         self._buffered_length = 0
         self._has_dropped_text = False
-        self._flush_timer = QTimer(self)
-        self._flush_timer.setSingleShot(True)
-        self._flush_timer.timeout.connect(self.flush)
+        self._flush_timer = create_delayed_call(self, self.flush)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Keep the end of the text in view, if it was in view before."""

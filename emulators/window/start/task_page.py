@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from itertools import pairwise
 
-from PyQt6.QtCore import QPoint, Qt, QTimer
+from PyQt6.QtCore import QPoint, Qt
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
@@ -22,7 +22,7 @@ from emulators.window.start.result_card import CardContent, ResultCard
 from emulators.window.start.student_work import ResultOrigin, StudentWork, list_case_names
 from emulators.window.start.style import create_button, create_label
 from emulators.window.start.text_view import CourseText
-from emulators.window.widgets.qt_helpers import signal
+from emulators.window.widgets.qt_helpers import create_delayed_call, signal
 from emulators.window.widgets.theme import Theme
 
 _MIN_TWO_COLUMN_WIDTH = 1250
@@ -56,9 +56,7 @@ class TaskPage(QScrollArea):
         self._create_widgets()
         self._lay_out()
         # Scrolling goes through a timer, because it has to wait until the cards are laid out.
-        self._scroll_timer = QTimer(self)
-        self._scroll_timer.setSingleShot(True)
-        self._scroll_timer.timeout.connect(self._scroll_to_verdict)
+        self._scroll_timer = create_delayed_call(self, self._scroll_to_verdict)
         scroll_bar = self.verticalScrollBar()
         if scroll_bar is not None:
             scroll_bar.actionTriggered.connect(self._stop_following)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, Qt, QTimer
+from PyQt6.QtCore import QEvent, QObject, QSignalBlocker, Qt
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import (
     QComboBox,
@@ -38,6 +38,7 @@ from emulators.window.start.text_view import CourseText
 from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.widgets.banner import Banner
 from emulators.window.widgets.labels import to_tooltip_html
+from emulators.window.widgets.qt_helpers import create_delayed_call
 from emulators.window.widgets.theme import PRODUCT_NAME, Theme, get_theme
 from emulators.window.widgets.user_settings import read_theme_name
 
@@ -55,8 +56,7 @@ class WindowLayout(QWidget):
         self.course = current_course()
         self.checker = Checker(self)
         self._score: LectureScore | None = None
-        self._busy_cursor_timer = QTimer(self)
-        self._busy_cursor_timer.setSingleShot(True)
+        self._busy_cursor_timer = create_delayed_call(self, self._hide_busy_cursor)
         self.setWindowTitle(PRODUCT_NAME)
 
         self._create_views()
@@ -226,7 +226,6 @@ class WindowLayout(QWidget):
         self.tabs.changed.connect(self._update_output_button)
         self.tabs.error_occurred.connect(self.show_error)
         self.tabs.window_opening.connect(self._show_busy_cursor)
-        self._busy_cursor_timer.timeout.connect(self._hide_busy_cursor)
 
     # -- showing a student's work
 

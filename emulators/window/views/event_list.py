@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from PyQt6.QtCore import QModelIndex, QObject, QSortFilterProxyModel, QTimer
+from PyQt6.QtCore import QModelIndex, QObject, QSortFilterProxyModel
 from PyQt6.QtWidgets import QVBoxLayout, QWidget
 
 from emulators.visualization.sentences import format_event_row
 from emulators.window.model.session import NO_MESSAGE, NO_SELECTION, Session
 from emulators.window.views.tables import EventTable
 from emulators.window.widgets.item_views import TableView
-from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.qt_helpers import create_delayed_call, describe_widget
 from emulators.window.widgets.text_fields import LineEdit
 
 _WIDEST_TEXTS = ("10000", "0.123456")
@@ -32,10 +32,8 @@ class EventView(QWidget):
         self._lay_out()
 
         # Filtering a long run takes time, so wait for a pause in the typing.
-        self._typing_timer = QTimer(self)
-        self._typing_timer.setSingleShot(True)
+        self._typing_timer = create_delayed_call(self, self._apply_filter)
         self._typing_timer.setInterval(_TYPING_DELAY_MILLISECONDS)
-        self._typing_timer.timeout.connect(self._apply_filter)
         self.text.textChanged.connect(lambda text: self._typing_timer.start())
         session.selected.connect(self.show_row)
         session.message_selected.connect(self._deselect_other_message)

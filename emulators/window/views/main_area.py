@@ -6,10 +6,9 @@ the *lists*. Heights in this module that are given in lines count multiples of t
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from enum import Enum, auto
 
-from PyQt6.QtCore import QEvent, QObject, Qt, QTimer
+from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QSplitter, QWidget
 
@@ -32,6 +31,7 @@ from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets.containers import Card
 from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE
+from emulators.window.widgets.qt_helpers import create_delayed_call
 from emulators.window.widgets.theme import MARGIN
 
 # The shares of the area's height with which the panes open.
@@ -120,9 +120,9 @@ class MainArea(QSplitter):
         self._lay_out()
 
         # The height that a pane needs is known only once it has its width.
-        self._height_timer = self._create_deferred_call(self._divide_height)
+        self._height_timer = create_delayed_call(self, self._divide_height)
         # A splitter crashes if a pane is taken from it while it resizes its children.
-        self._placement_timer = self._create_deferred_call(self.make_room)
+        self._placement_timer = create_delayed_call(self, self.make_room)
         self._connect_signals()
 
     def _lay_out(self) -> None:
@@ -135,13 +135,6 @@ class MainArea(QSplitter):
             widget.setMinimumSize(_MIN_PANE_SIZE, _MIN_PANE_SIZE)
         self.setMinimumHeight(2 * _MIN_PANE_SIZE)  # Opening a pane must not enlarge the window.
         self.setContentsMargins(MARGIN, _TOP_MARGIN, MARGIN, 0)
-
-    def _create_deferred_call(self, callback: Callable[[], None]) -> QTimer:
-        """Return a timer whose `start` makes the event loop call `callback` once, later on."""
-        timer = QTimer(self)
-        timer.setSingleShot(True)
-        timer.timeout.connect(callback)
-        return timer
 
     def _connect_signals(self) -> None:
         self.lists.installEventFilter(self)

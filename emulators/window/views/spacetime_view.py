@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from PyQt6.QtCore import QEvent, QPoint, QPointF, Qt, QTimer
+from PyQt6.QtCore import QEvent, QPoint, QPointF, Qt
 from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent, QWheelEvent
 from PyQt6.QtWidgets import QApplication, QToolTip, QWidget
 
@@ -26,7 +26,7 @@ from emulators.window.views.input_events import (
 from emulators.window.views.spacetime_canvas import SpaceTimeCanvas
 from emulators.window.widgets.keyboard import CONTROL_KEY_NAME, find_jump_direction
 from emulators.window.widgets.labels import to_tooltip_html
-from emulators.window.widgets.qt_helpers import open_menu
+from emulators.window.widgets.qt_helpers import create_delayed_call, open_menu
 
 _FATE_TEXTS = {IN_TRANSIT: "in transit", LOST: "lost", UNDELIVERABLE: "addressed to nobody"}
 _UNSELECTABLE_EVENT_KINDS = ("round", "swap")
@@ -46,9 +46,9 @@ class SpaceTimeView(SpaceTimeCanvas):
         self._has_dragged = False
         self._clicked_serial = NO_MESSAGE
         # A click on a message asks why only once it is clear that it is no double click.
-        self._single_click_timer = QTimer(self)
-        self._single_click_timer.setSingleShot(True)
-        self._single_click_timer.timeout.connect(lambda: session.ask(self._clicked_serial))
+        self._single_click_timer = create_delayed_call(
+            self, lambda: session.ask(self._clicked_serial)
+        )
         self.setWhatsThis(
             "The left and right arrow keys select an event; up and down move to another lane. "
             "Shift+Return goes to the selected event. Click a point again for the next event that "

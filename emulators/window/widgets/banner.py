@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from html import escape
 
-from PyQt6.QtCore import QMargins, QRect, QRectF, Qt, QTimer
+from PyQt6.QtCore import QMargins, QRect, QRectF, Qt
 from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QToolButton, QWidget
 
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import blend, fill_rounded_rect
-from emulators.window.widgets.qt_helpers import describe_widget
+from emulators.window.widgets.qt_helpers import create_delayed_call, describe_widget
 from emulators.window.widgets.theme import MARGIN, Theme
 
 _MAX_DETAIL_LINES = 5
@@ -51,9 +51,7 @@ class Banner(QFrame):
         layout.addWidget(self.label, stretch=1)
         layout.addWidget(close_button, alignment=Qt.AlignmentFlag.AlignTop)
 
-        self._hide_timer = QTimer(self)
-        self._hide_timer.setSingleShot(True)
-        self._hide_timer.timeout.connect(self.hide)
+        self._hide_timer = create_delayed_call(self, self.hide)
         self.hide()
 
     @property

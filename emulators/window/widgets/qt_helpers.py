@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 
-from PyQt6.QtCore import QEvent, QPoint, QSize, Qt, pyqtSignal
+from PyQt6.QtCore import QEvent, QObject, QPoint, QSize, Qt, QTimer, pyqtSignal
 from PyQt6.QtGui import QGuiApplication
 from PyQt6.QtWidgets import QMenu, QWidget
 
@@ -14,6 +15,14 @@ _TEXT_LAYOUT_EVENTS = (QEvent.Type.Resize, QEvent.Type.FontChange, QEvent.Type.S
 
 signal = partial(pyqtSignal, arguments=())
 """``pyqtSignal`` without argument names, which the type stubs of PyQt 6.12 would require."""
+
+
+def create_delayed_call(parent: QObject, callback: Callable[[], object]) -> QTimer:
+    """Return a timer that calls `callback` once after it is started, with no delay by default."""
+    timer = QTimer(parent)
+    timer.setSingleShot(True)
+    timer.timeout.connect(callback)
+    return timer
 
 
 def describe_widget(widget: QWidget, name: str, description: str) -> None:
