@@ -23,14 +23,13 @@ from emulators.window.views.paragraph_view import ParagraphView
 from emulators.window.views.pictures import fill_splitter
 from emulators.window.views.rich_text import format_link
 from emulators.window.views.state_view import StateView
-from emulators.window.widgets.containers import TextTabs
+from emulators.window.widgets.containers import CARD_PADDING, TextTabs
 from emulators.window.widgets.qt_helpers import affects_text_layout, describe_widget
 
 _MAX_LISTED_MESSAGES = 200
 _MIN_RESULTS_COLUMNS = 40
 _FIRST_TAB = 0
 _SIDE_MARGIN = 4
-_CARD_PADDING = 4
 
 # The ratio in which the code and the state share the height.
 CODE_SHARE = 2
@@ -88,7 +87,7 @@ class Inspector(QSplitter):
     @property
     def width_for_code(self) -> int:
         """The width of a card in which the code has its usual number of columns."""
-        return self.code.measure_min_width(self.session.theme) + 2 * (_SIDE_MARGIN + _CARD_PADDING)
+        return self.code.measure_min_width(self.session.theme) + 2 * (_SIDE_MARGIN + CARD_PADDING)
 
     @property
     def index(self) -> int:

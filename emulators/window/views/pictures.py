@@ -9,16 +9,16 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from PyQt6.QtCore import QMargins, Qt, pyqtSlot
-from PyQt6.QtGui import QPaintEvent, QRegion, QResizeEvent
-from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QHBoxLayout, QSplitter, QSplitterHandle, QWidget
+from PyQt6.QtCore import Qt, pyqtSlot
+from PyQt6.QtGui import QRegion, QResizeEvent
+from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QSplitter, QSplitterHandle, QWidget
 
 from emulators.visualization.network.lane_table import MAX_WIDTH_SHARE, LaneTable
 from emulators.window.model.session import Session
 from emulators.window.views.network_canvas import MIN_NETWORK_SIZE
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
-from emulators.window.widgets.containers import paint_card
+from emulators.window.widgets.containers import CARD_PADDING, Card
 
 
 class WidthShares(NamedTuple):
@@ -33,8 +33,6 @@ WIDE_NETWORK_WIDTHS = WidthShares(network=3, diagram=2)
 
 # These are in pixels.
 _HANDLE_WIDTH = 8
-_CARD_PADDING = 4
-_SEAM_OVERHANG = 40
 _PIXELS_PER_SHARE = 1000
 
 _MIN_SIDE_BY_SIDE_WIDTH = 800
@@ -56,9 +54,8 @@ class Pictures(QSplitter):
         self._width_shares = EQUAL_WIDTHS
         self.is_joined = False
 
-        # The seam of a card is the edge at which it meets the other while they are joined.
-        self.devices = _JoinableCard(network, seam=Qt.Edge.RightEdge)
-        self.diagram = _JoinableCard(spacetime, seam=Qt.Edge.LeftEdge)
+        self.devices = Card(network)
+        self.diagram = Card(spacetime)
         fill_splitter(self, {self.devices: 1, self.diagram: 1})
 
         network.laid_out.connect(self._adapt_to_network)
@@ -113,11 +110,11 @@ class Pictures(QSplitter):
         elif self._spacetime.is_comparing:
             card_width = 0  # These lanes cannot continue the rows of a table, so none may fit.
         elif self.diagram.isHidden():
-            card_width = round((self.width() - 2 * _CARD_PADDING) / MAX_WIDTH_SHARE)
+            card_width = round((self.width() - 2 * CARD_PADDING) / MAX_WIDTH_SHARE)
         else:
             widest_card = round((self.width() - _MIN_LANES_WIDTH) / MAX_WIDTH_SHARE)
             card_width = max(
-                self.width() - 2 * _CARD_PADDING, min(_MIN_TABLE_CARD_WIDTH, widest_card)
+                self.width() - 2 * CARD_PADDING, min(_MIN_TABLE_CARD_WIDTH, widest_card)
             )
         self._network.allow_table(card_width)
 
@@ -152,7 +149,7 @@ class Pictures(QSplitter):
         if is_joined and isinstance(picture, LaneTable):
             lane_ys = {device: em * center.y for device, center in enumerate(picture.centers)}
             self._spacetime.align_lanes(lane_ys)
-            self._lock_devices_width(round(em * picture.width) + _CARD_PADDING)
+            self._lock_devices_width(round(em * picture.width) + CARD_PADDING)
         else:
             self._spacetime.align_lanes(None)
             self._unlock_devices_width()
@@ -160,8 +157,8 @@ class Pictures(QSplitter):
     def _set_joined(self, is_joined: bool) -> None:
         """Make the two cards look like one, without a handle between them, or separate them."""
         self.is_joined = is_joined
-        self.devices.set_joined(is_joined)
-        self.diagram.set_joined(is_joined)
+        self.devices.join_at(Qt.Edge.RightEdge if is_joined else None)
+        self.diagram.join_at(Qt.Edge.LeftEdge if is_joined else None)
         self.setHandleWidth(0 if is_joined else _HANDLE_WIDTH)
         self._handle.setEnabled(not is_joined)
         self._handle.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents, is_joined)
@@ -180,35 +177,6 @@ class Pictures(QSplitter):
             self.devices.setMinimumWidth(0)
             self._network.setMinimumWidth(MIN_NETWORK_SIZE.width())
             self._apply_width_shares()
-
-
-class _JoinableCard(QWidget):
-    """A card with round corners. While it is joined, it has no border at the edge `seam`."""
-
-    def __init__(self, view: QWidget, seam: Qt.Edge) -> None:
-        super().__init__()
-        self._seam = seam
-        self._overhang = QMargins()
-        self._layout = QHBoxLayout(self)
-        self._layout.addWidget(view)
-        self.set_joined(False)
-
-    def set_joined(self, is_joined: bool) -> None:
-        """Let the view reach the seam, or give it padding all around."""
-        padding = QMargins(_CARD_PADDING, _CARD_PADDING, _CARD_PADDING, _CARD_PADDING)
-        self._overhang = QMargins()
-        if is_joined and self._seam == Qt.Edge.LeftEdge:
-            padding.setLeft(0)
-            self._overhang.setLeft(_SEAM_OVERHANG)
-        elif is_joined:
-            padding.setRight(0)
-            self._overhang.setRight(_SEAM_OVERHANG)
-        self._layout.setContentsMargins(padding)
-        self.update()
-
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
-        paint_card(self, self.rect().marginsAdded(self._overhang))
 
 
 def fill_splitter(splitter: QSplitter, shares: Mapping[QWidget, int]) -> None:

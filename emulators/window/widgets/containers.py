@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PyQt6.QtCore import QEvent, QRect, QRectF, QSize, Qt
+from PyQt6.QtCore import QEvent, QMargins, QRectF, QSize, Qt
 from PyQt6.QtGui import QFont, QFontMetrics, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
     QGridLayout,
@@ -20,7 +20,9 @@ from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
 from emulators.window.widgets.paint_tools import make_pen, shrink_rect
 from emulators.window.widgets.qt_helpers import affects_text_layout
 
+CARD_PADDING = 4
 _CARD_RADIUS = 10
+_SEAM_OVERHANG = 40
 _TAB_HORIZONTAL_PADDING = 16
 _TAB_VERTICAL_PADDING = 5
 _TAB_TEXT_INDENT = 4
@@ -33,24 +35,32 @@ class Card(QWidget):
 
     def __init__(self, view: QWidget) -> None:
         super().__init__()
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(4, 4, 4, 4)
-        layout.addWidget(view)
+        self._layout = QHBoxLayout(self)
+        self._layout.addWidget(view)
+        self.join_at(None)
+
+    def join_at(self, seam: Qt.Edge | None) -> None:
+        """Let the view reach the edge at which the card meets another, or pad it all around."""
+        padding = QMargins(CARD_PADDING, CARD_PADDING, CARD_PADDING, CARD_PADDING)
+        self._overhang = QMargins()
+        if seam == Qt.Edge.LeftEdge:
+            padding.setLeft(0)
+            self._overhang.setLeft(_SEAM_OVERHANG)
+        elif seam == Qt.Edge.RightEdge:
+            padding.setRight(0)
+            self._overhang.setRight(_SEAM_OVERHANG)
+        self._layout.setContentsMargins(padding)
+        self.update()
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the background and its border."""
-        paint_card(self, self.rect())
-
-
-def paint_card(widget: QWidget, bounds: QRect) -> None:
-    """Paint a card's background and border on a widget, in the colors of its palette."""
-    # A line that is one pixel wide is only sharp if it runs through the centers of pixels.
-    outline = shrink_rect(QRectF(bounds), 0.5)
-    with QPainter(widget) as painter:
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        painter.setPen(make_pen(widget.palette().midlight().color()))
-        painter.setBrush(widget.palette().base())
-        painter.drawRoundedRect(outline, _CARD_RADIUS, _CARD_RADIUS)
+        """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
+        # A line that is one pixel wide is only sharp if it runs through the centers of pixels.
+        outline = shrink_rect(QRectF(self.rect().marginsAdded(self._overhang)), 0.5)
+        with QPainter(self) as painter:
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            painter.setPen(make_pen(self.palette().midlight().color()))
+            painter.setBrush(self.palette().base())
+            painter.drawRoundedRect(outline, _CARD_RADIUS, _CARD_RADIUS)
 
 
 class TextTabs(QTabWidget):
