@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import (
 from emulators.course.declaration import Lecture
 from emulators.window.start.student_work import LectureScore
 from emulators.window.widgets.labels import to_tooltip_html
-from emulators.window.widgets.paint_tools import make_pen
+from emulators.window.widgets.paint_tools import draw_rounded_rect, make_pen
 from emulators.window.widgets.qt_helpers import describe_widget
 from emulators.window.widgets.theme import Theme
 
@@ -109,14 +109,12 @@ class _LectureRowDelegate(QStyledItemDelegate):
 
     def _paint_selection(self, painter: QPainter, row: QRect) -> None:
         theme = self._view.theme
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if self._view.hasFocus():
-            painter.setPen(make_pen(QColor(theme.inside), width=2))
+            border = make_pen(QColor(theme.inside), width=2)
         else:
-            painter.setPen(make_pen(QColor(theme.text), width=1))
-        painter.setBrush(QColor(theme.surface))
+            border = make_pen(QColor(theme.text), width=1)
         frame = QRectF(row).adjusted(1, 1, -1, -1)
-        painter.drawRoundedRect(frame, _SELECTION_RADIUS, _SELECTION_RADIUS)
+        draw_rounded_rect(painter, frame, _SELECTION_RADIUS, QColor(theme.surface), border)
 
 
 def _compute_title_area(row: QRect, metrics: QFontMetrics, score: LectureScore | None) -> QRect:

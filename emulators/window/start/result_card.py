@@ -24,7 +24,7 @@ from emulators.window.start.text_view import TextView
 from emulators.window.views.rich_text import format_paragraph
 from emulators.window.views.why_html import WhyHtml
 from emulators.window.widgets.keyboard import ENTER_KEYS
-from emulators.window.widgets.paint_tools import make_pen, shrink_rect
+from emulators.window.widgets.paint_tools import draw_rounded_rect, make_pen, shrink_rect
 from emulators.window.widgets.qt_helpers import signal
 from emulators.window.widgets.theme import Theme
 
@@ -223,11 +223,9 @@ class ResultCard(QWidget):
         tone = self.content.tone
         border_color = theme.lane if tone == NEUTRAL else theme.get_tone_color(tone)
         with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(make_pen(QColor(border_color), width=1))
-            painter.setBrush(QColor(theme.surface))
+            border = make_pen(QColor(border_color), width=1)
             area = shrink_rect(QRectF(self.rect()), inset=1.5)
-            painter.drawRoundedRect(area, _BORDER_RADIUS, _BORDER_RADIUS)
+            draw_rounded_rect(painter, area, _BORDER_RADIUS, QColor(theme.surface), border)
             if self.hasFocus():
                 padded_title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
                 painter.setPen(make_pen(QColor(theme.inside), width=2))

@@ -9,7 +9,7 @@ from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QToolButton, QWidget
 
 from emulators.window.widgets.labels import to_tooltip_html
-from emulators.window.widgets.paint_tools import blend, fill_rounded_rect
+from emulators.window.widgets.paint_tools import blend, draw_rounded_rect
 from emulators.window.widgets.qt_helpers import create_delayed_call, describe_widget
 from emulators.window.widgets.theme import MARGIN, Theme
 
@@ -99,4 +99,4 @@ class Banner(QFrame):
 
 def paint_strip(painter: QPainter, area: QRect, ground: QColor) -> None:
     """Fill an area with the background color `ground`, with round corners like a banner's."""
-    fill_rounded_rect(painter, QRectF(area), ground, radius=7)
+    draw_rounded_rect(painter, QRectF(area), radius=7, fill=ground)

@@ -10,7 +10,7 @@ from PyQt6.QtWidgets import QPushButton, QWidget
 
 from emulators.window.widgets.fonts import measure_text_width
 from emulators.window.widgets.keyboard import ENTER_KEYS, paint_focus_mark
-from emulators.window.widgets.paint_tools import blend, make_pen, shrink_rect
+from emulators.window.widgets.paint_tools import blend, draw_rounded_rect, make_pen, shrink_rect
 
 # In line heights:
 _MIN_TEXT_WIDTH = 1.2
@@ -92,10 +92,8 @@ class FlatButton(Button):
         face = shrink_rect(QRectF(self.rect()), inset)
 
         with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(make_pen(colors.border))
-            painter.setBrush(colors.background)
-            painter.drawRoundedRect(face, _CORNER_RADIUS, _CORNER_RADIUS)
+            border = make_pen(colors.border)
+            draw_rounded_rect(painter, face, _CORNER_RADIUS, colors.background, border)
             painter.setPen(colors.text)
             painter.setFont(font)
             painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self._label)

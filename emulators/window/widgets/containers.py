@@ -17,7 +17,7 @@ from PyQt6.QtWidgets import (
 )
 
 from emulators.window.widgets.fonts import MIN_LEGIBLE_SIZE, resize_font
-from emulators.window.widgets.paint_tools import make_pen, shrink_rect
+from emulators.window.widgets.paint_tools import draw_rounded_rect, make_pen, shrink_rect
 from emulators.window.widgets.qt_helpers import affects_text_layout
 
 CARD_PADDING = 4
@@ -56,11 +56,9 @@ class Card(QWidget):
         """Paint the card. At a seam it overhangs the widget, so that its corners are clipped."""
         # A line that is one pixel wide is only sharp if it runs through the centers of pixels.
         outline = shrink_rect(QRectF(self.rect().marginsAdded(self._overhang)), 0.5)
+        border = make_pen(self.palette().midlight().color())
         with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(make_pen(self.palette().midlight().color()))
-            painter.setBrush(self.palette().base())
-            painter.drawRoundedRect(outline, _CARD_RADIUS, _CARD_RADIUS)
+            draw_rounded_rect(painter, outline, _CARD_RADIUS, self.palette().base().color(), border)
 
 
 class TextTabs(QTabWidget):

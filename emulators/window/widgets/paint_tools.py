@@ -48,11 +48,13 @@ def shrink_rect(rect: QRectF, inset: float) -> QRectF:
     return rect.adjusted(inset, inset, -inset, -inset)
 
 
-def fill_rounded_rect(painter: QPainter, rect: QRectF, color: QColor, radius: float) -> None:
-    """Fill a rectangle with round corners and no border. This replaces the pen and the brush."""
+def draw_rounded_rect(
+    painter: QPainter, rect: QRectF, radius: float, fill: QColor, border: QPen | None = None
+) -> None:
+    """Fill a rectangle with round corners. This replaces the painter's pen and brush."""
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    painter.setPen(Qt.PenStyle.NoPen)
-    painter.setBrush(color)
+    painter.setPen(Qt.PenStyle.NoPen if border is None else border)
+    painter.setBrush(fill)
     painter.drawRoundedRect(rect, radius, radius)
 
 
