@@ -62,8 +62,6 @@ class Snapshot:
     """A run at one position: the description of its step, and what the user can do there."""
 
     step: Step
-    round: int
-    synchronous: bool
     kept_event_count: int
     """How many of its events the window keeps. After going back, it forgets the others."""
     events: tuple[EventRow, ...]

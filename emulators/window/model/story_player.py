@@ -331,8 +331,6 @@ class StoryPlayer(QObject):
         )
         snapshot = Snapshot(
             step=step,
-            round=len(self._history.rounds),
-            synchronous=False,
             kept_event_count=kept_event_count,
             events=new_events,
             waiting=self._list_messages_in_transit(step),

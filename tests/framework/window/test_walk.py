@@ -104,7 +104,8 @@ def test_what_is_printed_is_that_up_to_where_the_run_stands(shown):
 def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown):
     shown.session.request("add_breakpoint", "round 3")
     shown.do("run", 0)
-    assert (shown.snapshot.round, shown.noted.values) == (3, ["Breakpoint: round 3"])
+    assert shown.snapshot.step.detail == "round 3"
+    assert shown.noted.values == ["Breakpoint: round 3"]
     shown.do("run", 0)
     assert shown.snapshot.ended
 

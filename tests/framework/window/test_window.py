@@ -61,7 +61,7 @@ def test_the_published_keys(shown, session):
     press(shown, Key.Key_S)
     assert session.events[-1].kind == "pick"
     press(shown, Key.Key_E)
-    assert not session.snapshot.synchronous
+    assert ", async," in session.snapshot.about
     shown.network.setFocus()
     press(shown, Key.Key_Return)
     assert session.snapshot.ended
@@ -88,7 +88,7 @@ def test_keys_in_a_line_of_text_are_text(shown, session):
     line.setText("round 2")
     QTest.keyClick(line, Key.Key_Return)
     settled(session)
-    assert session.snapshot.round == 2
+    assert session.history.times[-1] == "round 2"
     press(shown, Key.Key_Space)  # the keyboard is the window's again
     assert (line.text(), session.snapshot.position) == ("round 2", 5)
     line.setFocus()
