@@ -10,7 +10,6 @@ from emulators.events.model import Event
 from emulators.runs.stepping.breakpoints import BreakCondition
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.step_filter import StepFilter
-from emulators.window.model.stop_search import DeviceStep
 
 
 @dataclass
@@ -22,12 +21,12 @@ class RunGoal:
     condition: BreakCondition | None = None
     """Stop after the first step at which this holds."""
     note_if_never_met: str = ""
-    """What to tell the user if the run ends on the way to `condition` or `awaited_step`."""
+    """What to tell the user if the run ends on the way to `condition` or `awaited_device`."""
     awaited_message: int = 0
     """Stop when the message with this number has been received. There is no message 0."""
     awaited_timeout: int | None = None
     """Stop when the device with this index times out. Each step up to there is shown."""
-    awaited_step: DeviceStep | None = None
+    awaited_device: int | None = None
     """Stop at the next step of a device."""
     is_end_of_run: bool = False
     """Go on even where a live run is idle, until the run is over."""
@@ -61,7 +60,7 @@ class RunGoal:
     @property
     def is_unconditional(self) -> bool:
         """Whether nothing that happens on the way can stop the run before its target."""
-        has_condition = self.condition is not None or self.awaited_step is not None
+        has_condition = self.condition is not None or self.awaited_device is not None
         return not has_condition and not self.is_awaiting_event and not self.is_play
 
 

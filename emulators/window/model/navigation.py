@@ -30,7 +30,6 @@ from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.goals import BreakpointList, RunGoal
 from emulators.window.model.run_state import WindowRunState
 from emulators.window.model.stop_search import (
-    DeviceStep,
     StopTest,
     describe_failed_search,
     search_backward,
@@ -179,8 +178,8 @@ class RunNavigator(WindowRunState):
 
     def run_to_device_event(self, index: int) -> None:
         """Run to the next message that the device with this index sends or receives."""
-        step = DeviceStep(index)
-        self._set_goal(RunGoal(awaited_step=step, note_if_never_met=step.describe_absence()))
+        note = f"device {index} did nothing more"
+        self._set_goal(RunGoal(awaited_device=index, note_if_never_met=note))
 
     def run_until(self, text: str) -> None:
         """Run until a typed condition holds, or until the annotation named in the text changes."""
@@ -430,8 +429,8 @@ class RunNavigator(WindowRunState):
         emulator = self.stepper.emulator
         if goal.condition is not None and goal.condition(emulator, event):
             return True
-        if goal.awaited_step is not None:
-            return goal.awaited_step.begins_with(event)
+        if goal.awaited_device is not None:
+            return event.device == goal.awaited_device
         # A message stays picked until it is received.
         if goal.awaited_message and emulator.picked_serial != goal.awaited_message:
             return True

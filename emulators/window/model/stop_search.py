@@ -8,11 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from itertools import count
-from typing import NamedTuple
 
 from emulators.base.device_names import Names
-from emulators.events.model import Event
-from emulators.visualization.description import NOBODY, EventRow
+from emulators.visualization.description import NOBODY
 from emulators.visualization.sentences import name_device
 from emulators.visualization.step_filter import StepFilter
 
@@ -23,23 +21,6 @@ For a step beyond the end of the run, it returns the number of the last one.
 """
 _FIRST_BLOCK_SIZE = 8
 _MAX_BLOCK_SIZE = 2048
-
-
-class DeviceStep(NamedTuple):
-    """The next step that a device takes itself. A run and a story both search with this.
-
-    Unlike the filter for a device, this leaves out the other end of each of its messages.
-    """
-
-    device: int
-
-    def begins_with(self, event: Event | EventRow) -> bool:
-        """Return whether a step that begins with this event is one of the device."""
-        return event.device == self.device
-
-    def describe_absence(self) -> str:
-        """Return what to tell the user if no such step is left."""
-        return f"device {self.device} did nothing more"
 
 
 def search_forward(position: int, stop_at: StopTest) -> Iterator[int | None]:

@@ -27,7 +27,7 @@ from emulators.window.model.snapshot import (
     MessageInTransit,
     Snapshot,
 )
-from emulators.window.model.stop_search import DeviceStep, describe_failed_search
+from emulators.window.model.stop_search import describe_failed_search
 from emulators.window.widgets.qt_helpers import signal
 
 _ONLY_BRANCH = 1
@@ -192,14 +192,13 @@ class StoryPlayer(QObject):
 
     def run_to_device_event(self, index: int) -> None:
         """Go to the next message that the device with this index sends or receives."""
-        awaited = DeviceStep(index)
         rows = self._story.rows
-        steps = (row.step for row in rows if is_step_row(row) and awaited.begins_with(row))
+        steps = (row.step for row in rows if is_step_row(row) and row.device == index)
         stop = next((step for step in steps if self._position.step < step <= self._last_step), None)
         if stop is not None:
             self._move_toward(stop, forwards=True)
         elif self._move_toward(self._last_step, forwards=True):
-            self.reported.emit("noted", awaited.describe_absence())
+            self.reported.emit("noted", f"device {index} did nothing more")
 
     def go_to(self, position: int) -> None:
         """Go to the step with this number, or to the closest one that the story has."""
