@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable
 
 Measure = Callable[[str], float]
@@ -24,18 +25,12 @@ def elide(text: str, width: float, measure: Measure) -> str:
     """
     if measure(text) <= width:
         return text
-    # Binary search for the longest prefix that fits.
-    fitting_length = 0
-    excessive_length = len(text)
-    while excessive_length - fitting_length > 1:
-        length = (fitting_length + excessive_length) // 2
-        if measure(text[:length].rstrip() + ELLIPSIS) <= width:
-            fitting_length = length
-        else:
-            excessive_length = length
-    if fitting_length == 0:
-        return ""
-    return text[:fitting_length].rstrip() + ELLIPSIS
+
+    def cut(length: int) -> str:
+        return text[:length].rstrip() + ELLIPSIS
+
+    length = bisect_right(range(1, len(text)), width, key=lambda length: measure(cut(length)))
+    return cut(length) if length else ""
 
 
 def list_abbreviations(text: str, width: float, measure: Measure) -> list[str]:
