@@ -177,8 +177,8 @@ _POLYGONS = {
     "pentagon": _RegularPolygon(corner_count=5, rotation=-90, scale=1.1),
     "hexagon": _RegularPolygon(corner_count=6, rotation=0, scale=1.1),
     "octagon": _RegularPolygon(corner_count=8, rotation=22.5, scale=1.05),
+    "star": _RegularPolygon(corner_count=10, rotation=-90, scale=1.3),
 }
-_STAR = _RegularPolygon(corner_count=10, rotation=-90, scale=1.3)
 _STAR_NOTCH_SCALE = 0.62
 """Takes the place of `scale` for every second corner of a star."""
 
@@ -188,13 +188,12 @@ def compute_corners(shape: str, center: Point, radius: float) -> tuple[Point, ..
 
     Any unknown shape is a circle, and has no corners.
     """
-    is_star = shape == "star"
-    polygon = _STAR if is_star else _POLYGONS.get(shape)
+    polygon = _POLYGONS.get(shape)
     if polygon is None:
         return ()
     corners = []
     for index in range(polygon.corner_count):
-        is_notch = is_star and index % 2 == 1
+        is_notch = shape == "star" and index % 2 == 1
         scale = _STAR_NOTCH_SCALE if is_notch else polygon.scale
         degrees = polygon.rotation + 360 * index / polygon.corner_count
         corners.append(_move_at_angle(center, radius * scale, math.radians(degrees)))
@@ -203,8 +202,6 @@ def compute_corners(shape: str, center: Point, radius: float) -> tuple[Point, ..
 
 def get_outline_scale(shape: str) -> float:
     """Return how far the corners of a device's shape are from its center, relative to a circle."""
-    if shape == "star":
-        return _STAR.scale
     if shape in _POLYGONS:
         return _POLYGONS[shape].scale
     return 1.0
