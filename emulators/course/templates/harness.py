@@ -21,6 +21,7 @@ from emulators.course.templates.inputs import RandomInput
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
 from emulators.course.templates.renaming import Identifier, find_renamings, rename
 from emulators.inspection.file_parts import Binding, FileParts, names_read
+from emulators.inspection.name_usage import get_import_variable
 from emulators.inspection.source import parse_source, read_source
 
 
@@ -179,7 +180,9 @@ class _Restorer:
         for statement in originals:
             # An import is narrowed, or it would also undo the student's other definitions.
             if isinstance(statement, (ast.Import, ast.ImportFrom)):
-                statement.names = [alias for alias in statement.names if _bound_name(alias) == part]
+                statement.names = [
+                    alias for alias in statement.names if get_import_variable(alias) == part
+                ]
         return originals
 
     def _has_provided_header(self, name: str) -> bool:
@@ -233,11 +236,6 @@ def _restore_header(definition: ast.ClassDef, original: ast.ClassDef) -> None:
 
 def _statements_in(statement: ast.stmt) -> list[ast.stmt]:
     return [statement, *statement.body] if isinstance(statement, ast.ClassDef) else [statement]
-
-
-def _bound_name(alias: ast.alias) -> str:
-    """Return the name that an import binds, which is ``os`` for ``import os.path``."""
-    return (alias.asname or alias.name).partition(".")[0]
 
 
 def _copy_to_line(statements: list[ast.stmt], location: ast.stmt) -> list[ast.stmt]:
