@@ -181,7 +181,7 @@ def find_changed_annotations(step: Step) -> dict[str, str]:
         for annotation in device.marks:
             if annotation.changed:
                 explanations[_get_search_word(annotation)] = _explain_change(annotation)
-    if step.key_moment is not None and step.key_moment.step == step.number:
+    if step.is_key_moment:
         explanations[_KEY_MOMENT] = "the next key moment of the lecture"
     return explanations
 

@@ -68,8 +68,9 @@ class ActionStates(QObject):
 
     def _label_undo_and_redo(self, snapshot: Snapshot) -> None:
         """Label Undo and Redo with their effect, unless that may give away a question's answer."""
-        branch = next(branch for branch in snapshot.branches if branch.number == snapshot.branch)
-        may_reveal_answer = branch.steps > snapshot.position and has_pending_question(snapshot)
+        may_reveal_answer = snapshot.branch_steps > snapshot.position and has_pending_question(
+            snapshot
+        )
         effects = {"undo": self._session.undo_text, "redo": self._session.redo_text}
         for name, effect in effects.items():
             if effect and not may_reveal_answer:

@@ -254,7 +254,7 @@ def _choose_representative_steps(story: Story) -> list[int]:
     """
     first_step, *later_steps = story.steps
     slide_budget = _MAX_UNCAPTIONED_SLIDES - _RESERVED_SLIDES
-    key_steps = [step for step in later_steps if _is_key_moment(step)]
+    key_steps = [step for step in later_steps if step.is_key_moment]
     steps = _sample_evenly(key_steps, slide_budget // 2)
 
     annotation_steps = [step for step in later_steps if step.changes_mark]
@@ -266,11 +266,6 @@ def _choose_representative_steps(story: Story) -> list[int]:
     if failure_step is not None:
         steps.append(failure_step)
     return sorted({step.number for step in steps})
-
-
-def _is_key_moment(step: Step) -> bool:
-    """Return whether a key moment happens at this very step, and not at an earlier one."""
-    return step.key_moment is not None and step.key_moment.step == step.number
 
 
 def _sample_evenly(steps: list[Step], limit: int) -> list[Step]:

@@ -105,8 +105,7 @@ class Inquiry:
                     return make_annotation_subject(event.device, annotation.name)
         if not event.message:
             return None
-        is_key_moment = step.key_moment is not None and step.key_moment.step == step.number
-        if is_key_moment and event.kind == "receive":
+        if step.is_key_moment and event.kind == "receive":
             return subjects.ignored(event.message)  # This asks what the receiver has done with it.
         return self.find_message_subject(event.message)
 

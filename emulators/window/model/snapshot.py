@@ -113,10 +113,14 @@ class Snapshot:
         return self.step.number
 
     @property
+    def branch_steps(self) -> int:
+        """The number of steps that the current branch has taken so far."""
+        return next(view.steps for view in self.branches if view.number == self.branch)
+
+    @property
     def fails_later(self) -> bool:
         """Whether the branch has already been run to a failure that comes after this step."""
-        branch = next(view for view in self.branches if view.number == self.branch)
-        return self.position < self.failure_step <= branch.steps
+        return self.position < self.failure_step <= self.branch_steps
 
     @property
     def ended(self) -> bool:

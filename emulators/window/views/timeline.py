@@ -116,9 +116,8 @@ class TimelineRow(QWidget):
 
 def _find_last_known_step(snapshot: Snapshot) -> int:
     """Return the last step that the current branch has reached, or at which it has a caption."""
-    branch = next(branch for branch in snapshot.branches if branch.number == snapshot.branch)
     caption_steps = [caption.step for caption in snapshot.captions]
-    return max(branch.steps, snapshot.position, *caption_steps)
+    return max(snapshot.branch_steps, snapshot.position, *caption_steps)
 
 
 class Timeline(QSlider):
