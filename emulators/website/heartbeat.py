@@ -12,9 +12,10 @@ from types import FrameType
 
 from emulators.base.errors import Unresponsive
 from emulators.base.outcomes import BAD
-from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
+from emulators.base.source_locations import location_of_frame
 from emulators.bootstrap.progress import current_progress
 from emulators.checklists.results import Place, ProgressUpdate, Verdict
+from emulators.checklists.verdicts import to_student_place
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.simulation import watchdog
@@ -42,7 +43,7 @@ class Heartbeat:
         self._on_beat = beat
         self._log = sys.stdout
         self._has_shown_output = False
-        self._loop_location: SourceLocation | None = None
+        self._loop_location: Place | None = None
         self._interrupt_count = 0
 
     def __call__(self, signal_number: int, frame: FrameType | None) -> None:
@@ -59,7 +60,7 @@ class Heartbeat:
         if not stalled_seconds:
             self._interrupt_count = 0
         is_stuck = stalled_seconds >= _STALL_SECONDS and not is_substituting()
-        self._report_loop(_find_program_line(frame) if is_stuck else None)
+        self._report_loop(to_student_place(location_of_frame(frame)) if is_stuck else None)
 
     def _count_interrupt(self, frame: FrameType | None) -> None:
         """Count an attempt to interrupt an endless loop.
@@ -70,14 +71,13 @@ class Heartbeat:
         self._interrupt_count += 1
         if self._interrupt_count <= watchdog.MAX_INTERRUPTS:
             return
-        location = _find_program_line(frame)
+        location = to_student_place(location_of_frame(frame))
         if location is not None:
             line = _format_line(location)
             text = f"The code in {line} has run too long and cannot be interrupted"
-            place = Place(location.file, location.line)
-            self._send_update(Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, place)))
+            self._send_update(Ended(Verdict(text, BAD, ENDLESS_LOOP_HINT, location)))
 
-    def _report_loop(self, location: SourceLocation | None) -> None:
+    def _report_loop(self, location: Place | None) -> None:
         """Tell the page at which line the program is stuck, or with None that it no longer is."""
         previous_location = self._loop_location
         self._loop_location = location
@@ -90,8 +90,7 @@ class Heartbeat:
             self._show_pending_output()
         line = _format_line(location)
         text = f"Stopped in {line}, which kept running without sending, receiving or waiting"
-        place = Place(location.file, location.line)
-        self._send_update(IfStopped(Verdict(text, BAD, Unresponsive.hint, place)))
+        self._send_update(IfStopped(Verdict(text, BAD, Unresponsive.hint, location)))
 
     def _show_pending_output(self) -> None:
         """Print the output that a stuck run is holding back, since it may never get to do so."""
@@ -112,14 +111,6 @@ class Heartbeat:
             print("…", file=self._log)
 
 
-def _find_program_line(frame: FrameType | None) -> SourceLocation | None:
-    """Return the line of the student's program that a frame is running, or None."""
-    location = location_of_frame(frame)
-    if location is None or is_library_file(location.file):
-        return None
-    return location
-
-
-def _format_line(location: SourceLocation) -> str:
+def _format_line(location: Place) -> str:
     _, _, file_name = location.file.rpartition("/")
     return f"line {location.line} of {file_name}"
