@@ -10,12 +10,12 @@ import ast
 import contextlib
 import hashlib
 import os
-from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from emulators.base.input_limits import read_bytes
+from emulators.base.traversal import find_reachable
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.inspection.imported_files import import_statements
@@ -35,18 +35,15 @@ class ProgramVersion:
     def read(cls, file: Path) -> ProgramVersion:
         """Read a program and the helpers that it imports, directly or not, without running them."""
         contents = {}
-        seen_files = {file}
-        pending_files = deque([file])
-        while pending_files:
-            importer = pending_files.popleft()
+
+        def read_imports(importer: Path) -> list[Path]:
             # A file that cannot be read or parsed is normal while the student is editing.
             with contextlib.suppress(UsageError, OSError, SyntaxError, ValueError):
-                source = read_bytes(importer, "exercise file")
-                contents[importer] = source
-                for helper in _find_imported_files(source, importer, file.parent):
-                    if helper not in seen_files:
-                        seen_files.add(helper)
-                        pending_files.append(helper)
+                contents[importer] = read_bytes(importer, "exercise file")
+                return _find_imported_files(contents[importer], importer, file.parent)
+            return []
+
+        find_reachable([file], read_imports)
         return cls(file, contents)
 
     @property
