@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
 
@@ -42,7 +42,7 @@ def compute_lecture_digest(lecture: Lecture, program: Path) -> str:
         *declaration_files,
         *_list_imported_lecture_files(program, course),
     ]
-    files = _collect_with_imports(entry_files, course.roots)
+    files = set(find_reachable(entry_files, lambda file: _find_imports(file, course.roots)))
     files.update(shared_files, _list_supporting_files(lecture, course))
     files.discard(program)
     file_digests = [(str(file), _hash_file(file)) for file in sorted(files)]
@@ -99,11 +99,6 @@ def _is_content_file(path: Path) -> bool:
 
 
 # -- imports and hashes, which are cached until a file changes
-
-
-def _collect_with_imports(entry_files: Iterable[Path], course_roots: tuple[str, ...]) -> set[Path]:
-    """Return the entry files and all course files that they import, directly or indirectly."""
-    return set(find_reachable(entry_files, lambda file: _find_imports(file, course_roots)))
 
 
 def _find_imports(file: Path, course_roots: tuple[str, ...]) -> tuple[Path, ...]:

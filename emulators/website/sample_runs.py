@@ -77,7 +77,11 @@ class SampleRuns:
         """
         student_cases = [case for case in cases if not case.given]
         case = student_cases[0] if student_cases else cases[0]
-        samples = self._list_samples(cases, submission.name_of(case.algorithm))
+        algorithm = submission.name_of(case.algorithm)
+        best_samples = [self._best_by_case.get(other.name) for other in cases]
+        samples = [
+            sample for sample in best_samples if sample and sample.config.algorithm == algorithm
+        ]
         try:
             configs = [_build_fault_free_config(case, submission, _MAX_MESSAGES)]
             if samples:
@@ -89,10 +93,6 @@ class SampleRuns:
             return self._render_first([*checked_configs, configs[0]], may_fail=False)
         except Exception:  # The student must get the verdict, even without its picture.
             return None
-
-    def _list_samples(self, cases: Sequence[CurrentCase], algorithm: str) -> list[_Sample]:
-        samples = [self._best_by_case.get(case.name) for case in cases]
-        return [sample for sample in samples if sample and sample.config.algorithm == algorithm]
 
     def render_unfinished_run(self, case: CurrentCase, submission: Submission) -> Run | None:
         """Return a short run of the unfinished class of a case, or None if that sends nothing."""

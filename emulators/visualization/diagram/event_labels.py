@@ -96,7 +96,8 @@ class EventLabeler:
                 unlabeled_bars.append(bar)
         self._write_failure_notes()
         self._message_labeler.label_prominent_messages()
-        self._label_partitions()
+        for span in reversed(self._visible.partitions[-_MAX_NAMED_PARTITIONS:]):
+            self._label_partition(span)
         self._label_user_actions()
         if has_room:
             for bar in reversed(unlabeled_bars):
@@ -208,11 +209,6 @@ class EventLabeler:
         self._labels.add(LabelRequest(text, style, places, cost_limit))
 
     # -- other events
-
-    def _label_partitions(self) -> None:
-        recent_partitions = self._visible.partitions[-_MAX_NAMED_PARTITIONS:]
-        for span in reversed(recent_partitions):
-            self._label_partition(span)
 
     def _label_partition(self, span: Span) -> None:
         """Name a partition on its border or near its start. A healed one may stay unnamed."""

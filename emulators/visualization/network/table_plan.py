@@ -129,7 +129,10 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
     for column_count, has_name_column in itertools.product(column_counts, name_column_options):
         # The annotations beyond `column_count` become notes. Those beyond `max_columns` are notes
         # in every plan, so they add no cost.
-        note_cost = sum(_get_cost_as_note(key) for key in ranked_keys[column_count:max_columns])
+        note_cost = sum(
+            _COST_OF_CELLS_AS_A_NOTE if key.kind == "cells" else _COST_OF_A_NOTE
+            for key in ranked_keys[column_count:max_columns]
+        )
         if best_plan is not None and note_cost >= best_plan.folded:
             break  # Even fewer columns can only cost more.
         plan = _make_plan(survey, ranked_keys[column_count:], space, has_name_column)
@@ -161,10 +164,6 @@ def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
 
 def _count_devices_with(survey: TableSurvey, key: AnnotationKey) -> int:
     return len(survey.columns[key].note_widths)
-
-
-def _get_cost_as_note(key: AnnotationKey) -> int:
-    return _COST_OF_CELLS_AS_A_NOTE if key.kind == "cells" else _COST_OF_A_NOTE
 
 
 def _lacks_line_for_names(survey: TableSurvey, lines: int) -> bool:

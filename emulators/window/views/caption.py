@@ -91,7 +91,11 @@ class CaptionEditor(QWidget):
             snapshot = self._session.snapshot
             if snapshot is None or snapshot.bookmarks is None:
                 return
-            self._open(snapshot.bookmarks.current)
+            self._bookmark = snapshot.bookmarks.current
+            self.caption_field.setText(self._bookmark.text)
+            self.answer_field.setText(self._bookmark.answer)
+            self.toggled.emit(True)
+            self.show()
         self.caption_field.setFocus()
 
     def finish(self) -> None:
@@ -111,13 +115,6 @@ class CaptionEditor(QWidget):
         snapshot = self._session.snapshot
         if snapshot is not None and snapshot.bookmarks is not None:
             self._session.request("remove_bookmark", snapshot.bookmarks.current)
-
-    def _open(self, bookmark: Bookmark) -> None:
-        self._bookmark = bookmark
-        self.caption_field.setText(bookmark.text)
-        self.answer_field.setText(bookmark.answer)
-        self.toggled.emit(True)
-        self.show()
 
     def _close(self) -> None:
         """Close the editor without storing anything."""

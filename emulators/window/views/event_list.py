@@ -26,7 +26,12 @@ class EventView(QWidget):
         self.session = session
         self.table = EventTable(session, self)
         self.filtered = EventFilter(self.table, self)
-        self.list = self._create_list()
+        self.list = TableView(
+            "Events", "All events of the run; select one to see it everywhere", self
+        )
+        self.list.show_model(self.filtered, _WIDEST_TEXTS)
+        self.list.on_enter(lambda index: session.go_to_event(self._get_event_row(index)))
+        self.list.on_select(self._on_list_row_selected)
         self.text = LineEdit(self)
         self.setFocusProxy(self.list)
         self._lay_out()
@@ -38,13 +43,6 @@ class EventView(QWidget):
         session.selected.connect(self.show_row)
         session.message_selected.connect(self._deselect_other_message)
         session.moved.connect(self._on_moved)
-
-    def _create_list(self) -> TableView:
-        view = TableView("Events", "All events of the run; select one to see it everywhere", self)
-        view.show_model(self.filtered, _WIDEST_TEXTS)
-        view.on_enter(lambda index: self.session.go_to_event(self._get_event_row(index)))
-        view.on_select(self._on_list_row_selected)
-        return view
 
     def _lay_out(self) -> None:
         description = "Show only the events with this text, such as a device or a type of message"

@@ -105,7 +105,12 @@ class Header(QWidget):
         if labels:
             self.indicator.show_label(self._choose_label(labels, free_width), self._session.theme)
             free_width -= self.indicator.sizeHint().width()
-        self._show_title(snapshot, self._shorten_subtitle(subtitle, free_width - _GAP))
+
+        subtitle = self._shorten_subtitle(subtitle, free_width - _GAP)
+        subtitle_html = format_colored(subtitle, self._session.theme.muted)
+        self.title.setText(f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;{subtitle_html}")
+        self.title.setToolTip(escape(snapshot.about))
+        self.title.setAccessibleName(f"{snapshot.title}: {snapshot.about}")
 
     def _list_indicator_labels(self, snapshot: Snapshot) -> list[Label]:
         """Return the wordings that the indicator can choose from, the longest first."""
@@ -132,12 +137,6 @@ class Header(QWidget):
                 return ""
             subtitle = subtitle[:last_separator]
         return subtitle
-
-    def _show_title(self, snapshot: Snapshot, subtitle: str) -> None:
-        subtitle_html = format_colored(subtitle, self._session.theme.muted)
-        self.title.setText(f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;{subtitle_html}")
-        self.title.setToolTip(escape(snapshot.about))
-        self.title.setAccessibleName(f"{snapshot.title}: {snapshot.about}")
 
     def _on_indicator_clicked(self) -> None:
         """Go to the step of a violation. If the run is there or has none, list the properties."""
