@@ -25,6 +25,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
+from operator import attrgetter
 from typing import Any
 
 from msgspec.structs import replace
@@ -295,10 +296,6 @@ def describe_briefly(annotation: Mark) -> str | None:
     return f"{annotation.name} {value}"
 
 
-def _get_text(annotation: Mark) -> str:
-    return annotation.text
-
-
 def _describe_pips(annotation: Mark) -> str:
     count, total = annotation.numbers
     return f"{count} of {total}"
@@ -448,9 +445,9 @@ _KINDS = {
         example='"leader"',
         parse=_parse_role,
         has_devices=False,
-        describe=_get_text,
-        describe_gain=_get_text,
-        summarize=_get_text,
+        describe=attrgetter("text"),
+        describe_gain=attrgetter("text"),
+        summarize=attrgetter("text"),
         measure=_leave_out,
     ),
     "holds": AnnotationKind(
@@ -466,8 +463,8 @@ _KINDS = {
         example='{"term": 4}',
         parse=partial(_parse_named, _parse_value),
         has_devices=False,
-        describe=_get_text,
-        describe_gain=_get_text,
+        describe=attrgetter("text"),
+        describe_gain=attrgetter("text"),
         summarize=lambda annotation: f"{annotation.name} {annotation.text}",
         measure=_leave_out,  # Experiments read the value itself, not its text.
     ),

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from itertools import chain
 from typing import NamedTuple
 
 _ARROW_HEAD_ANGLE = 0.42
@@ -117,10 +118,7 @@ ORIGIN = Point(0, 0)
 
 def flatten_points(points: Iterable[Point]) -> tuple[float, ...]:
     """Return the coordinates of some points as one sequence: x, y, x, y, and so on."""
-    coordinates: list[float] = []
-    for point in points:
-        coordinates.extend(point)
-    return tuple(coordinates)
+    return tuple(chain.from_iterable(points))
 
 
 def compute_arrow_head(tip: Point, tail: Point, size: float) -> tuple[Point, Point, Point]:

@@ -6,8 +6,9 @@ wherever the devices stand. web/player/src/regions.ts does the same for a page.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
+from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.visualization.description import NOBODY
@@ -42,7 +43,7 @@ def draw_regions(groups: Groups, centers: tuple[Point, ...], frame: Box) -> tupl
         cell = _compute_cell(device, centers, frame)
         outline = flatten_points(corner.point for corner in cell)
         backgrounds.append(Shape("polygon", outline, fill=get_device_color(group), opacity=0.07))
-        for start, end in _iter_edges(cell):
+        for start, end in pairwise([*cell, *cell[:1]]):
             is_border = group_indices.get(start.neighbor, group) != group
             # Two cells share each border. That of the lower device draws it.
             if is_border and device < start.neighbor:
@@ -53,11 +54,6 @@ def draw_regions(groups: Groups, centers: tuple[Point, ...], frame: Box) -> tupl
 def draw_border(start: Point, end: Point) -> Shape:
     """Draw a red, dashed line that separates two groups of a partition."""
     return Shape("line", (*start, *end), ink="bad", width=0.13, dash="dashed")
-
-
-def _iter_edges(cell: Sequence[_Corner]) -> Iterator[tuple[_Corner, _Corner]]:
-    for index, corner in enumerate(cell):
-        yield corner, cell[(index + 1) % len(cell)]
 
 
 def _compute_cell(device: int, centers: Sequence[Point], frame: Box) -> list[_Corner]:
@@ -89,7 +85,7 @@ def _clip_cell(
         return (point.x - middle.x) * dx + (point.y - middle.y) * dy - _TOLERANCE
 
     clipped_cell = []
-    for start, end in _iter_edges(cell):
+    for start, end in pairwise([*cell, *cell[:1]]):
         start_overshoot = measure_overshoot(start.point)
         end_overshoot = measure_overshoot(end.point)
         keeps_start = start_overshoot <= 0
