@@ -55,6 +55,9 @@ BENCHMARKS = (
 
 def main() -> int:
     """Run the benchmarks that the command line names, and return the exit status."""
+    if sys.argv[1:] in (["-h"], ["--help"]):
+        print(f"{__doc__}\nThe benchmarks are {', '.join(BENCHMARKS)}.")
+        return 0
     names = sys.argv[1:] or BENCHMARKS
     if names[0] in BENCHMARKS and any(word not in BENCHMARKS for word in names):
         del sys.argv[1]  # leaves the options, as after ``python3 -m benchmarks.NAME``

@@ -146,7 +146,7 @@ PARAGRAPHS = {
     "Lecture": 2,
     "Property": 4,
     "Event": 2,
-    "case": 3,
+    "case": 5,
     "Submission.runs": 2,
     "Runs.satisfy": 2,
     "Stage": 3,

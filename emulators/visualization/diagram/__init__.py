@@ -16,7 +16,7 @@ Each event takes the first position that keeps the picture true:
 - Events share a point only if it can be read as "all arrows in, then all arrows out".
 
 From the back row, a label beside several arrows belongs to none of them. So a message's label lies
-on its arrow or is left out, and there are no leader lines and no abbreviations.
+on its arrow or where its broadcast starts, or is left out. There are no leader lines.
 
 All lengths are in em. An event is identified by its row, which is its index in the run's history.
 """
