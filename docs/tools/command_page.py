@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import re
+from functools import partial
 from unittest import mock
 
 from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
@@ -51,6 +53,7 @@ def capture_parser(command: str) -> CommandParser:
 
 def _render_help(parser: CommandParser, full: bool) -> str:
     """Return a command's help as a block, without the examples, which depend on the computer."""
+    parser.formatter_class = partial(argparse.HelpFormatter, width=80)  # in any terminal
     help_text = parser.format_full_help() if full else parser.format_help()
     _examples, _, text = help_text.strip().partition("\n\n")
     if not full:

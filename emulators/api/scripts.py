@@ -28,6 +28,10 @@ Reloading has several consequences:
   compare names, as in `event.envelope.is_a("Vote")` or `device.role.name == "LEADER"`. An observer,
   property or invariant that uses a copied class is rejected.
 - The commands cannot load code from the `>>>` prompt or from `python3 -c`.
+
+**A notebook** cannot fix the order of a set of strings, so `grade` runs in other processes there,
+unless `jobs=1`. It records every step of an emulator that you build by hand, so use `run` or
+`sweep` for large runs.
 """
 
 from typing import TYPE_CHECKING

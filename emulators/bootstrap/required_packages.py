@@ -65,7 +65,10 @@ PACKAGE_GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
     "window": ["PyQt6"],
     "real": ["zmq"],
-    "grading": ["pytest", "tqdm", "openpyxl", "yaml", "markdown_it", "mdit_py_plugins", "psutil"],
+    "grading": [
+        *("pytest", "openpyxl", "yaml", "markdown_it", "mdit_py_plugins", "psutil"),
+        *("tqdm", "cryptography"),  # Exercises import these, and pytest installs nothing on import.
+    ],
     "laws": ["numpy", "scipy"],
     "figures": ["numpy", "matplotlib"],
     "animations": ["PIL"],

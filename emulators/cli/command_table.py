@@ -39,7 +39,7 @@ COMMANDS = {
     "sweep": Command(
         "sweep",
         "measure many runs and report a table, a growth rate and a figure",
-        ("{run} --devices 3:20", "{run} --csv cost.csv"),
+        ("{run} --devices 3:20", "{run} --seeds 100"),
     ),
     "export": Command(
         "export",
@@ -49,7 +49,7 @@ COMMANDS = {
     "new": Command(
         "new",
         "copy or update the exercises, or start your own lecture",
-        ("my-course", "--update --from week5.zip", "--lecture 42 Elections"),
+        ("--update --from week5.zip", "--lecture 42 Elections", "my-course"),
     ),
     "setup": Command(
         "setup", "install all packages now, so that you can work offline", ("", "grading")

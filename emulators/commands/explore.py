@@ -122,7 +122,14 @@ class ExploreResult(CommandResult):
         return RunRequest(**options).command_line()
 
     def as_dict(self) -> dict[str, Any]:
-        """Return what the command writes with ``--json``."""
+        """Return what the command writes with ``--json``.
+
+        The keys are `verdict`, `because`, `text`, `tone`, `asked`, `properties`, `not_tried` (what
+        the search left out), `strategy`, `states`, `moves`, `depth`, `walks`, `seconds`, and
+        `start` in a search from a step. `counterexample` is None, or has `property`, `sentence`,
+        `reason`, `hint`, `file`, `line`, `messages`, `events`, `change`, `schedule`, `recording`
+        and, except for a goal, `why`.
+        """
         return answer_to_json(self.answer)
 
 

@@ -64,7 +64,7 @@ class ExploreRequest(ProgramRequest):
 
     budget: float = option(
         60.0,
-        "stop after this much real time (default: 60); on the course website, the default is 20",
+        "stop after this much real time; the default is 60, or 20 on the course website",
         values.seconds,
         "SECONDS",
         flags="--budget --time",

@@ -253,7 +253,17 @@ class RunResult(CommandResult):
     # -- JSON
 
     def as_dict(self) -> dict[str, Any]:
-        """Return what the command writes with ``--json``."""
+        """Return what the command writes with ``--json``.
+
+        The keys are `lecture`, `algorithm`, `type`, `devices`, `seed`, `ended`, `results`,
+        `statistics`, `todos`, `byzantine`, `departure`, `why` after a failure, and:
+
+        - `verdict`: its `text`, and its `tone`, which is "good", "bad" or "open".
+        - `failures`: each with `device`, `when`, `problem`, `file`, `line` and `hint`.
+        - `properties`: each with `name`, `sentence`, `outcome`, `holds` (None if that is left
+          open), `judged`, `looked_at`, the `exempt` devices, `reason`, `hint`, `events`, and
+          perhaps `why`.
+        """
         run = self.run
         config = run.config
         data = {

@@ -113,7 +113,14 @@ class StressResult(CommandResult):
         return [*description, *self.advice]
 
     def as_dict(self) -> dict[str, Any]:
-        """Return what the command writes with ``--json``."""
+        """Return what the command writes with ``--json``.
+
+        The keys are `verdict`, `text`, `tone` and `interrupted`. What was tried is in `seed`,
+        `runs`, `own_clocks`, `eased`, `devices`, `messages`, `faults`, `longest_delay`,
+        `longest_outage`, `properties`, `todos` and `corners`. `find` is None, or the counterexample
+        with `property`, `sentence`, `reason`, `hint`, `checks`, `own_clocks`, `steps`, `recording`,
+        `why`, its `size` after shrinking, and its size `before`.
+        """
         search_data = report.outcome_to_json(self.answer) if self.answer else {}
         counterexample_data = None
         if self.counterexample is not None and self.narrative is not None:

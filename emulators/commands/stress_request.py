@@ -139,8 +139,8 @@ class StressRequest(ProgramRequest):
     )
     budget: float | None = option(
         None,
-        f"stop after this much real time (default: {_DEFAULT_BUDGET_SECONDS:g}); the default is 20 "
-        "on the course website, and no limit with --runs. Shrinking takes extra time",
+        f"stop after this much real time; the default is {_DEFAULT_BUDGET_SECONDS:g}, or 20 "
+        "on the course website, or no limit with --runs. Shrinking takes extra time",
         values.seconds,
         "SECONDS",
         flags="--budget --time",

@@ -444,11 +444,20 @@ class Lecture(NamedTuple):
     harness: tuple[str, ...] = ()
     """The provided code that students must leave alone, as in `("Client", "Node.work")`, with the
     constants and functions that it uses. If a submission has changed it, a case must also pass with
-    the template's version. `docs/how-to/suites.md` explains `"*"`.
+    the template's version.
+
+    `"*"` stands for all finished classes and functions. It leaves out message classes, classes
+    without methods, classes that assign roles, and each class with a `todo` or an empty method,
+    along with its base classes. It also protects the *inputs*: attributes in `reads` that a
+    constructor draws with `random` in a single, unconditional assignment.
+
+    If a table of `roles` no longer uses a class that you have named, the table is restored too.
+    Name the `System` to fix its numbers as well, unless students may put their own classes into it.
     """
     editable: tuple[str, ...] = ()
     """The provided classes, methods, functions, constants and inputs that the tasks allow students
-    to change. Changes to them are neither noted nor undone.
+    to change. Changes to them are neither noted nor undone. A handout has no solution to compare
+    with, so also list the finished code that your solution changes.
     """
     gave_up: str = ""
     """The name of a method of the provided clients, which returns whether the client has given up

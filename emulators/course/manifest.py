@@ -1,8 +1,7 @@
 """The manifest of the files that a student was given, which is the base for merging an update.
 
 It is a JSON file in the student's folder, with one line per provided file. Line endings and byte
-order marks are ignored, because editors and git change them. docs/reference/formats.md describes
-the format.
+order marks are ignored, because editors and git change them.
 """
 
 from __future__ import annotations

@@ -73,7 +73,7 @@ def _create_pool(plan: ExperimentPlan, options: ExecutionOptions) -> Pool:
     if options.cluster:
         max_workers = 1 if shares_files else None
         error_text = ClusterErrorText(
-            "measure", "docs/how-to/cluster.md", "the same command resumes"
+            "measure", "docs/how-to/real-networks.md", "the same command resumes"
         )
         return ClusterPool(
             options.cluster, error_text, config_of=lambda job: job.config, most=max_workers

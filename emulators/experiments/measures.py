@@ -2,7 +2,7 @@
 
 A measure is built in, declared by the lecture, or read from the devices. It can also be the count
 of one message class (``messages.Vote``), an aggregate over the devices (``max:term``), or a ratio
-(``messages/operations``). docs/reference/measures.md lists them.
+(``messages/operations``). docs/how-to/measure.md lists them.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 A `Why` consists of the turns and faults that matter, and of the program's lines with their values.
 It holds no reference to the run, so it can be stored as JSON and passed between processes.
+
+The fields of these classes are the keys of `why` in JSON.
 """
 
 from __future__ import annotations

@@ -61,7 +61,7 @@ class Mutant:
     reason: str
     """A text that the verdict of each of these cases has to contain."""
     seed: int = 1
-    """A seed whose run is enough to show the mistake."""
+    """A seed whose run is enough to show the mistake. `handout` uses a student's seeds."""
 
     def __str__(self) -> str:
         return f"{self.lecture}-{self.name}"

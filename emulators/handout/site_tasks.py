@@ -24,7 +24,7 @@ _NAME_IN_BACKTICKS = re.compile(r"`(?:\w+\.)*(\w+)(?:\([^`]*\))?`")
 _TITLE_LINE = re.compile(r"\A\s*# .*")
 _GIVEN_CODE_TASK = TaskText(
     label="",
-    title="The given code still works",
+    title="The provided code still works",
     text="There is nothing to write here, and no points. But your changes must not break this.",
 )
 

@@ -92,6 +92,9 @@ class DistributedMonitor(Generic[S]):
       each process. Without keys, only loopback addresses are accepted, unless `insecure` is true.
 
     Raises `MonitorError` if an argument is wrong, an address cannot be used, or pyzmq is missing.
+
+    Threads may share a monitor. If half of the processes stop responding, the others wait. If all
+    processes with a copy of the state die at once, the latest changes are lost.
     """
 
     def __init__(

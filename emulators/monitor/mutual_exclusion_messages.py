@@ -14,6 +14,9 @@ else:
     to one      -(number + 1) | kind | sender | …
 
 `decode_frame` raises `MalformedFrame` for bytes that are not a valid frame.
+
+Each process publishes on a ZeroMQ PUB socket at its own address, and subscribes to all others. If a
+third-party program takes part, mutual exclusion is guaranteed only as long as no process fails.
 """
 
 from __future__ import annotations

@@ -135,7 +135,8 @@ def option(
     "N")`.
 
     - `default`: False makes the option a switch. With `()` or `{}`, the option may be repeated.
-    - `help`, `metavar` and `group`: how and where `--help` lists it.
+    - `help`, `metavar` and `group`: how and where the help lists it. `--help` stops at the first
+      semicolon, and `--help-all` shows the whole text.
     - `convert`: a function that converts one string from the command line, or one value from a
       script. It raises `commands.values.BadValue` if the value is invalid.
     - `flags`: by default, the name of the field, as in `--max-time`. With an empty string, the

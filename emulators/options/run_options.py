@@ -145,9 +145,9 @@ class RunOptions(ConfigOptions):
     )
     checks: Sequence[str] = option(
         (),
-        "fail if this property is violated (`list` shows names); name several as in "
-        "`mutual_exclusion,fifo`, or use `all` for the properties that the algorithm promises, "
-        "`none` for no verdict, or FILE.py:NAME for your own property",
+        "a property that must hold, `all`, or `list` for names; `all` is what the algorithm "
+        "promises. Name several as in `mutual_exclusion,fifo`, or use `none` for no verdict, or "
+        "FILE.py:NAME for your own property",
         metavar="NAME",
         flags="--check",
         group=PROGRAM_GROUP,

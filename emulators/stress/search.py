@@ -26,7 +26,7 @@ from emulators.workers.pool import ClusterErrorText, Pool, WorkerLost
 
 WORKER_DELAY_SECONDS = 0.5
 """How long a search works alone first, on systems where a worker takes about as long to start."""
-_CLUSTER_ERROR_TEXT = ClusterErrorText("search", "docs/how-to/cluster.md")
+_CLUSTER_ERROR_TEXT = ClusterErrorText("search", "docs/how-to/real-networks.md")
 
 
 @dataclass

@@ -26,7 +26,8 @@ _STARTUP_SECONDS = 0.1
 """pynput says that it is ready even if the system refuses it the keys, and then ends at once."""
 _MACOS_PERMISSION_HINT = (
     "in System Settings, Privacy & Security, allow your terminal (or the editor that started this "
-    "program) under both Input Monitoring and Accessibility, and then restart it"
+    "program) under both Input Monitoring and Accessibility, and then restart it; also turn off "
+    "its Secure Keyboard Entry"
 )
 
 

@@ -191,6 +191,6 @@ class ClusterErrorText(NamedTuple):
 
     verb: str = "work"
     """What the cluster is to do, as in "the cluster cannot measure"."""
-    manual_page: str = "docs/how-to/cluster.md"
+    manual_page: str = "docs/how-to/real-networks.md"
     recovery_hint: str = ""
     """What the user can do after the cluster is lost."""

@@ -77,6 +77,13 @@ def test_a_forwarding_page_leads_somewhere(name):
         assert leads_somewhere((ROOT / path).parent / file, anchor)
 
 
+@pytest.mark.parametrize("name", ["device", "experiments", "grading", "stress", "how-to/cluster"])
+def test_a_former_page_for_students_leads_to_pages_that_they_get(name):
+    path = f"docs/{name}.md"
+    targets = links.find_link_targets(path, manual.forwarding_page(path).encode())
+    assert {target for target, _ in targets} <= FOR_STUDENTS.keys()
+
+
 def linked_parts_of_the_manual(pages):
     targets = {
         path for page in pages for path, _ in links.find_link_targets(page, text_of(page).encode())

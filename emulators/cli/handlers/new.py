@@ -171,8 +171,8 @@ def build_parser() -> CommandParser:
     parser = build_simple_parser(
         "new",
         "Copies the exercises and lecture texts of the installed package into a folder, without "
-        "changing any existing file. A handout and the project have them already. The options "
-        "--update and --lecture do other jobs instead.",
+        "changing any existing file. A handout and the project have them already. With --update, "
+        "it updates your files. With --lecture, it starts a lecture of your own.",
         "0 success; 1 the update is done, but you still have to merge a FILE.new",
         "--update replaces the files that you have not changed, and restores those that you have "
         "deleted. It merges the new version into files that you have changed, and keeps your "

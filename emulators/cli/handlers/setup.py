@@ -21,7 +21,7 @@ def main(arguments: list[str]) -> int:
         choices=PACKAGE_GROUPS,
         default="all",
         metavar="EXTRA",
-        help="install only one of: %(choices)s",
+        help="what to install: %(choices)s (default: all); see docs/how-to/install.md",
     )
     options = parser.read(arguments)
     ensure(options.extra)

@@ -164,7 +164,7 @@ def _describe_available_runs() -> str:
     course = current_course()
     numbers = [str(number) for number in course if course.has_captioned_run(number)]
     if not numbers:
-        return "no lecture of this course has a watch.toml (docs/reference/formats.md)"
+        return "no lecture of this course has a watch.toml (docs/how-to/courses.md)"
     example = command("watch", "--lecture", numbers[0])
     return f"there is a run to watch for {', '.join(numbers)}, as in: {example}"
 

@@ -12,7 +12,6 @@ from __future__ import annotations
 import argparse
 import copy
 from collections.abc import Iterable, Mapping
-from functools import partial
 from itertools import pairwise, permutations
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
@@ -32,6 +31,12 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from emulators.cli.options.flags import OptionGroup
+
+
+def _create_formatter(prog: str) -> argparse.HelpFormatter:
+    from shutil import get_terminal_size  # slow to import, and a run does not need it
+
+    return argparse.HelpFormatter(prog, width=min(80, get_terminal_size().columns))
 
 
 class _FullHelpAction(argparse.Action):
@@ -64,7 +69,7 @@ class CommandParser(argparse.ArgumentParser):
             prog=PROGRAM_NAME if name == "run" else f"{PROGRAM_NAME} {name}",
             description=description,
             epilog=f"{more} Exit status: {'; '.join(status_texts)}.".strip(),
-            formatter_class=partial(argparse.HelpFormatter, width=80),
+            formatter_class=_create_formatter,
             add_help=False,  # `add_help_option` puts it into a group
         )
 

@@ -3,6 +3,9 @@
 A file is always compared with the edition that its author started from. Otherwise all code that
 has since been rewritten or moved would count as the student's own. Students often work in the
 template's own file, so the texts are recovered from manifests.
+
+`lectures/released/templates/NAME.json` is a manifest whose keys name the editions of one template,
+and sort from the oldest to the newest.
 """
 
 from __future__ import annotations

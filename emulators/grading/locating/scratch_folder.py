@@ -4,6 +4,9 @@ One small edit turns "remove my logs" into "remove everything else". So an edite
 `access_rules` of class grading, except that it may read anything. It runs in the caller's process,
 since a browser has no other. The rules therefore apply only while its code is on the call stack,
 but they apply for good: a finalizer may run long after the search.
+
+A file of the working folder is copied there when the program reads it, lists its folder, or asks
+whether either exists. Until then, calls such as `os.stat` do not see it.
 """
 
 from __future__ import annotations

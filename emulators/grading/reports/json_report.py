@@ -1,4 +1,4 @@
-"""A report as the JSON that docs/reference/results.md describes.
+"""A report as the JSON that `GradeResult.as_dict` describes.
 
 The stored results of a class hold their verdicts in the same form.
 """

@@ -197,8 +197,8 @@ _ALL_SYNTAXES = (
         keyword="lose",
         usage="N or RULE",
         description=(
-            "drop message N, or all future messages that match a rule such as `all`, `Vote to 2` "
-            "or `from 0 to 1`"
+            "drop message N, or all future messages that match a delivery rule such as `all`, "
+            "`Vote to 2` or `from 0 to 1`"
         ),
         example="lose from 0 to 1",
         parse=_with_duration(_parse_serial_or_rule),
@@ -214,8 +214,8 @@ _ALL_SYNTAXES = (
         keyword="hold",
         usage="N or RULE",
         description=(
-            "hold back message N, or all future messages that match a rule; add `for 0.5` to end "
-            "the hold after 0.5 virtual seconds"
+            "hold back message N, or all future messages that match a delivery rule; add `for 0.5` "
+            "to end the hold after 0.5 virtual seconds"
         ),
         example="hold all for 0.5",
         parse=_with_duration(_parse_serial_or_rule),
@@ -334,7 +334,7 @@ _ALL_SYNTAXES = (
     ActionSyntax(
         keyword="heal",
         usage="",
-        description="heal all partitions, cancel all rules, and release all held messages",
+        description="heal all partitions, cancel all delivery rules, and release all held messages",
         example="heal",
         parse=_parse_no_arguments,
     ),

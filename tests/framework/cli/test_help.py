@@ -14,6 +14,7 @@ from tests.framework.command_line import COMMANDS, PING, ROOT, command, process,
 def in_project_folder(monkeypatch):
     """From any other folder, the examples have the whole path of the script."""
     monkeypatch.chdir(ROOT)
+    monkeypatch.setenv("COLUMNS", "120")
 
 
 @pytest.mark.parametrize("name", ["", *COMMANDS])
@@ -42,6 +43,12 @@ def test_help_all_lists_every_option_that_is_not_hidden(name):
 def test_help_all_names_every_flag_of_a_command_that_refuses_none(name):
     named_flags = re.findall(r"-[\w-]+", command(name, "--help-all").out)
     assert set(capture_parser(name).actions_by_flag) - set(named_flags) == {"--help-all"}
+
+
+def test_help_is_wrapped_for_a_narrow_terminal(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "50")
+    _examples, _, text = command("grade", "--help").out.partition("\n\n")
+    assert max(map(len, text.splitlines())) <= 50
 
 
 def test_sweep_help_lists_every_measure():
