@@ -120,20 +120,16 @@ def read_bookmarks(path: Path) -> BookmarkedRecording:
         keys = msgspec.json.decode(header_line, type=_BookmarkKeys)
         bookmarks = tuple(_decode_bookmark(stored, recording) for stored in keys.bookmarks)
     except (msgspec.MsgspecError, UsageError, UnicodeDecodeError) as error:
-        raise UsageError(f"{path}, line 1 is damaged: {_format_as_clause(error)}") from None
+        message = str(error).replace("`$.", "`")  # msgspec starts the path of a key with "$.".
+        message = " ".join(message.split())
+        clause = message[:1].lower() + message[1:]
+        raise UsageError(f"{path}, line 1 is damaged: {clause}") from None
     distinct_locations = {bookmark.without_caption for bookmark in bookmarks}
     if len(distinct_locations) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
     if any(stored.seed is not None and stored.fifth_release for stored in keys.bookmarks):
         recording = recording._replace(old_rule_keys=(UNTIL_1_3,))
     return recording._replace(bookmarks=bookmarks, story=keys.story)
-
-
-def _format_as_clause(error: Exception) -> str:
-    """Return the message of a decoding error on one line, starting with a lowercase letter."""
-    message = str(error).replace("`$.", "`")  # msgspec starts the path of a key with "$.".
-    message = " ".join(message.split())
-    return message[:1].lower() + message[1:]
 
 
 def _decode_bookmark(stored: _StoredBookmark, recorded_branch: BranchLike) -> Bookmark:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import keyword
 import re
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -165,18 +165,13 @@ class BreakCondition:
                     f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
                     f"to {len(ids) - 1}"
                 )
-        message_classes = find_message_classes()
-        self._validate_message_types(message_classes)
-        self._validate_attributes(emulator, message_classes.values())
-
-    def _validate_message_types(self, known_types: Collection[str]) -> None:
-        unknown_types = self._expression.message_types - set(known_types)
-        if not unknown_types:
-            return
-        name = next(iter(unknown_types))
-        match = closest_match(name, known_types)
-        advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
-        raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {advice}")
+        known_types = find_message_classes()
+        if unknown_types := self._expression.message_types - set(known_types):
+            name = next(iter(unknown_types))
+            match = closest_match(name, known_types)
+            advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
+            raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {advice}")
+        self._validate_attributes(emulator, known_types.values())
 
     def _validate_attributes(
         self, emulator: SteppingEmulator, message_classes: Iterable[type]

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from emulators.base.device_names import capitalize_first
 from emulators.base.phrases import devices
 from emulators.runs.stepping.stepper import Stepper
@@ -16,7 +14,11 @@ _REPAIRS = ("heal", "restart", "resume", "release", "move")
 def find_reason_to_go_live(stepper: Stepper) -> str | None:
     """Return why a scene cannot go on as it is, if it could go on live from the current step."""
     run = stepper.emulator
-    if not _has_repair(stepper.actions_leading_here()):
+    actions = stepper.actions_leading_here()
+    cut_links = [action.subject for action in actions if action.kind == "cut"]
+    has_restored_link = len(set(cut_links)) < len(cut_links)  # A second `cut` restores the link.
+    has_repair = has_restored_link or any(action.kind in _REPAIRS for action in actions)
+    if not has_repair:
         return None
     if stepper.has_been_live or run.timing.is_scheduled:
         return None
@@ -42,9 +44,3 @@ def competes_with_automatic_work(stepper: Stepper, action: Action) -> bool:
     if workload.needs_restart:
         return stepper.position == 0
     return workload.disables_automatic_work or action.method == "enter"
-
-
-def _has_repair(actions: Sequence[Action]) -> bool:
-    cut_links = [action.subject for action in actions if action.kind == "cut"]
-    has_restored_link = len(set(cut_links)) < len(cut_links)  # A second `cut` restores the link.
-    return has_restored_link or any(action.kind in _REPAIRS for action in actions)

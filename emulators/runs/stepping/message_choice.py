@@ -16,9 +16,16 @@ def resolve_message_choice(stepper: Stepper, choice: QueuePosition | int | None)
     """
     if choice is None:
         return find_first_message(stepper)
-    if isinstance(choice, QueuePosition):
-        return _find_queued_message(stepper, choice.device, choice.position)
-    return choice
+    if not isinstance(choice, QueuePosition):
+        return choice
+
+    device, position = choice
+    check_device_index(device, len(stepper.emulator.ids))
+    messages = list_messages_to(stepper, device)
+    if position >= len(messages):
+        advice = f"choose from 0 to {len(messages) - 1}" if messages else "none is in transit"
+        raise UsageError(f"there is no message {position} to device {device}; {advice}")
+    return messages[position].serial
 
 
 def find_first_message(stepper: Stepper) -> int:
@@ -33,12 +40,3 @@ def find_first_message(stepper: Stepper) -> int:
 def list_messages_to(stepper: Stepper, device: int) -> list[PendingMessage]:
     """Return the messages in transit to a device, starting with those that it can receive now."""
     return [message for message in stepper.waiting() if message.envelope.destination == device]
-
-
-def _find_queued_message(stepper: Stepper, device: int, position: int) -> int:
-    check_device_index(device, len(stepper.emulator.ids))
-    messages = list_messages_to(stepper, device)
-    if position >= len(messages):
-        advice = f"choose from 0 to {len(messages) - 1}" if messages else "none is in transit"
-        raise UsageError(f"there is no message {position} to device {device}; {advice}")
-    return messages[position].serial

@@ -463,7 +463,11 @@ class Stepper:
         if kind == "live" and not details.get("resumes") and self._needs_restart_to_go_live():
             return self._start_over_live()
         if self._is_at_takeover():
-            return self._act_in_place_of_takeover(kind, subject, **details)
+            # The search's schedule would no longer fit the changed run, so the action goes into a
+            # branch without that search.
+            with self.rollback_on_error():
+                self._fork(self.position, self.actions_leading_here())
+                return self.act(kind, subject, **details)
         if kind != "end" and self._is_back_at_pending_action():
             # The user went back to before a request or a timeout took effect. Replace that action.
             with self.rollback_on_error():
@@ -508,16 +512,6 @@ class Stepper:
         """Return the actions up to the current step, without a search that takes over here."""
         actions = self._actions_so_far()
         return actions[:-1] if self._is_at_takeover() else actions
-
-    def _act_in_place_of_takeover(self, kind: str, subject: int, **details: Any) -> Action:
-        """Carry out an action at a step where a search takes over.
-
-        The search's schedule would no longer fit the changed run, so the action goes into a branch
-        without that search.
-        """
-        with self.rollback_on_error():
-            self._fork(self.position, self.actions_leading_here())
-            return self.act(kind, subject, **details)
 
     def _is_back_at_pending_action(self) -> bool:
         """Return whether the user has gone back to a step at which their last action is pending.
@@ -763,22 +757,18 @@ class Stepper:
     def branch_of(self, bookmark: Bookmark) -> Branch:
         """Return a branch that reaches a bookmark. If there is none, open one."""
         matching_branches = [branch for branch in self.branches() if bookmark.is_on(branch)]
-        branch = matching_branches[0] if matching_branches else self._new_branch_to(bookmark)
+        if matching_branches:
+            branch = matching_branches[0]
+        else:
+            # The new branch leaves the root branch at the first action in which the two differ.
+            # If their seeds differ, or their actions are the same, it leaves at step 0.
+            fork_step = 0
+            if bookmark.seed == self.root.seed:
+                differing_actions = set(self.root.actions) ^ set(bookmark.actions)
+                fork_step = min((action.step for action in differing_actions), default=0)
+            branch = self._new_branch(self.root, fork_step, bookmark.seed, list(bookmark.actions))
+            branch.program = self.root.program
         branch.steps = max(branch.steps, bookmark.step)
-        return branch
-
-    def _new_branch_to(self, bookmark: Bookmark) -> Branch:
-        """Open a branch that leads to a bookmark.
-
-        The new branch leaves the root branch at the first action in which the two differ. If their
-        seeds differ, or their actions are the same, it leaves at step 0.
-        """
-        fork_step = 0
-        if bookmark.seed == self.root.seed:
-            differing_actions = set(self.root.actions) ^ set(bookmark.actions)
-            fork_step = min((action.step for action in differing_actions), default=0)
-        branch = self._new_branch(self.root, fork_step, bookmark.seed, list(bookmark.actions))
-        branch.program = self.root.program
         return branch
 
     # -- looking into a device, for scripts
