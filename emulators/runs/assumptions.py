@@ -155,7 +155,8 @@ def _broken_fault_bounds(
         yield f"at most {model.most_losses} of the messages can be lost"
 
     longest_outage = max(_outage_durations(trace, run.scheduler.now), default=0)
-    is_still_partitioned = "partition" in fault_names and _ends_partitioned(trace)
+    counts = Counter(event.kind for event in trace.of("partition", "heal"))
+    is_still_partitioned = "partition" in fault_names and counts["partition"] > counts["heal"]
     if model.longest_outage is not None and longest_outage > ticks(model.longest_outage):
         yield f"a cut link, or a device that restarts, is back within {model.longest_outage:g} s"
     elif is_still_partitioned and not run.is_live:  # a live run goes on, so the user may heal it
@@ -204,11 +205,6 @@ def _count_losses(actions: list[Action], trace: Trace) -> int:
     if any(action.kind == "lose" for action in actions):
         return len(list(trace.of("lose")))
     return sum(1 for action in actions if action.kind == "drop")
-
-
-def _ends_partitioned(trace: Trace) -> bool:
-    counts = Counter(event.kind for event in trace.of("partition", "heal"))
-    return counts["partition"] > counts["heal"]
 
 
 def _time_of_last_action(actions: list[Action], trace: Trace) -> int:

@@ -255,8 +255,10 @@ class DeviceProcess:
     def _read_order(self, order_types: Any) -> Any:
         """Read the next order, which must have one of these types. Exit if the pipe is closed."""
         order = pipes.read_message(self._orders, order_types)
-        if order is None:
-            self._exit_as_orphan()
+        if order is None:  # the supervisor is gone, so remove the sockets in its place
+            if self._socket_folder is not None:
+                shutil.rmtree(self._socket_folder, ignore_errors=True)
+            os._exit(1)
         return order
 
     def _handle_orders(self) -> None:
@@ -327,12 +329,6 @@ class DeviceProcess:
         timing.scheduler.stop(reason)
         transport.wake()
         threading.Thread(target=_interrupt_busy_code, args=(timing,), daemon=True).start()
-
-    def _exit_as_orphan(self) -> None:
-        """Exit at once because the supervisor is gone, and remove the sockets in its place."""
-        if self._socket_folder is not None:
-            shutil.rmtree(self._socket_folder, ignore_errors=True)
-        os._exit(1)
 
     # -- reports
 

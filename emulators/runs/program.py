@@ -81,7 +81,10 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     if device_class is None:
         raise unknown_algorithm_error(config, find_algorithms(path))
     if not _can_create_devices(device_class):
-        raise _not_a_device_error(config.algorithm, path)
+        advice = f"write class {config.algorithm}(Device):"
+        if algorithms := find_algorithms(path):
+            advice = f"choose one of {', '.join(algorithms)}, or {advice}"
+        raise UsageError(f"{config.algorithm} is not a device: {advice}")
     if problem := _describe_unmet_requirement(config, config.devices, module, loader):
         raise Misfit(f"{config.algorithm} {problem}", config.devices)
 
@@ -164,13 +167,6 @@ def _can_create_devices(candidate: object) -> bool:
     if issubclass(candidate, MessageStub):  # a dataclass message has a `__new__` of its own
         return False
     return any("__new__" in vars(base) for base in candidate.__mro__ if base is not object)
-
-
-def _not_a_device_error(name: str, path: Path) -> UsageError:
-    advice = f"write class {name}(Device):"
-    if algorithms := find_algorithms(path):
-        advice = f"choose one of {', '.join(algorithms)}, or {advice}"
-    return UsageError(f"{name} is not a device: {advice}")
 
 
 def _create_isolated_factory(

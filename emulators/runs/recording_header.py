@@ -67,6 +67,8 @@ def build_header(config: RunConfig) -> RecordingHeader:
 
 def _header_options(config: RunConfig) -> dict[str, Any]:
     """Return the `options` of a recording's header, in the order in which they are written."""
+    from emulators.events.header_schema import SCHEMA_KEYS
+
     options = config.emulator_options()
     if config.fifo and config.type == "stepping":
         options["fifo"] = _FIFO_KEPT  # old recordings say `true` although they ignored the order
@@ -80,7 +82,10 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
         options["plan"] = config.plan.to_json()
     if config.attack is not None:
         options["attack"] = config.attack.to_json()
-    options.update(_changed_options(config))
+    # An option that has no fixed key in the header is stored if it differs from the default.
+    for name, option in options_of(ConfigOptions).items():
+        if option.key not in SCHEMA_KEYS and getattr(config, name) != option.default:
+            options[option.key] = getattr(config, name)
     options.update(config.old_rules.as_options())
     if config.stands_for:  # It decides whether devices that all wait are in a deadlock.
         options["stands_for"] = config.stands_for
@@ -110,17 +115,6 @@ def recordable_checks(checks: Iterable[str]) -> list[str]:
 
     names = [name.strip() for argument in checks for name in argument.split(",")]
     return names if all(re.match(PROPERTY_NAME, name) for name in names) else []
-
-
-def _changed_options(config: RunConfig) -> dict[str, object]:
-    """Return the options that have no fixed key in the header, if they differ from the default."""
-    from emulators.events.header_schema import SCHEMA_KEYS
-
-    return {
-        option.key: getattr(config, name)
-        for name, option in options_of(ConfigOptions).items()
-        if option.key not in SCHEMA_KEYS and getattr(config, name) != option.default
-    }
 
 
 def _network_options(config: RunConfig) -> dict[str, object]:

@@ -190,7 +190,12 @@ class Replay(Observer):
     def finish_comparison(self) -> str:
         """Return where the finished run differs from its recording, or an empty string."""
         self._is_over = True
-        self._skip_to_last_line()
+        # Read on to learn how the recording ends. `_read_line` queues the decisions and the event
+        # of each line, so they are dropped here, or they would pile up in memory.
+        while self._read_line():
+            self._decisions.clear()
+            if len(self._expected_events) > 1:  # only the first unmatched event is needed
+                self._expected_events.pop()
         has_unmatched_events = bool(self._expected_events)
         was_interrupted = self._recorded_outcome() == "interrupted"
 
@@ -211,16 +216,6 @@ class Replay(Observer):
             return None
         outcome: str = self._finish_line.s[0]  # `s` is the subject, which starts with the outcome
         return outcome
-
-    def _skip_to_last_line(self) -> None:
-        """Read on to learn how the recording ends, without piling up its events in memory.
-
-        `_read_line` queues the decisions and the event of each line, so they are dropped here.
-        """
-        while self._read_line():
-            self._decisions.clear()
-            if len(self._expected_events) > 1:  # only the first unmatched event is needed
-                self._expected_events.pop()
 
 
 def _are_equivalent(recorded: RecordingLine, actual: RecordingLine) -> bool:

@@ -538,7 +538,12 @@ def prepared_in_processes(
     )
     if config.type == "zeromq":
         input_limits.check_limit(config.devices, input_limits.MAX_HOSTS, "devices over ZeroMQ")
-        _require_zeromq()
+        try:
+            import zmq  # noqa: F401
+        except ImportError:
+            raise UsageError(
+                f"--type zeromq needs the package pyzmq; type: {format_pip_command('pyzmq')}"
+            ) from None
     if config.seed is None:
         config = replace(config, seed=_choose_seed(here))
     if here is not None and record is not None:
@@ -581,15 +586,6 @@ def _choose_seed(local_device: LocalDevice | None) -> int:
         return draw_seed()
     addresses = ",".join(local_device.hosts.addresses)
     return derive_seed(0, addresses) & _SEED_MASK
-
-
-def _require_zeromq() -> None:
-    try:
-        import zmq  # noqa: F401
-    except ImportError:
-        raise UsageError(
-            f"--type zeromq needs the package pyzmq; type: {format_pip_command('pyzmq')}"
-        ) from None
 
 
 def _requested_network(config: RunConfig) -> Network:

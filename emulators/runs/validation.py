@@ -35,20 +35,16 @@ def validate_config(config: RunConfig) -> None:
     # A series of runs uses the same file each time, and need not check it again.
     current_file = (path, source, config.algorithm)
     if current_file != _last_valid_file:
-        _validate_file(config, path, source)
+        if not source.strip(_BLANK_BYTES):
+            raise empty_file_error(path)
+        try:
+            algorithms = find_algorithms(path)
+        except SyntaxError as error:
+            raise unparsable_file_error(path, error) from None
+        if config.algorithm not in algorithms and not _may_define(path, config.algorithm):
+            raise unknown_algorithm_error(config, algorithms)
         _last_valid_file = current_file
     config.chosen_properties(config.checks)  # raises for an unknown property
-
-
-def _validate_file(config: RunConfig, path: Path, source: bytes) -> None:
-    if not source.strip(_BLANK_BYTES):
-        raise empty_file_error(path)
-    try:
-        algorithms = find_algorithms(path)
-    except SyntaxError as error:
-        raise unparsable_file_error(path, error) from None
-    if config.algorithm not in algorithms and not _may_define(path, config.algorithm):
-        raise unknown_algorithm_error(config, algorithms)
 
 
 def _may_define(path: Path, name: str) -> bool:
@@ -67,7 +63,13 @@ def _may_define(path: Path, name: str) -> bool:
 
 def validate_options(config: RunConfig) -> None:
     """Raise `UsageError` for a mistake in a configuration that does not depend on the exercise."""
-    _validate_network_type(config.type)
+    known_types = SIMULATED_TYPES + REAL_PROCESS_TYPES
+    if config.type not in known_types:
+        message = f"there is no network type {config.type!r}; choose from {', '.join(known_types)}"
+        if suggestion := closest_match(config.type, known_types):
+            message += f"; did you mean {suggestion}?"
+        raise UsageError(message)
+
     if config.devices < 2:
         raise UsageError(f"a network needs at least 2 devices, not {config.devices}")
     if config.devices > input_limits.MAX_DEVICES:
@@ -79,16 +81,6 @@ def validate_options(config: RunConfig) -> None:
         _validate_option(config, option)
     if config.network is not None:
         config.network.validate(config.devices)
-
-
-def _validate_network_type(network_type: str) -> None:
-    known_types = SIMULATED_TYPES + REAL_PROCESS_TYPES
-    if network_type in known_types:
-        return
-    message = f"there is no network type {network_type!r}; choose from {', '.join(known_types)}"
-    if suggestion := closest_match(network_type, known_types):
-        message += f"; did you mean {suggestion}?"
-    raise UsageError(message)
 
 
 def _validate_option(config: RunConfig, option: Option) -> None:

@@ -164,7 +164,9 @@ def _base_verdict(result: Result) -> RunVerdict:
     todos = unfinished_parts(result)
     judgements = judgements_of(result, todos)
     violated = _violated_properties(judgements)
-    violation_notes = _list_violations(violated)
+    # A deadlock is left out, because the verdict reports it separately.
+    names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
+    violation_notes = [f"{VIOLATED}: {names}"] if names else []
 
     if result.outcome == "interrupted":
         headline = "Interrupted: these are the results so far"
@@ -202,15 +204,6 @@ def _base_verdict(result: Result) -> RunVerdict:
     if has_failed and (excuse := _describe_excuse(result.config, result, violated)):
         return replace(verdict, notes=[*verdict.notes, excuse], excuse=excuse)
     return verdict
-
-
-def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
-    """Return a list with one note that names the violated properties, or an empty list.
-
-    A deadlock is left out, because the verdict reports it separately.
-    """
-    names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
-    return [f"{VIOLATED}: {names}"] if names else []
 
 
 def _unfinished_verdict(
@@ -271,7 +264,13 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
     """Return the verdict of a run with neither a failure nor a violation."""
     blocked = [judgement for judgement in judgements if judgement.outcome == BLOCKED]
     if blocked:
-        return _blocked_verdict(blocked[0], judgements)
+        # Devices wait forever, which a property allows. Blocked properties are summarized too, or
+        # else the summary could claim that all properties hold. Their own notes are then removed,
+        # because they would repeat the headline.
+        blocked_notes = {str(judgement) for judgement in blocked}
+        notes = [note for note in summarize_verdicts(judgements) if note not in blocked_notes]
+        headline = f"{BLOCKED.capitalize()}: {blocked[0].detail}"
+        return RunVerdict(OPEN, headline, notes, judgements, property_notes=notes)
 
     outcome = _describe_outcome(result)
     is_unfinished = _should_have_ended(result)
@@ -311,16 +310,6 @@ def _describe_caveat(result: Result, judgements: Sequence[PropertyVerdict]) -> s
     if vacuous_count and (statistics.lost or statistics.partitions or statistics.crashes):
         return describe_nothing_to_check(vacuous_count)
     return ""
-
-
-def _blocked_verdict(blocked: PropertyVerdict, judgements: Sequence[PropertyVerdict]) -> RunVerdict:
-    """Return the verdict of a run in which devices wait forever, which a property allows."""
-    # Blocked properties are summarized too, or else the summary could claim that all properties
-    # hold. Their own notes are then removed, because they would repeat the headline.
-    blocked_notes = {str(other) for other in judgements if other.outcome == BLOCKED}
-    property_notes = [note for note in summarize_verdicts(judgements) if note not in blocked_notes]
-    headline = f"{BLOCKED.capitalize()}: {blocked.detail}"
-    return RunVerdict(OPEN, headline, property_notes, judgements, property_notes=property_notes)
 
 
 # -- the faults of a run

@@ -114,21 +114,20 @@ class SeparateMemory(Observer):
         for variable, initial in self._initial_values.items():
             copies = {index: values[variable] for index, values in self._values_by_device.items()}
             complete_member_list(initial, copies)
-        self._separate_factory_variables()
+
+        # Each device gets its own copy of the variables that the factory has filled in.
+        factory_values = _read_values(self._factory_variables)
+        self._variables += self._factory_variables
+        self._initial_values |= factory_values
+        for device in self._original_devices:
+            memo = self._new_memo(keep=device)
+            self._values_by_device[device._id] |= _copy_values(factory_values, memo)
+            # The device's attributes may still refer to the originals.
+            self._replace_with_copies(vars(device), memo)
+
         for device_class in {type(device) for device in self._original_devices}:
             if device_class.__module__ in self._program.module_names:
                 self._switch_on_attribute_access(device_class)
-
-    def _separate_factory_variables(self) -> None:
-        """Give each device its own copy of the variables that the factory has filled in."""
-        values = _read_values(self._factory_variables)
-        self._variables += self._factory_variables
-        self._initial_values |= values
-        for device in self._original_devices:
-            memo = self._new_memo(keep=device)
-            self._values_by_device[device._id] |= _copy_values(values, memo)
-            # The device's attributes may still refer to the originals.
-            self._replace_with_copies(vars(device), memo)
 
     def on_crash(self, event: RawEvent) -> None:
         """Mark a crashed device, so that its variables are reset when it restarts.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import os
-from collections.abc import Iterator
 from contextlib import suppress
 from functools import lru_cache
 from types import ModuleType
@@ -49,11 +48,14 @@ class TemplateVariables:
             self._shared_by_class[node.name] = used_names & _non_constant_names(node.body)
             self._class_assignments[node.name] = _assignments(node.body)
         self._shared_by_any_class: set[str] = set()
-        for owner, name in _assigned_attributes(functions):
+        for attribute in find_nodes(ast.Attribute, *functions):
+            if not isinstance(attribute.ctx, ast.Store):
+                continue
+            owner = ast.unparse(attribute.value)  # `Node` in `Node.count = 0`
             if owner in self._shared_by_class:
-                self._shared_by_class[owner].add(name)
+                self._shared_by_class[owner].add(attribute.attr)
             elif owner in _CURRENT_CLASS:  # it may be any subclass
-                self._shared_by_any_class.add(name)
+                self._shared_by_any_class.add(attribute.attr)
 
     def __contains__(self, variable: ProgramVariable) -> bool:
         """Return whether the template shares a variable, even if the student has renamed it."""
@@ -79,7 +81,15 @@ class TemplateVariables:
         initial_values = self._initial_values_of_missing(student_class)
         if not initial_values:
             return []
-        added_variables = self._added_variables(student_class)
+
+        class_name = student_class.__name__
+        assigned = self._class_assignments.get(class_name, {})
+        provided = {mangle_private_name(name, class_name) for name in assigned}
+        added_variables = {
+            name: value
+            for name, value in vars(student_class).items()
+            if name not in provided and not name.endswith("__")
+        }
         new_names = []
         for initial in initial_values:
             matches = [
@@ -90,17 +100,6 @@ class TemplateVariables:
                 new_names.append(new_name)
                 del added_variables[new_name]  # it cannot replace a second variable
         return new_names
-
-    def _added_variables(self, student_class: type) -> dict[str, object]:
-        """Return the attributes that the student has added to a class of the template, by name."""
-        class_name = student_class.__name__
-        assigned = self._class_assignments.get(class_name, {})
-        provided = {mangle_private_name(name, class_name) for name in assigned}
-        return {
-            name: value
-            for name, value in vars(student_class).items()
-            if name not in provided and not name.endswith("__")
-        }
 
     def _initial_values_of_missing(self, student_class: type) -> list[object]:
         """Return the initial values of the template's shared variables that a class lacks.
@@ -158,13 +157,6 @@ def _per_run_sources_or_empty(template: bytes) -> list[bytes]:
 @lru_cache(maxsize=16)
 def _parse_template(*sources: bytes) -> TemplateVariables:
     return TemplateVariables(*sources)
-
-
-def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str, str]]:
-    """Yield the owner and the attribute of each assignment such as `Node.count = 0`."""
-    for node in find_nodes(ast.Attribute, *functions):
-        if isinstance(node.ctx, ast.Store):
-            yield ast.unparse(node.value), node.attr
 
 
 def _non_constant_names(statements: list[ast.stmt]) -> set[str]:
