@@ -25,7 +25,6 @@ from emulators.inspection.attributes import variables_of
 from emulators.properties import subjects
 from emulators.properties.mistakes import PropertyMistake, mistake_in_frame
 from emulators.properties.read_tracking import reads_as_subjects
-from emulators.properties.subjects import Subject
 from emulators.properties.violation import Violation
 
 ASSERTION_CLASS = "@Assertion"
@@ -175,10 +174,10 @@ def build_violation(error: BaseException, devices: Iterable[Any] = ()) -> Violat
         attributes = variables_of(device)
         reads[device._id] = {name: attributes[name] for name in names if name in attributes}
     events = [value for value in values if isinstance(value, Event)]
-    about = [_name_event(event) for event in events if event.kind not in (CHANGE, QUIET)]
+    about = [
+        subjects.event(event) if event.envelope is None else subjects.message(event)
+        for event in events
+        if event.kind not in (CHANGE, QUIET)
+    ]
     about += reads_as_subjects(reads)
     return Violation("", "", reason, about=tuple(dict.fromkeys(about)))
-
-
-def _name_event(event: Event) -> Subject:
-    return subjects.event(event) if event.envelope is None else subjects.message(event)

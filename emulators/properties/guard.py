@@ -594,11 +594,11 @@ class PropertyGuard(Observer):
         if self._dispatcher is not None:
             for kind in self._dispatched_kinds:
                 counts[kind] = self._dispatcher.event_counts[kind]
-        phrases = [
-            _format_event_count(kind, counts[kind])
-            for kind in handled_event_kinds(self.checker)
-            if counts.get(kind)
-        ]
+        phrases = []
+        for kind in handled_event_kinds(self.checker):
+            if count := counts.get(kind):
+                text = plural(count, _EVENT_NOUNS.get(kind, f"{kind} event"))
+                phrases.append(f"{text} of devices" if kind == CHANGE else text)
         if self._end_has_read_run:
             phrases.append("the end of the run")
         return phrases
@@ -611,12 +611,6 @@ def _outcome_of_error(error: Exception) -> tuple[str, str, str]:
     if isinstance(error, UsageError):
         return NOT_JUDGED, str(error), ""
     return NOT_JUDGED, f"the property itself fails: {describe(error)}", _BUG_HINT
-
-
-def _format_event_count(kind: str, count: int) -> str:
-    """Return a phrase such as ``1 send event`` or ``12 states of devices``."""
-    text = plural(count, _EVENT_NOUNS.get(kind, f"{kind} event"))
-    return f"{text} of devices" if kind == CHANGE else text
 
 
 class _ReadTrackingDevices(Mapping[int, Any]):

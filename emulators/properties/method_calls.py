@@ -69,14 +69,11 @@ def _is_application_interface(cls: type, name: str) -> bool:
     if issubclass(cls, Device):
         return False
     can_send = any(hasattr(cls, method) for method in _DEVICE_METHODS)
-    return not (can_send and _methods_use_name(cls, name))
-
-
-def _methods_use_name(cls: type, name: str) -> bool:
-    """Return whether any method of a class, or a function nested in one, refers to a name."""
+    if not can_send:
+        return True
     members = [member for base in cls.__mro__ for member in vars(base).values()]
     methods = [member.__code__ for member in members if isinstance(member, FunctionType)]
-    return any(name in code.co_names for method in methods for code in walk_code(method))
+    return not any(name in code.co_names for method in methods for code in walk_code(method))
 
 
 def _wrap_member(name: str, member: Any, active_calls: _ActiveCalls) -> Any:

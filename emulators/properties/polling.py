@@ -42,9 +42,16 @@ class PollingDetector:
             return
         if is_blocked:
             return
-        position = _position_key(task)
-        if position is None:
+
+        assert task.coroutine is not None
+        frames = [
+            (id(frame.f_code), position_in_code(frame), local_variables(frame))
+            for frame in task.coroutine.frames()
+            if not is_framework_file(frame.f_code.co_filename)
+        ]
+        if not frames:  # The task has not entered the program's code yet.
             return
+        position = snapshot_of(frames, what="a local variable").key
         waits = self._recent_waits.setdefault(task, [])
         if position in waits:
             self._polling.add(task)
@@ -59,17 +66,3 @@ class PollingDetector:
     def state(self, tasks: Iterable[Task]) -> Hashable:
         """Return what is known about these tasks, as part of a device's state in a search."""
         return tuple((task in self._polling, *self._recent_waits.get(task, ())) for task in tasks)
-
-
-def _position_key(task: Task) -> Hashable | None:
-    """Return a key for a task's position in the program and its local variables.
-
-    Return None if the task has not entered the program's code yet.
-    """
-    assert task.coroutine is not None
-    frames = [
-        (id(frame.f_code), position_in_code(frame), local_variables(frame))
-        for frame in task.coroutine.frames()
-        if not is_framework_file(frame.f_code.co_filename)
-    ]
-    return snapshot_of(frames, what="a local variable").key if frames else None

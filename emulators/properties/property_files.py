@@ -52,12 +52,9 @@ class PropertyReference(NamedTuple):
             if not mistake.line:  # The traceback names none of these files.
                 mistake = PropertyMistake(str(self.path), UNKNOWN_LINE, mistake.problem)
             raise mistake from error
-        if not hasattr(module, self.name):
-            raise self._missing_name_error(module)
-        return getattr(module, self.name)
+        if hasattr(module, self.name):
+            return getattr(module, self.name)
 
-    def _missing_name_error(self, module: ModuleType) -> PropertyMistake:
-        """Return the mistake for a name that the module lacks, with the names that it defines."""
         defined_names = [
             name
             for name, value in vars(module).items()
@@ -68,7 +65,7 @@ class PropertyReference(NamedTuple):
             problem += f"; did you mean {suggestion}?"
         elif defined_names:
             problem += f"; it has {', '.join(defined_names)}"
-        return PropertyMistake(str(self.path), UNKNOWN_LINE, problem)
+        raise PropertyMistake(str(self.path), UNKNOWN_LINE, problem)
 
 
 def parse_reference(text: str) -> PropertyReference | None:

@@ -103,8 +103,10 @@ class RunWatcher:
         if scheduler.stop_reason and scheduler.stop_reason != "ended":
             return  # The run is being stopped before its devices have ended.
         if not isinstance(item, Task):
-            if item is not None and self._detects_quiet:
-                self._after_step_without_task()
+            # No device has run, as in a scheduled fault. But a run under attack cannot be quiet
+            # until the devices have had time to recover, and that time may just have passed.
+            if item is not None and self._detects_quiet and self._run.attack_injector is not None:
+                self._report_if_quiet()
             return
         index = item.owner.index
         if index not in self._snapshots:  # The device has crashed.
@@ -117,15 +119,6 @@ class RunWatcher:
         if self._detects_quiet:
             is_blocked = self._is_blocked(item) or self._is_paused_or_slowed(index)
             self._polling_detectors[index].note_wait(item, is_blocked)
-            self._report_if_quiet()
-
-    def _after_step_without_task(self) -> None:
-        """Check for quiet after a step in which no device ran, such as a scheduled fault.
-
-        This matters only in a run under attack. Such a run cannot be quiet until the devices have
-        had time to recover from the faults, and that time may just have passed.
-        """
-        if self._run.attack_injector is not None:
             self._report_if_quiet()
 
     def _begin(self) -> None:

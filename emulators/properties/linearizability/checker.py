@@ -80,7 +80,9 @@ def linearize(
             restored.append(operation if is_unchanged else operation._replace(start=start, end=end))
         return tuple(restored)
 
-    histories = _group_by_key(operations)
+    histories: dict[Hashable, list[Operation]] = {}
+    for operation in operations:
+        histories.setdefault(operation.key, []).append(operation)
     searches = {key: make_search(history, specification) for key, history in histories.items()}
     orders: dict[Hashable, tuple[Operation, ...]] = {}
     deadline = running_time() + patience
@@ -106,13 +108,6 @@ def linearize(
                 "use fewer concurrent clients, or never write the same value twice",
             )
     return Linearization({key: orders[key] for key in histories})
-
-
-def _group_by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
-    histories: dict[Hashable, list[Operation]] = {}
-    for operation in operations:
-        histories.setdefault(operation.key, []).append(operation)
-    return histories
 
 
 # -- shrinking a history that is not linearizable

@@ -54,7 +54,11 @@ def explain(
 
     specific_reason = ""
     if refused is not None:
-        specific_reason = _describe_refused_effect(last, refused)
+        call = Invocation(refused.name, refused.argument, refused.key)
+        specific_reason = (
+            f"{last} of device {last.client} shows the effect of {call}, "
+            f"which was refused for device {refused.client}"
+        )
         timeline_operations.append(refused._replace(result="refused"))
     elif last.name == "read" and is_read_write_register(conflict, specification):
         specific_reason = _describe_wrong_read(last, conflict, specification.initial)
@@ -83,21 +87,19 @@ def _describe_conflict(last: Operation, count: int) -> str:
     return f"no order of {operations} agrees with their times and results"
 
 
-def _describe_refused_effect(witness: Operation, refused: Operation) -> str:
-    """Say that the result of `witness` shows the effect of an operation that was refused."""
-    call = Invocation(refused.name, refused.argument, refused.key)
-    return (
-        f"{witness} of device {witness.client} shows the effect of {call}, "
-        f"which was refused for device {refused.client}"
-    )
-
-
 def _describe_wrong_read(read: Operation, conflict: Sequence[Operation], initial: Hashable) -> str:
     """Say that a read of a register returns an unwritten or a stale value.
 
     Return an empty string if neither is certain.
     """
-    operations_by_value = _group_by_value([initial_write(initial), *conflict])
+    # Group the writes and the completed reads by the value written or read.
+    operations_by_value: defaultdict[Hashable, list[Operation]] = defaultdict(list)
+    for operation in [initial_write(initial), *conflict]:
+        if operation.name == "write":
+            operations_by_value[value_key(operation.argument)].append(operation)
+        elif operation.end is not None:
+            operations_by_value[value_key(operation.result)].append(operation)
+
     same_value = operations_by_value.pop(value_key(read.result))
     text = f"device {read.client} reads {format_unquoted(read.result)}"
     if read.key is not None:
@@ -114,17 +116,6 @@ def _describe_wrong_read(read: Operation, conflict: Sequence[Operation], initial
     if newer.name == "write":
         return f"{text} after {actor} wrote the newer {format_unquoted(newer.argument)}"
     return f"{text} after {actor} read the newer {format_unquoted(newer.result)}"
-
-
-def _group_by_value(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
-    """Group the writes and the completed reads of a register by the value written or read."""
-    groups: defaultdict[Hashable, list[Operation]] = defaultdict(list)
-    for operation in operations:
-        if operation.name == "write":
-            groups[value_key(operation.argument)].append(operation)
-        elif operation.end is not None:
-            groups[value_key(operation.result)].append(operation)
-    return groups
 
 
 def _find_newer_operation(

@@ -304,9 +304,12 @@ class _BacktrackingSearch:
             node = self._next[node]
 
         completed.sort(reverse=True)  # The earliest response is the most promising.
-        completed_choices = [
-            choice for number in completed if (choice := self._try_completed(number, state))
-        ]
+        completed_choices = []
+        for number in completed:
+            operation = self._operations[number]
+            new_state, result = self._specification.apply(state, operation.name, operation.argument)
+            if result == operation.result:
+                completed_choices.append(_Choice(number, new_state))
         for choice in completed_choices:
             if self._operations[choice.number].name in self._specification.reads:
                 return [choice]  # A read changes nothing, so taking it now rules out no order.
@@ -315,15 +318,9 @@ class _BacktrackingSearch:
         if is_still_to_be_read and not self._writes_left[state]:
             return []  # Any write would destroy a value that still has to be read.
         pending_choices = [
-            choice for number in pending if (choice := self._try_pending(number, state))
+            candidate for number in pending if (candidate := self._try_pending(number, state))
         ]
         return pending_choices + completed_choices
-
-    def _try_completed(self, number: int, state: Any) -> _Choice | None:
-        """Return a completed operation as a choice, if it gives its recorded result in `state`."""
-        operation = self._operations[number]
-        next_state, result = self._specification.apply(state, operation.name, operation.argument)
-        return _Choice(number, next_state) if result == operation.result else None
 
     def _try_pending(self, number: int, state: Any) -> _Choice | None:
         """Return a pending operation as a choice, or None if taking it now would be redundant."""

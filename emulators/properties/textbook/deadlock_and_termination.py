@@ -99,7 +99,14 @@ class Deadlock(Property):
         quiet_ticks = run.time - self._last_activity
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
         if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
-            self._report_stuck_requests(quiet_ticks // ROUND)
+            waiting = sorted(self.waiting)
+            self.violated(
+                f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, "
+                "no device is inside, no message is in transit, "
+                f"and nothing has happened for {quiet_ticks // ROUND} rounds",
+                *(self._ask_events[device] for device in waiting),
+                about=map(about.device, waiting),
+            )
         elif run.deadlocked or (run.standstill and run.is_stuck):
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
@@ -126,17 +133,6 @@ class Deadlock(Property):
         This matters because a deadlock may lie beyond that limit.
         """
         return self._checked_extent
-
-    def _report_stuck_requests(self, quiet_rounds: int) -> None:
-        """Report that devices wait for a free critical section, and nothing will let them in."""
-        waiting = sorted(self.waiting)
-        self.violated(
-            f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, "
-            "no device is inside, no message is in transit, "
-            f"and nothing has happened for {quiet_rounds} rounds",
-            *(self._ask_events[device] for device in waiting),
-            about=map(about.device, waiting),
-        )
 
 
 def _describe_extent(run: RunView, has_requests: bool) -> str:

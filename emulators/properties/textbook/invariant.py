@@ -68,7 +68,12 @@ class Invariant(Property):
         summary = _summarize_violation(reads, suspects, occasion)
         details = self.when(event)
         if reads:
-            details += f": {_describe_reads(reads)}"
+            phrases = [
+                _describe_device(index, reads[index], _MAX_IN_DETAILS) for index in sorted(reads)
+            ]
+            if len(phrases) > _MAX_IN_DETAILS:
+                phrases = [*phrases[:_MAX_IN_DETAILS], "…"]
+            details += ": " + "; ".join(phrases)
         self.violated(f"{summary}\n  {details}", about=reads_as_subjects(reads, suspects))
 
     def _find_conflicting_device(self, index: int) -> int | None:
@@ -107,14 +112,6 @@ def _summarize_violation(reads: AttributeReads, suspects: list[int], occasion: s
     if facts:
         return f"{IS_FALSE_PREFIX} {occasion}: {facts}"
     return f"{IS_FALSE_PREFIX} {occasion}"
-
-
-def _describe_reads(reads: AttributeReads) -> str:
-    """Return the attributes that an invariant has read, device by device, on one line."""
-    phrases = [_describe_device(index, reads[index], _MAX_IN_DETAILS) for index in sorted(reads)]
-    if len(phrases) > _MAX_IN_DETAILS:
-        phrases = [*phrases[:_MAX_IN_DETAILS], "…"]
-    return "; ".join(phrases)
 
 
 def _describe_device(index: int, attributes: dict[str, Any], max_attributes: int) -> str:

@@ -163,22 +163,18 @@ def seen_among(
         return observation
     if not isinstance(view, Contents) or view.is_exact:
         return observation
-    matches = _find_embedded_contents(content, sent)
+    # Look for the sent strings as whole words in any string within the delivered value. Padding
+    # both sides with spaces keeps "m1" from matching "m10".
+    texts = [f" {part} " for part in parts(content) if isinstance(part, str)]
+    matches = [
+        payload
+        for text in texts
+        for payload in sent
+        if isinstance(payload, str) and f" {payload} " in text
+    ]
     if len(matches) == 1:
         return action, device, matches[0]
     return observation
-
-
-def _find_embedded_contents(delivered: Hashable, sent: Collection[Hashable]) -> list[str]:
-    """Return the sent strings that occur as whole words in any string within a delivered value."""
-    # Padding both sides with spaces keeps "m1" from matching "m10".
-    texts = [f" {part} " for part in parts(delivered) if isinstance(part, str)]
-    return [
-        content
-        for text in texts
-        for content in sent
-        if isinstance(content, str) and f" {content} " in text
-    ]
 
 
 def require_calls(judge: Property) -> None:
