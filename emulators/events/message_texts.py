@@ -26,23 +26,17 @@ class MessageTexts:
         # because an attack or the user may have replaced a field after the message was sent.
         if not envelope[IS_PLAIN] or not all_immutable(map(type, envelope[FIELDS].values())):
             return format_message(envelope, self._max_length)
-        key = _make_cache_key(envelope)
+
+        # The text depends on the class, the route and the fields in the message's outline.
+        cls = envelope[CLASS]
+        outline = outline_message(cls, envelope[FIELDS])
+        fields = tuple((name, _as_key(value)) for name, value in outline.fields)
+        key = (cls, outline.route, fields)
         if key not in self._texts:
             if len(self._texts) >= _MAX_TEXTS:
                 self._texts.clear()
             self._texts[key] = format_message(envelope, self._max_length)
         return self._texts[key]
-
-
-def _make_cache_key(envelope: RawEnvelope) -> Hashable:
-    """Return a key that is equal for two messages only if they have the same text.
-
-    The text depends on the class, the route and the fields in the message's outline.
-    """
-    cls = envelope[CLASS]
-    outline = outline_message(cls, envelope[FIELDS])
-    fields = tuple((name, _as_key(value)) for name, value in outline.fields)
-    return cls, outline.route, fields
 
 
 def _as_key(value: Hashable) -> Hashable:

@@ -123,7 +123,14 @@ class Recorder(Observer):
         if self._cutoff is not None:  # drop what happened after an interruption
             del self._buffer[self._cutoff :]
         self._flush()
-        self._write(encode_lines([self._make_finish_line(ended, time)]))
+
+        summary = [ended, self._event_count]
+        if self._checksum is not None:
+            summary.append(self._checksum)
+        line = RecordingLine("finish", time, s=summary)
+        if self._buffer:  # the decisions that were made after the last event
+            line.c = list(self._buffer)
+        self._write(encode_lines([line]))
         self._cutoff = 0  # nothing that happens after the end is written
 
         if not self.write_error:
@@ -133,20 +140,6 @@ class Recorder(Observer):
                 self._on_complete()
             except OSError as error:
                 self.write_error = error.strerror or str(error)
-
-    def _make_finish_line(self, ended: str, time: int) -> RecordingLine:
-        """Return the last line of the recording.
-
-        Its subject (`s`) has the outcome `ended`, the number of events, and the checksum if there
-        is one. Its decisions (`c`) are those that were made after the last event.
-        """
-        summary = [ended, self._event_count]
-        if self._checksum is not None:
-            summary.append(self._checksum)
-        line = RecordingLine("finish", time, s=summary)
-        if self._buffer:
-            line.c = list(self._buffer)
-        return line
 
     def _write(self, data: bytes) -> None:
         """Write to the file and update the checksum. An error is stored rather than raised."""

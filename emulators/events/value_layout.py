@@ -149,7 +149,9 @@ class _Formatter:
         if type(node) is Collection and node.items and not _may_fit(node, max_length):
             return None
         if type(node) is Collection and _is_flat(node):
-            text = _format_flat(node)
+            # A fast path, because values such as vector clocks are formatted at every step.
+            opening, closing = _BRACKETS[node.kind]
+            text = opening + _SEPARATOR.join(map(str, node.items)) + closing
             return text if len(text) <= max_length else None
 
         layout = self._make_layout(node, parents)
@@ -317,15 +319,6 @@ def _is_flat(collection: Collection) -> bool:
     """Return whether a collection holds nothing but small integers, as a vector clock does."""
     items = collection.items
     return len(items) > 1 and all(type(item) is int and item.bit_length() <= 64 for item in items)
-
-
-def _format_flat(collection: Collection) -> str:
-    """Return the text of a collection of small integers.
-
-    This is a fast path, because values such as vector clocks are formatted at every step.
-    """
-    opening, closing = _BRACKETS[collection.kind]
-    return opening + _SEPARATOR.join(map(str, collection.items)) + closing
 
 
 def _is_participant(value: Any) -> bool:
