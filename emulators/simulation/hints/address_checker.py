@@ -84,9 +84,16 @@ class AddressChecker:
         from emulators.events.value_text import format_message, format_value
 
         if device_exists:
-            reason, hint = self._explain_missing_channel(envelope)
+            reason = "is not a neighbor"
+            neighbors = ", ".join(map(str, self._neighbors(envelope.sender))) or "no device"
+            hint = f"self.medium.neighbors lists the devices that it can reach: {neighbors}"
         else:
-            reason, hint = self._explain_unknown_device(envelope)
+            reason = "does not exist"
+            hint = f"the devices are 0 to {len(self._ports) - 1}"
+            if isinstance(envelope.destination, str):
+                hint += ", and their indices are numbers, not strings"
+            elif isinstance(envelope.destination, (list, set, tuple, range)):
+                hint = "a destination is one index: send a message to each device, in a loop"
         destination = format_value(envelope.destination, exact=True)
         if type(envelope.destination) is float:
             destination = repr(envelope.destination)  # 2.0 must not look like the index 2
@@ -186,27 +193,6 @@ class AddressChecker:
             return address in self._ports
         except TypeError:  # it is unhashable, like a list of devices
             return False
-
-    def _explain_unknown_device(self, envelope: Envelope) -> tuple[str, str]:
-        """Return the reason and the hint for a message to a device that does not exist.
-
-        The reason completes the sentence "it sent a message to device 3, which ...".
-        """
-        hint = f"the devices are 0 to {len(self._ports) - 1}"
-        if isinstance(envelope.destination, str):
-            hint += ", and their indices are numbers, not strings"
-        elif isinstance(envelope.destination, (list, set, tuple, range)):
-            hint = "a destination is one index: send a message to each device, in a loop"
-        return "does not exist", hint
-
-    def _explain_missing_channel(self, envelope: Envelope) -> tuple[str, str]:
-        """Return the reason and the hint for a message to a device that is not a neighbor.
-
-        The reason completes the sentence "it sent a message to device 3, which ...".
-        """
-        neighbors = ", ".join(map(str, self._neighbors(envelope.sender))) or "no device"
-        hint = f"self.medium.neighbors lists the devices that it can reach: {neighbors}"
-        return "is not a neighbor", hint
 
 
 def _constructor_parameters(message_class: type) -> list[str]:

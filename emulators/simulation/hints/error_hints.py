@@ -18,16 +18,14 @@ def hint_for_error(error: BaseException) -> str:
     """Return a hint on what to try after an exception, or an empty string."""
     try:
         attached_hint = str(getattr(error, "hint", ""))
-        return attached_hint or _hint_from_environment(error) or _hint_from_code(error)
+        if hint := attached_hint or _hint_from_environment(error):
+            return hint
+        # Imported here, so that only a failing run pays for it.
+        from emulators.simulation.hints.exceptions import hint_from_code
+
+        return hint_from_code(error)
     except Exception:  # a value of the student's may raise anything; the report must not be lost
         return ""
-
-
-def _hint_from_code(error: BaseException) -> str:
-    """Call `hint_from_code`, which is imported late so that only a failing run pays for it."""
-    from emulators.simulation.hints.exceptions import hint_from_code
-
-    return hint_from_code(error)
 
 
 def _hint_from_environment(error: BaseException) -> str:

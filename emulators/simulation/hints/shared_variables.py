@@ -128,7 +128,9 @@ class SharedVariableDetector:
         noun = "variable" if variable.value is None else type(variable.value).__name__
         prefix = f"{variable.class_name}." if variable.class_name else ""
         if variable.file != self._file:
-            prefix = f"{_module_name(variable.file)}."
+            path = Path(variable.file)
+            module_name = path.parent.name if path.stem == "__init__" else path.stem
+            prefix = f"{module_name}."
         problem = f"all devices share one {noun}: {prefix}{variable.name}"
         return Failure(
             device=None,
@@ -139,11 +141,6 @@ class SharedVariableDetector:
             fatal=False,
             summary=f"Warning: {problem}",
         )
-
-
-def _module_name(file: str) -> str:
-    path = Path(file)
-    return path.parent.name if path.stem == "__init__" else path.stem
 
 
 def _student_classes_with_run(factory: object) -> list[Any]:
@@ -163,21 +160,15 @@ def _student_classes_with_run(factory: object) -> list[Any]:
 
 def _locate_assignment(file: str, class_name: str, name: str) -> SourceLocation | None:
     """Return the line that assigns a class variable, or a global one if `class_name` is empty."""
-    module = parse_file(file).tree
-    for statement in _scope_body(module, class_name):
-        if _assigns_name(statement, name):
-            return SourceLocation(display_path(file), statement.lineno, class_name or "the file")
-    return None
-
-
-def _scope_body(module: Any, class_name: str) -> list[ast.stmt]:
-    """Return the statements of the top-level class of this name, or else those of the module."""
-    scope = module
-    for statement in module.body:
+    scope: Any = parse_file(file).tree
+    for statement in scope.body:
         if getattr(statement, "name", None) == class_name:
             scope = statement
             break
-    return list(scope.body)
+    for statement in scope.body:
+        if _assigns_name(statement, name):
+            return SourceLocation(display_path(file), statement.lineno, class_name or "the file")
+    return None
 
 
 def _assigns_name(statement: ast.stmt, name: str) -> bool:

@@ -66,17 +66,12 @@ def find_suspicious_lines(kinds: Collection[type], messages: type) -> Iterator[F
             continue
         source = current_source_text(file)
         for class_name, mistake in _find_discarded_results(source):
-            if _is_class_in_use(class_name, kinds):
+            if any(base.__name__ == class_name for cls in kinds for base in cls.__mro__):
                 yield mistake.as_warning(file)
         for mistake in _find_redefinitions(source):
             yield mistake.as_warning(file)
         for mistake in _find_ineffective_lines(source, file_globals, messages):
             yield mistake.as_warning(file)
-
-
-def _is_class_in_use(class_name: str, device_classes: Collection[type]) -> bool:
-    """Return whether one of the device classes, or one of their bases, has this name."""
-    return any(base.__name__ == class_name for cls in device_classes for base in cls.__mro__)
 
 
 # -- missing calls, and comparisons that are never true
@@ -226,22 +221,18 @@ def _check_discarded_result(
 @lru_cache(maxsize=8)
 def _find_redefinitions(source: str) -> list[_Mistake]:
     """Return the classes, functions and methods that replace an earlier one of the same name."""
-    if not _may_have_redefinition(source):
-        return []  # most files need not be parsed
+    top_level_names = re.findall(r"(?m)^(?:class|def) (\w+)", source)
+    class_texts = source.split("\nclass ")
+    method_names = [re.findall(r"\n[ \t]+def (\w+)", text) for text in class_texts]
+    names_by_scope = [top_level_names, *method_names]
+    if all(len(set(names)) == len(names) for names in names_by_scope):
+        return []  # no name seems to be defined twice, so the file need not be parsed
+
     module = syntax_tree_or_empty(source)
     mistakes = list(_redefinitions_in_block(module.body))
     for class_definition in find_nodes(ast.ClassDef, module):
         mistakes.extend(_redefinitions_in_block(class_definition.body))
     return mistakes
-
-
-def _may_have_redefinition(source: str) -> bool:
-    """Return whether the text seems to define a name twice, at the top level or in one class."""
-    top_level_names = re.findall(r"(?m)^(?:class|def) (\w+)", source)
-    class_texts = source.split("\nclass ")
-    method_names = [re.findall(r"\n[ \t]+def (\w+)", text) for text in class_texts]
-    names_by_scope = [top_level_names, *method_names]
-    return any(len(set(names)) < len(names) for names in names_by_scope)
 
 
 def _redefinitions_in_block(block: list[ast.stmt]) -> Iterator[_Mistake]:
