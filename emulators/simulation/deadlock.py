@@ -361,7 +361,14 @@ def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:
     """
     groups = _group_waiting_devices(run)
     reasons = {reason for reason, _ in groups}
-    summary = _summarize_waits(groups, len(run.ports))
+    waiting = [index for indices in groups.values() for index in indices]
+    if len(run.ports) > 1 and len(waiting) == len(run.ports):
+        subject = f"all {len(waiting)} devices"
+    else:
+        subject = phrases.devices(waiting)
+    awaited = next(iter(reasons)) if len(reasons) == 1 else "each other"
+    summary = f"{subject} {phrases.wait_or_waits(waiting)} for {awaited}"
+
     details = _describe_waits(groups)
     if run.critical_section.requests is not None:
         details += run.critical_section.requests.describe_waits()
@@ -394,21 +401,6 @@ def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:
             reason = task.wait_reason
         groups.setdefault((reason, location), []).append(index)
     return groups
-
-
-def _summarize_waits(groups: _WaitingDevices, number_of_devices: int) -> str:
-    """Return a phrase such as "all 3 devices wait for a message".
-
-    `groups` has the indices of the waiting devices, keyed by what they wait for and where.
-    """
-    waiting = [index for indices in groups.values() for index in indices]
-    if number_of_devices > 1 and len(waiting) == number_of_devices:
-        subject = f"all {number_of_devices} devices"
-    else:
-        subject = phrases.devices(waiting)
-    reasons = {reason for reason, _ in groups}
-    awaited = reasons.pop() if len(reasons) == 1 else "each other"
-    return f"{subject} {phrases.wait_or_waits(waiting)} for {awaited}"
 
 
 def _describe_waits(groups: _WaitingDevices) -> list[str]:

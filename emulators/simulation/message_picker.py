@@ -55,12 +55,16 @@ class MessagePicker:
         run.observers.emit("pick", as_envelope(envelope).destination, envelope)
         self._remember(serial, port)
         self._times_held_back = 0
-        if run.in_rounds:
-            self._put_back_in_rounds(port, envelope)
-        else:
+        if not run.in_rounds:
             port.inbox.insert(0, envelope)
             self.put_first_in_inbox()
             self._wake_early(port)
+        elif as_envelope(envelope).arrives <= self._scheduler.now:
+            port.inbox.append(envelope)
+        else:  # it has not arrived yet, so it still has to wait for the next round
+            port.arriving.append(envelope)
+            if port not in self._rounds.ports_with_mail:
+                self._rounds.ports_with_mail.append(port)
         self._run_receiver_first()
         # A schedule chooses the next message itself, so the pick must not stay in force. This case
         # arises only in recordings of earlier releases; otherwise `pick_under_schedule` is used.
@@ -87,18 +91,6 @@ class MessagePicker:
         if serial == self._run.picked_serial:
             self._run.picked_serial = 0  # no message has this number
             self.port = None
-
-    def _put_back_in_rounds(self, port: Port, envelope: RawEnvelope) -> None:
-        """Put a message back at its port, in a synchronous run.
-
-        If the message has not arrived yet, it still has to wait for the next round.
-        """
-        if as_envelope(envelope).arrives <= self._scheduler.now:
-            port.inbox.append(envelope)
-            return
-        port.arriving.append(envelope)
-        if port not in self._rounds.ports_with_mail:
-            self._rounds.ports_with_mail.append(port)
 
     def put_first_in_inbox(self) -> None:
         """Let the message that the user has picked arrive first. For asynchronous runs only."""

@@ -151,15 +151,12 @@ class Observers:
         # The listener is in the main list for this kind of event, or in that of a group.
         siblings = next(listeners for listeners in self._lists_for(kind) if method in listeners)
         remaining = siblings[siblings.index(method) + 1 :]
-        self._remove_listener(method)
+        # Remove it for all kinds of events, since `on_event` is registered for each.
+        for any_kind in self.listeners:
+            for listeners in self._lists_for(any_kind):
+                listeners[:] = [listener for listener in listeners if listener != method]
         self.on_observer_failure(failure)
         self._notify(remaining, event)
-
-    def _remove_listener(self, method: Listener) -> None:
-        """Remove a listener for all kinds of events, since `on_event` is registered for each."""
-        for kind in self.listeners:
-            for listeners in self._lists_for(kind):
-                listeners[:] = [listener for listener in listeners if listener != method]
 
     def _lists_for(self, kind: str) -> list[list[Listener]]:
         """Return all lists that hold listeners for a kind of event.

@@ -122,7 +122,10 @@ class ServerMonitor(Observer):
             return
 
         now = self._run.scheduler.now
-        in_transit = self._messages_to_running_devices()
+        ports = self._run.running_ports()
+        in_transit = [
+            Envelope(*envelope) for port in ports for envelope in port.inbox + port.arriving
+        ]
         for envelope in in_transit:
             if envelope.arrives > now:
                 self._max_latency = max(self._max_latency, envelope.arrives - envelope.sent)
@@ -130,25 +133,13 @@ class ServerMonitor(Observer):
         if self._expects_fault():
             self._lingering_since = now  # the servers' time counts only from the last fault
         elif now - self._lingering_since >= self._linger_limit(in_transit) or self._is_idle():
-            self._finish_run(messages_cut_off=len(in_transit))
+            self.messages_cut_off = len(in_transit)
+            self.is_linger_over = True
+            # The end is a separate call of the scheduler, so that properties can first see that the
+            # network is quiet.
+            self._run.scheduler.call_first_at(now, _CHECK_RANK, self._run.timing.finish_run)
             return
         self._schedule_check()
-
-    def _finish_run(self, messages_cut_off: int) -> None:
-        """Schedule the end of the run for the current time.
-
-        The end is a separate call of the scheduler, so that properties can first see that the
-        network is quiet. `messages_cut_off` is the number of messages that are still in transit.
-        """
-        self.messages_cut_off = messages_cut_off
-        self.is_linger_over = True
-        scheduler = self._run.scheduler
-        scheduler.call_first_at(scheduler.now, _CHECK_RANK, self._run.timing.finish_run)
-
-    def _messages_to_running_devices(self) -> list[Envelope]:
-        """Return the messages in transit to the devices that have not ended."""
-        ports = self._run.running_ports()
-        return [Envelope(*envelope) for port in ports for envelope in port.inbox + port.arriving]
 
     def _linger_limit(self, in_transit: list[Envelope]) -> int:
         """Return for how many ticks the servers may keep running after all other devices.

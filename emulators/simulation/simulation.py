@@ -175,7 +175,9 @@ class Simulation(EmulatorStub):
             self.observe(observer)
         if internal.statistics:
             self.observe(self.statistics)
-        self._attach_properties()
+        checkers = [declared.attach_to(self) for declared in self.properties]
+        self._declared_faulty = declared_faulty_devices(self.properties)
+        self._checkers = PropertyCheckers(checkers, self.observers, len(self._ids))
         console = internal.console or ConsolePrinter(messages=not quiet, reports=reports)
         self.observe(console)
 
@@ -216,12 +218,6 @@ class Simulation(EmulatorStub):
         self.critical_section.is_low_load = options.load == "low" or "low_load" in options.mix
         self.watchdog = Watchdog(self)
         self.deadlock_detector = DeadlockDetector(self)
-
-    def _attach_properties(self) -> None:
-        """Make the properties observers of the run, and record the devices they declare faulty."""
-        checkers = [declared.attach_to(self) for declared in self.properties]
-        self._declared_faulty = declared_faulty_devices(self.properties)
-        self._checkers = PropertyCheckers(checkers, self.observers, len(self._ids))
 
     def _create_injectors(self, network: Network | None, attack: Attack | None) -> None:
         """Create the parts that cause faults, but only those that this run needs."""

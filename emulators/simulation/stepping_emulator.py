@@ -281,17 +281,11 @@ class SteppingEmulator(Simulation):
                 if self._has_met_condition:
                     break
                 stopped_early = was_interrupted and self.steps < self.target
-                if stopped_early and not self._should_pass_idle_step(target):
+                # A run that has paused for the user goes on if there is a later step to reach.
+                has_later_step = target < inf or bool(self._planned)
+                passes_idle_step = self.is_idle and has_later_step and self.stop_condition is None
+                if stopped_early and not passes_idle_step:
                     break
-
-    def _should_pass_idle_step(self, target: float) -> bool:
-        """Return whether the run has paused for the user, but `advance` should go on anyway.
-
-        That is the case if no `stop_condition` is set, and there is a later step to reach: either a
-        finite `target` or the step of a planned action.
-        """
-        has_later_step = target < inf or bool(self._planned)
-        return self.is_idle and has_later_step and self.stop_condition is None
 
     def _ensure_started(self) -> None:
         """Start the run on the first call. If a constructor has failed, it ends at once."""

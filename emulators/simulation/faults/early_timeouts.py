@@ -82,19 +82,6 @@ class EarlyTimeouts(Observer):
         self._request(port, max_advance, cause=_ADVERSARY)
         return True
 
-    def _log_why_no_reaction(self, port: Port, max_ticks_ahead: int, *, has_timer: bool) -> None:
-        """Tell the user why the early timeout that they have asked for is given up.
-
-        `max_ticks_ahead` is how far the device's clock was allowed to get ahead. `has_timer` says
-        whether the device's wait would end at some time beyond that.
-        """
-        initial_ticks_ahead = max_ticks_ahead - MAX_CLOCK_ADVANCE
-        if has_timer:
-            limit = seconds(MAX_CLOCK_ADVANCE)
-            self._run.log(port.index, f"does nothing in {limit:g} virtual seconds")
-        elif port.ticks_ahead == initial_ticks_ahead:  # there was not even one wait to skip
-            self._run.log(port.index, _NO_TIMER)
-
     def _request(self, port: Port, max_advance: int, cause: str | None) -> None:
         """Start an early timeout as soon as all tasks that are ready have run.
 
@@ -141,13 +128,16 @@ class EarlyTimeouts(Observer):
         max_ticks_ahead = self._max_ticks_ahead.get(port.index)
         if max_ticks_ahead is None:  # the device has reacted
             return
-        if not _is_ready(self._run, port):
+        if not _is_ready(run, port):
             remaining = self._ticks_until_wakeup(port)
             if remaining is None or port.ticks_ahead + remaining > max_ticks_ahead:
                 self._finish(port.index)
-                if is_by_user:
-                    has_timer = remaining is not None
-                    self._log_why_no_reaction(port, max_ticks_ahead, has_timer=has_timer)
+                has_skipped_a_wait = port.ticks_ahead != max_ticks_ahead - MAX_CLOCK_ADVANCE
+                if is_by_user and remaining is not None:
+                    limit = seconds(MAX_CLOCK_ADVANCE)
+                    run.log(port.index, f"does nothing in {limit:g} virtual seconds")
+                elif is_by_user and not has_skipped_a_wait:
+                    run.log(port.index, _NO_TIMER)
                 return
             self._advance_clock(port, remaining)
         run.scheduler.call_soon(partial(self._skip_next_wait, port, is_by_user))

@@ -142,11 +142,6 @@ class LiveRun:
         else:
             run.scheduler.stop("ended")
 
-    def _devices_waiting_to_enter(self) -> list[int]:
-        """Return the devices that have asked for the critical section and are not inside yet."""
-        requests = self._run.critical_section.requests
-        return [] if requests is None else requests.waiting_devices
-
     def _describe_wait(self) -> str:
         """Return the text that tells the user why the run is waiting."""
         # Recordings store these words, and a replay compares them.
@@ -154,7 +149,8 @@ class LiveRun:
             requests = self._run.workload().requests.items()
             names = " or ".join(name for name, request in requests if request.begins_run)
             return f"the run begins with your request: {names}"
-        if waiting := self._devices_waiting_to_enter():
+        section_requests = self._run.critical_section.requests
+        if section_requests is not None and (waiting := section_requests.waiting_devices):
             who_waits = f"{devices(waiting)} {wait_or_waits(waiting)}"
             return f"{who_waits} to enter, and nothing happens until you act"
         if self._run.running_ports():

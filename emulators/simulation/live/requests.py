@@ -84,21 +84,17 @@ def describe_declaration_error(request: ClientRequest, error: Exception) -> str:
 
     Return an empty string if the error is the student's, or was raised in some other file.
     """
-    frame, line_number = list(walk_tb(error.__traceback__))[-1]
-    file = frame.f_code.co_filename
-    if isinstance(error, StudentError) or file not in _declaring_files(request):
-        return ""
-    return f"{describe(error)}, in line {line_number} of {display_path(file)}"
-
-
-def _declaring_files(request: ClientRequest) -> set[str]:
-    """Return the files in which the functions of a request are defined."""
-    files = set()
+    declaring_files = set()
     for callback in (request.do, request.refuses, request.unavailable, request.to):
         function = getattr(callback, "func", callback)  # unwraps a `partial`
         if isinstance(function, FunctionType):
-            files.add(function.__code__.co_filename)
-    return files
+            declaring_files.add(function.__code__.co_filename)
+
+    frame, line_number = list(walk_tb(error.__traceback__))[-1]
+    file = frame.f_code.co_filename
+    if isinstance(error, StudentError) or file not in declaring_files:
+        return ""
+    return f"{describe(error)}, in line {line_number} of {display_path(file)}"
 
 
 def suggest_values(request: ClientRequest, device: object, turn: int) -> tuple[RequestValue, ...]:

@@ -27,12 +27,7 @@ class RunningTimeout(NamedTuple):
 
 def running_timeouts(run: Simulation) -> Iterator[RunningTimeout]:
     """Yield the timers and timeouts of all devices. Polling a clock does not count as one."""
-    yield from _scheduled_timers(run)
-    yield from _message_timeouts(run)
-
-
-def _scheduled_timers(run: Simulation) -> Iterator[RunningTimeout]:
-    """Yield the pending timers of the scheduler that a running device has set with a delay."""
+    # The pending timers of the scheduler that a running device has set with a delay.
     callbacks = run.lifecycle.timer_callbacks()
     for due, _, timer in run.scheduler.timers:
         if isinstance(timer, Task) or timer.is_done:
@@ -48,9 +43,7 @@ def _scheduled_timers(run: Simulation) -> Iterator[RunningTimeout]:
         code_objects = (_code_of(callbacks[timer]),) if timer in callbacks else _call_stack(port)
         yield RunningTimeout(port.index, due - duration, due, code_objects)
 
-
-def _message_timeouts(run: Simulation) -> Iterator[RunningTimeout]:
-    """Yield the timeouts of the devices that are in `wait_for_message`."""
+    # The timeouts of the devices that are in `wait_for_message`.
     for port in run.ports.values():
         if port.timeout is None or port.ended:
             continue

@@ -124,7 +124,8 @@ class ScheduleTakeover:
             return
         run = self._run
         timing = run.timing
-        if any(_is_framework_callback(item) for item in run.scheduler.ready):
+        timers = [item for item in run.scheduler.ready if isinstance(item, TimerHandle)]
+        if any(_owner_of(timer) is None for timer in timers):  # it belongs to the framework
             run.scheduler.call_soon(self._try_to_switch)
         elif self.takeover.in_rounds and isinstance(timing, RoundTiming):
             timing.before_next_round = self._take_over_rounds
@@ -256,11 +257,6 @@ class ScheduleTakeover:
 def _owner_of(item: Resumable) -> Port | None:
     """Return the port of the device to which a task or timer belongs, or None."""
     return getattr(item, "owner", None)
-
-
-def _is_framework_callback(item: Resumable) -> bool:
-    """Return whether an item of the scheduler is a timer that belongs to no device."""
-    return isinstance(item, TimerHandle) and _owner_of(item) is None
 
 
 def _is_cue_or_request(task: Task) -> bool:

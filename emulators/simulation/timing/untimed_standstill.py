@@ -38,7 +38,10 @@ class StandstillDetector:
         if self._is_back_in_saved_state():
             simulation.deadlock_detector.handle_standstill()
         elif self._quiet_moves % _QUIET_MOVES_PER_SNAPSHOT == 0:
-            self._save_state()
+            self._saved_state = simulation.deadlock_detector.snapshot_state(serial=0)
+            for task in self._timing.scheduler.tasks:
+                if not self._timing.is_blocked(task):  # it can move without getting a message
+                    self._unmoved_tasks.add(task)
 
     def _is_making_progress(self) -> bool:
         """Return whether the run has got further or is about to, or is already known to end."""
@@ -56,11 +59,3 @@ class StandstillDetector:
             return False
         detector = self._timing.simulation.deadlock_detector
         return detector.snapshot_state(serial=0) == self._saved_state
-
-    def _save_state(self) -> None:
-        """Save the state of the run, and note which tasks can move without getting a message."""
-        detector = self._timing.simulation.deadlock_detector
-        self._saved_state = detector.snapshot_state(serial=0)
-        for task in self._timing.scheduler.tasks:
-            if not self._timing.is_blocked(task):
-                self._unmoved_tasks.add(task)
