@@ -94,9 +94,10 @@ class Latency(ConfigTable):
 
     def make_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         """Return a function that draws a latency in ticks, as whole rounds if `in_rounds`."""
-        make_model_sampler = _SAMPLER_FACTORIES[self.model]
-        draw = make_model_sampler(self, choices, in_rounds)
-        if not in_rounds or self.model == "uniform":  # that model draws whole rounds itself
+        if self.model == "uniform":  # that model draws whole rounds itself
+            return self._make_uniform_sampler(choices, in_rounds)
+        draw = self._make_unrounded_sampler(choices, in_rounds)
+        if not in_rounds:
             return draw
 
         def draw_whole_rounds() -> int:
@@ -104,11 +105,6 @@ class Latency(ConfigTable):
             return max(1, nearest_round_count) * ROUND
 
         return draw_whole_rounds
-
-    def _make_constant_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a sampler that always gives `value`. Unlike the others, it needs no `choices`."""
-        value = self._field_in_ticks("value", in_rounds)
-        return lambda: value
 
     def _make_uniform_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
         """Return a sampler for the range from `low` to `high`, in whole rounds if `in_rounds`."""
@@ -121,42 +117,37 @@ class Latency(ConfigTable):
         outcome_count = max_rounds - min_rounds + 1
         return lambda: (min_rounds + choices.below(outcome_count)) * ROUND
 
-    def _make_exponential_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a sampler for an exponential distribution, by inverse transform sampling."""
-        mean = self._field_in_ticks("mean", in_rounds)
-        return lambda: round(-mean * math.log(1.0 - choices.random()))
+    def _make_unrounded_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler for any model but ``uniform``."""
+        if self.model == "constant":
+            value = self._field_in_ticks("value", in_rounds)
+            return lambda: value
 
-    def _make_normal_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a sampler for a normal distribution, cut off at 0 (Box and Muller, 1958)."""
+        if self.model == "sometimes":
+            delay = self._field_in_ticks("delay", in_rounds)
+            usual_latency = self._field_in_ticks("otherwise", in_rounds)
+            probability = self.probability or 0.0
+            return lambda: delay if choices.random() < probability else usual_latency
+
         mean = self._field_in_ticks("mean", in_rounds)
+        if self.model == "exponential":  # by inverse transform sampling
+            return lambda: round(-mean * math.log(1.0 - choices.random()))
+
+        assert self.model == "normal"
         deviation = self._field_in_ticks("deviation", in_rounds)
 
-        def draw() -> int:
+        def draw_normal() -> int:
+            """Draw from a normal distribution, cut off at 0 (Box and Muller, 1958)."""
             radius = math.sqrt(-2.0 * math.log(1.0 - choices.random()))
             angle = 2.0 * math.pi * choices.random()
             return max(0, round(mean + deviation * radius * math.cos(angle)))
 
-        return draw
-
-    def _make_sometimes_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        delay = self._field_in_ticks("delay", in_rounds)
-        usual_latency = self._field_in_ticks("otherwise", in_rounds)
-        probability = 0.0 if self.probability is None else self.probability
-        return lambda: delay if choices.random() < probability else usual_latency
+        return draw_normal
 
 
 def latency_in_seconds(low: float, high: float) -> Latency:
     """Return a uniform latency whose bounds are seconds in every type of network."""
     return Latency("uniform", low=f"{low}s", high=f"{high}s")
-
-
-_SAMPLER_FACTORIES: dict[str, Callable[[Latency, DecisionSource, bool], LatencySampler]] = {
-    "constant": Latency._make_constant_sampler,
-    "uniform": Latency._make_uniform_sampler,
-    "exponential": Latency._make_exponential_sampler,
-    "normal": Latency._make_normal_sampler,
-    "sometimes": Latency._make_sometimes_sampler,
-}
 
 
 def read_latency(value: Any) -> Latency:
