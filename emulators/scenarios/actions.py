@@ -237,7 +237,9 @@ def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[i
     if they can reach each other, directly or through others. Devices that no partition names are
     left out.
     """
-    side_tables = [_index_sides(sides) for sides in splits]
+    side_tables = [
+        {device: index for index, side in enumerate(sides) for device in side} for sides in splits
+    ]
     ungrouped = sorted({device for side_by_device in side_tables for device in side_by_device})
     groups = []
     while ungrouped:
@@ -251,10 +253,6 @@ def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[i
             ungrouped = [device for device in ungrouped if device not in reachable]
         groups.append(sorted(group))
     return groups
-
-
-def _index_sides(sides: Sequence[Sequence[int]]) -> dict[int, int]:
-    return {device: index for index, side in enumerate(sides) for device in side}
 
 
 def _find_reachable(

@@ -100,19 +100,17 @@ class _Anything(Liar):
         if is_dropped:
             return []
         for name, value in list(vars(message).items()):
-            alternatives = self._find_alternatives(message, name, value)
+            candidates = self.values.get(f"{type(message).__name__}.{name}", ())
+            # Types are compared too, because 1 == True.
+            alternatives = [
+                other for other in candidates if type(other) is not type(value) or other != value
+            ]
             if not alternatives:
                 continue
             choice = self.choices.below(1 + len(alternatives))  # 0 keeps the true value
             if choice > 0:
                 setattr(message, name, alternatives[choice - 1])
         return [message]
-
-    def _find_alternatives(self, message: MessageStub, name: str, value: Any) -> list[Any]:
-        """Return the values that the scenario lists for a field, except its current `value`."""
-        candidates = self.values.get(f"{type(message).__name__}.{name}", ())
-        # Types are compared too, because 1 == True.
-        return [other for other in candidates if type(other) is not type(value) or other != value]
 
 
 ANYTHING = "anything"

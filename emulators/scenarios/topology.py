@@ -295,11 +295,7 @@ def read_topology(value: Any) -> Topology:
     shape = read_shape(name)
     if not colon:
         return Topology(shape)
-    return _read_shape_with_parameter(shape, parameter)
 
-
-def _read_shape_with_parameter(shape: str, parameter: str) -> Topology:
-    """Read a topology such as ``random:0.3``, given the texts before and after the colon."""
     key = _PARAMETER_BY_SHAPE.get(shape)
     if key is None:
         raise InvalidValue(f"a topology: {shape} takes no parameter")
