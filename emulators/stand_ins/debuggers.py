@@ -16,6 +16,7 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from emulators.base.source_locations import SourceLocation, location_of_frame
+from emulators.inspection.frames import walk_code
 
 _skipped_locations: dict[SourceLocation, None] | None = None
 """The lines that have called a debugger, or None outside `skipping_debuggers`."""
@@ -94,10 +95,8 @@ _REPLACEMENTS: dict[str, dict[str, object]] = {
 
 def may_call_debugger(code: CodeType) -> bool:
     """Return whether some code, or a function within it, uses the name of any debugger."""
-    if any(name == "breakpoint" or name in _REPLACEMENTS for name in code.co_names):
-        return True
-    nested_code = (constant for constant in code.co_consts if isinstance(constant, CodeType))
-    return any(map(may_call_debugger, nested_code))
+    names = {name for nested_code in walk_code(code) for name in nested_code.co_names}
+    return "breakpoint" in names or not names.isdisjoint(_REPLACEMENTS)
 
 
 def stand_in(name: str) -> ModuleType | None:

@@ -12,7 +12,6 @@ import atexit
 import os
 import threading
 import time
-from collections.abc import Callable
 from functools import cache
 from importlib import import_module
 from importlib.util import find_spec
@@ -102,8 +101,10 @@ def _current_thread_for_logging() -> SimpleNamespace:
 
 def adjust_module(module: ModuleType) -> None:
     """Apply our adjustments, if there are any, to a standard module that was just executed."""
-    if module.__name__ in _ADJUSTMENTS:
-        _ADJUSTMENTS[module.__name__](module)
+    if module.__name__ == "concurrent.futures._base":
+        _adjust_futures(module)
+    elif module.__name__ == "logging":
+        _adjust_logging(module)
 
 
 # -- futures
@@ -185,9 +186,3 @@ def _live_logging_modules() -> WeakSet[Any]:
 
     atexit.register(shut_down_copies)
     return copies
-
-
-_ADJUSTMENTS: dict[str, Callable[[Any], None]] = {
-    "concurrent.futures._base": _adjust_futures,
-    "logging": _adjust_logging,
-}

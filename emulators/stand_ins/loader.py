@@ -458,13 +458,16 @@ class Loader:
         `ImportError` for a module that would block real threads.
         """
         stand_in = self._find_overlay(name) or self.stand_in_module(name)
-        if student_file is not None:
-            if stand_in is not None:
-                return self._merge_student_file(student_file, stand_in)
+        if student_file is None:
+            if stand_in is None and name in UNAVAILABLE_MODULES:
+                raise ImportError(f"{name} knows only real threads", name=name)
+            return stand_in
+        if stand_in is None:
             return self._load_student_module(student_file, name)
-        if stand_in is None and name in UNAVAILABLE_MODULES:
-            raise ImportError(f"{name} knows only real threads", name=name)
-        return stand_in
+        if student_file not in self._merged_modules:
+            load = partial(self._load_student_module, student_file, stand_in.__name__)
+            self._merged_modules[student_file] = merge_with_library(stand_in, student_file, load)
+        return self._merged_modules[student_file]
 
     def _find_overlay(self, name: str) -> ModuleType | None:
         """Return the stand-in that overrides some names of a real module, or None."""
@@ -475,13 +478,6 @@ class Loader:
         if name not in self._packages:
             self._packages[name] = overlay_module(importlib, {"import_module": self._import_module})
         return self._packages[name]
-
-    def _merge_student_file(self, path: Path, library: ModuleType) -> ModuleType:
-        """Return the module that combines a stand-in with the student's file of the same name."""
-        if path not in self._merged_modules:
-            load = partial(self._load_student_module, path, library.__name__)
-            self._merged_modules[path] = merge_with_library(library, path, load)
-        return self._merged_modules[path]
 
     def stand_in_module(self, name: str) -> ModuleType | None:
         """Return the replacement for a module of the standard library, or None if it needs none."""

@@ -71,7 +71,8 @@ class StandInResolver:
         """Return the stand-in for the value of a global, or the value itself if it needs none."""
         if isinstance(value, ModuleType):
             is_real_module = value is sys.modules.get(value.__name__)
-            if not is_real_module or _is_logging(value):
+            # `logging` is never replaced, because existing loggers already use the real one.
+            if not is_real_module or value.__name__.partition(".")[0] == "logging":
                 return value
             return self._loader.stand_in_module(value.__name__) or value
         if type(value) in _REPLACED_TYPES:
@@ -99,14 +100,6 @@ class StandInResolver:
             self._locks[id(value)] = (stand_in, value)
         stand_in, _ = self._locks[id(value)]
         return stand_in
-
-
-def _is_logging(module: ModuleType) -> bool:
-    """Return whether a module is part of ``logging``.
-
-    Such a module is never replaced, because existing loggers already use the real one.
-    """
-    return module.__name__.partition(".")[0] == "logging"
 
 
 def _queued_items(value: Any) -> list[Any]:
@@ -186,9 +179,7 @@ def _find_swaps(factories: Iterable[Any], stand_ins: StandInResolver) -> Iterato
     A swap exchanges one attribute of a module or class for the duration of a run.
     """
     seen: set[ModuleType] = set()
-    modules: list[ModuleType] = []
-    for factory in factories:
-        modules.extend(_student_modules_of(factory, seen))
+    modules = [module for factory in factories for module in _student_modules_of(factory, seen)]
     for module in modules:
         yield from _swaps_in_module(module, stand_ins)
     logging = sys.modules.get("logging")
@@ -276,7 +267,9 @@ def _imported_student_modules(module: ModuleType, seen: set[ModuleType]) -> Iter
             or not _is_student_file(imported_module)
         ):
             continue
-        if _folder_of(imported_module) == _folder_of(module) or _extends_framework_class(value):
+        base_files = (_file_of(_defining_module(base)) for base in getattr(value, "__mro__", ()))
+        is_in_same_folder = _folder_of(imported_module) == _folder_of(module)
+        if is_in_same_folder or any(map(is_framework_file, base_files)):
             seen.add(imported_module)
             yield imported_module
 
@@ -289,13 +282,6 @@ def _global_items(module: ModuleType) -> list[tuple[str, Any]]:
         except ImportError:  # a lazy import that fails
             continue
     return items
-
-
-def _extends_framework_class(value: Any) -> bool:
-    for base in getattr(value, "__mro__", ()):
-        if is_framework_file(_file_of(_defining_module(base))):
-            return True
-    return False
 
 
 def _defining_module(value: Any) -> ModuleType | None:

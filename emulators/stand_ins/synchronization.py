@@ -58,24 +58,21 @@ def block_until_woken(waiters: Waiters, timeout: float | None, what: str) -> boo
         )
     waiter = _Waiter(task)
     waiters.append(waiter)
+
+    def time_out() -> None:
+        if waiter in waiters:  # Otherwise the task has been woken already.
+            waiters.remove(waiter)
+            scheduler.wake(waiter.task)
+
     timer = None
     if timeout is not None:
         deadline = scheduler.time_after(ticks(max(0.0, timeout)))
-        timer = scheduler.call_at_for_owner(
-            task.owner, deadline, lambda: _time_out(scheduler, waiters, waiter)
-        )
+        timer = scheduler.call_at_for_owner(task.owner, deadline, time_out)
         timer.task = task
     scheduler.park(what)
     if timer is not None:
         timer.cancel()
     return waiter.released
-
-
-def _time_out(scheduler: Scheduler, waiters: Waiters, waiter: _Waiter) -> None:
-    """End a wait whose timeout has passed, unless the task has been woken already."""
-    if waiter in waiters:
-        waiters.remove(waiter)
-        scheduler.wake(waiter.task)
 
 
 def wake_next_waiter(waiters: Waiters) -> bool:

@@ -129,7 +129,7 @@ class Thread(SerialHashMixin):
             return
         self.__main = main_thread()
         self.__task = scheduler.spawn(self.__begin, self.name, scheduler.current_owner())
-        _threads_by_task[self.__task] = self
+        _register_thread(self.__task, self)
         switch_point(STARTED_THREAD)  # the new thread may run before this method returns
         self.__start_has_returned = True
 
@@ -214,19 +214,16 @@ class Thread(SerialHashMixin):
         return f"<Thread({self.name})>"
 
 
-class _ThreadsByTask(dict[Any, Thread]):
-    """Maps living tasks to their threads. An entry is removed when its task ends."""
-
-    def __setitem__(self, task: Task, thread: Thread) -> None:
-        """Store the thread of a task, and remove the entry again when the task ends."""
-        super().__setitem__(task, thread)
-        if task.alive:
-            task.end_callbacks.append(lambda: self.pop(task, None))
-        else:  # the task asked for its thread while it was being ended
-            del self[task]
+_threads_by_task: dict[Any, Thread] = {}
+"""The threads of the living tasks."""
 
 
-_threads_by_task = _ThreadsByTask()
+def _register_thread(task: Task, thread: Thread) -> None:
+    if task.alive:  # A task may ask for its thread while it is being ended.
+        _threads_by_task[task] = thread
+        task.end_callbacks.append(lambda: _threads_by_task.pop(task, None))
+
+
 _MAIN_THREAD_NAME = "MainThread"
 
 
@@ -269,7 +266,7 @@ def current_thread() -> Any:
     thread = _threads_by_task.get(task)
     if thread is None:
         thread = Thread._of_task(task)
-        _threads_by_task[task] = thread
+        _register_thread(task, thread)
     return thread
 
 
