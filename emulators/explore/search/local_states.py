@@ -20,7 +20,8 @@ reductions remove them:
 A global state thus stands for every state that its devices can reach by internal steps. Whatever
 depends on those steps, such as a timeout, a restart or the end of a run, has to look at that
 *internal closure*. The reductions are off if devices share variables, so the code for them passes
-`_INITIAL_SHARED` as the number of the shared values.
+`INITIAL_VALUES` as the number of the shared values. So does the code for restarts, which rule out
+sharing.
 
 Throughout, `local` is the number of a local state, `state` that of an automaton state, and `shared`
 that of the values of the shared variables.
@@ -35,6 +36,7 @@ from functools import cache
 from operator import attrgetter, itemgetter
 from typing import Any
 
+from emulators.explore.device.global_variables import INITIAL_VALUES
 from emulators.explore.device.incarnations import RESTART_POINT
 from emulators.explore.device.process_automaton import (
     ABSENT,
@@ -92,9 +94,7 @@ _POLLING_KINDS = frozenset({RECEIVE.kind, RECEIVE_FIRST.kind, RECEIVE_NEXT.kind,
 _SINGLE_MESSAGE_KINDS = _POLLING_KINDS | {LISTEN.kind, LISTEN_WITH_TIMEOUT.kind, LISTEN_FROM}
 """Requests that may be answered with one message."""
 
-_INITIAL_SHARED = 0
-"""The number of the shared variables' initial values, which never change in a search with
-reductions or restarts."""
+
 _CRASH_OUTPUT = DeviceOutput("crash")
 _GONE_OUTPUT = DeviceOutput(OBSERVE, UNOBSERVED)
 """Tells the conditions that a device has crashed for good."""
@@ -164,26 +164,13 @@ class LocalStates:
         of a FIFO channel stay in the order in which they were sent.
         """
         messages = list(inbox)
-        if self.fifo_senders:
-            messages.insert(self._insertion_index(inbox, message), message)
-        else:
-            insort(messages, message)
+        insort(messages, message, key=self._sort_key if self.fifo_senders else None)
         return tuple(messages)
 
-    def _insertion_index(self, inbox: Inbox, message: int) -> int:
-        """Return where a message belongs in an inbox that is sorted by sender.
-
-        Among those of its sender, it comes last on a FIFO channel, and otherwise by its number.
-        """
-        senders = self.message_table.senders
-        sender = senders[message]
-        is_fifo = sender in self.fifo_senders
-        for index, other in enumerate(inbox):
-            if senders[other] > sender:
-                return index
-            if senders[other] == sender and not is_fifo and other > message:
-                return index
-        return len(inbox)
+    def _sort_key(self, message: int) -> tuple[int, int]:
+        """Order by sender and number. Those of a FIFO channel tie, so a new message comes last."""
+        sender = self.message_table.senders[message]
+        return sender, 0 if sender in self.fifo_senders else message
 
     def receivable(self, inbox: Inbox) -> Iterator[tuple[int, Inbox]]:
         """Yield each distinct message that may be received next, with the rest of the inbox.
@@ -389,7 +376,7 @@ class LocalStates:
         visible: dict[Any, Transition] = {}
         sources = set()  # the states of the closure that have a visible transition
         for source, internal_path in closure.items():
-            for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
+            for transition in self.unreduced_transitions(source, INITIAL_VALUES):
                 if self._is_visible(transition):
                     sources.add(source)
                     effect = _effect_of(transition)
@@ -475,7 +462,7 @@ class LocalStates:
         queue = deque([local])
         while queue:
             source = queue.popleft()
-            for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
+            for transition in self.unreduced_transitions(source, INITIAL_VALUES):
                 if transition.target in paths or self._is_visible(transition):
                     continue
                 paths[transition.target] = paths[source].then(transition)
@@ -504,7 +491,7 @@ class LocalStates:
         """Return, for each of the given local states, its successors that are also among them."""
         graph = {}
         for local in local_states:
-            transitions = self.unreduced_transitions(local, _INITIAL_SHARED)
+            transitions = self.unreduced_transitions(local, INITIAL_VALUES)
             targets = [transition.target for transition in transitions]
             graph[local] = [target for target in targets if target in local_states]
         return graph
@@ -551,7 +538,7 @@ class LocalStates:
         while self._counting_steps < MAX_COUNTING_STEPS or len(path.steps) < _MIN_STEPS_PER_COUNT:
             self.automaton.check_deadline()
             executed_before = self.automaton.executed_steps
-            next_transitions = self.unreduced_transitions(path.target, _INITIAL_SHARED)
+            next_transitions = self.unreduced_transitions(path.target, INITIAL_VALUES)
             self._counting_steps += self.automaton.executed_steps - executed_before
 
             visible = [
@@ -688,7 +675,7 @@ class LocalStates:
         by_effect: dict[Any, Transition] = {}
         for source, internal_path in self._implied_states(local).items():
             for crash, incarnation, inbox in self._crashes_before_restart(source, with_timeouts):
-                starts = self.automaton.construction_transitions(_INITIAL_SHARED, incarnation)
+                starts = self.automaton.construction_transitions(INITIAL_VALUES, incarnation)
                 for construction in starts:
                     restart = self.with_inbox(crash.then(construction), inbox)
                     by_effect.setdefault(_effect_of(restart), internal_path.then(restart))
@@ -708,19 +695,19 @@ class LocalStates:
             return
         restart_step = ScheduleStep("restart", self.index)
         crash_now = automaton.build_transition(
-            ABSENT, _INITIAL_SHARED, [restart_step], [_CRASH_OUTPUT]
+            ABSENT, INITIAL_VALUES, [restart_step], [_CRASH_OUTPUT]
         )
         yield crash_now, incarnation, inbox
 
         steps = self._immediate_steps(local)
         if with_timeouts:
-            steps += self._deferred_timeout_steps(local, _INITIAL_SHARED)
+            steps += self._deferred_timeout_steps(local, INITIAL_VALUES)
         for step, rest in steps:
-            for transition in automaton.joined_transitions(state, step, _INITIAL_SHARED):
+            for transition in automaton.joined_transitions(state, step, INITIAL_VALUES):
                 for index, (kind, subject) in enumerate(transition.outputs):
                     if kind == RESTART_POINT:  # names the incarnation for the send that follows
                         incarnation = subject
                     elif kind == "send":
                         for stop_kind in ("restart", RESTART_AFTER):
-                            crash = self._cut_at_send(transition, index, stop_kind, _INITIAL_SHARED)
+                            crash = self._cut_at_send(transition, index, stop_kind, INITIAL_VALUES)
                             yield crash, incarnation, rest
