@@ -296,22 +296,16 @@ class TransitionSystem:
         next_context = self._context_after(context, transition)
         state_difference = _field_difference(transition.device, local, transition.target)
         state_difference += _field_difference(context_field, context, next_context)
-        deliveries = self._number_deliveries(transition)
-        # Looking up a new list of events gives it a number.
-        event_list_number = self._event_lists[transition.observed]
-        return state_difference, deliveries, event_list_number
 
-    def _number_deliveries(self, transition: Transition) -> tuple[tuple[int, int], ...]:
-        """Return each receiver of a transition's messages, with a number for what it receives."""
         messages_by_receiver: dict[int, list[int]] = {}
         for receiver, message in transition.messages:
             messages_by_receiver.setdefault(receiver, []).append(message)
-        # Looking up a new list of messages gives it a number.
+        # Looking up a new list of messages or events gives it a number.
         deliveries = [
             (receiver, self._message_lists[tuple(messages)])
             for receiver, messages in messages_by_receiver.items()
         ]
-        return tuple(deliveries)
+        return state_difference, tuple(deliveries), self._event_lists[transition.observed]
 
 
 def _field_difference(field_index: int, old_value: int, new_value: int) -> int:

@@ -22,20 +22,20 @@ def describe_opaque_devices(system: TransitionSystem) -> Iterator[str]:
 
 def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
     """Yield a sentence for each kind of device behavior that the search has left out."""
+    limit = system.program.bounds.most  # the limit on the outcomes of one draw
     if _has_truncated_draw(system):
-        limit = system.program.bounds.most  # the limit on the outcomes of one draw
         yield (
             f"for random draws with more than {limit} outcomes, only {limit} were tried: the first "
             "few and the last"
         )
     if _has_drawn_float(system):
-        limit = system.program.bounds.most
         yield f"for random floats, only {limit} evenly spaced values were tried (--draws)"
     if _has_simplified_clock(system):
         yield "a device's clock shows the sum of its waits, at 0.1 s each"
     if _has_slept_in_round(system):
         yield "a device that sleeps or reads a clock of the time module waits for the next round"
-    if _has_reached_timeout_limit(system):
+    states = (state for automaton in system.automata for state in automaton.states.values())
+    if any(state.is_kept_from_timing_out for state in states):
         yield f"each device timed out at most {plural(system.program.max_timeouts or 0, 'time')}"
     cut_short = [automaton.index for automaton in system.automata if automaton.has_dropped_work]
     if cut_short:
@@ -78,7 +78,10 @@ def has_gaps(system: TransitionSystem) -> bool:
         return True
     if _has_simplified_clock(system) or _has_slept_in_round(system):
         return True
-    if _has_assumed_order_of_timers(system):
+    # A new timer may be due before an older one by the device's local clock. If a message had been
+    # slow, as it may be in a real run, the older timer might have fired first.
+    has_reordered_timers = any(automaton.has_reordered_timers for automaton in system.automata)
+    if has_reordered_timers and system.program.max_timeouts != 0:
         return True
     return any(
         local_states.truncated_states
@@ -94,28 +97,8 @@ def _has_simplified_clock(system: TransitionSystem) -> bool:
     return has_seen_time and not system.program.synchronous
 
 
-def _has_assumed_order_of_timers(system: TransitionSystem) -> bool:
-    """Return whether the search has fixed an order of timers that could differ in a real run.
-
-    A new timer may be due before an older one by the device's local clock. If a message had been
-    slow, the older timer might have fired first.
-    """
-    if system.program.max_timeouts == 0:
-        return False
-    return any(automaton.has_reordered_timers for automaton in system.automata)
-
-
 def _has_slept_in_round(system: TransitionSystem) -> bool:
     return any(automaton.has_slept_in_round for automaton in system.automata)
-
-
-def _has_reached_timeout_limit(system: TransitionSystem) -> bool:
-    """Return whether the limit on timeouts has kept some timer or timeout from expiring."""
-    return any(
-        state.is_kept_from_timing_out
-        for automaton in system.automata
-        for state in automaton.states.values()
-    )
 
 
 def _has_drawn_float(system: TransitionSystem) -> bool:

@@ -48,11 +48,19 @@ def find_livelock(
     graph = _build_state_graph(system, look)
     for cycle in _fair_components(graph):
         starving = _starving_devices(judge, cycle)
-        if starving:
-            entry = next(state for state in graph if state in cycle)
-            lap = _lap_around(cycle, entry)
-            approach = _shortest_path(graph, system.construction_paths, entry)
-            return approach + lap, _build_livelock_violation(starving, lap)
+        if not starving:
+            continue
+        entry = next(state for state in graph if state in cycle)
+        lap = _lap_around(cycle, entry)
+        approach = _shortest_path(graph, system.construction_paths, entry)
+
+        moving = {transition.device for transition in lap}
+        reason = (
+            f"{devices(starving)} {wait_or_waits(starving)} forever, while {devices(moving)} may "
+            f"repeat the last {plural(len(lap), 'move')} of this run indefinitely"
+        )
+        about = tuple(subjects.device(device) for device in starving)
+        return approach + lap, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
     return None
 
 
@@ -88,17 +96,6 @@ def _starving_devices(checker: StateChecker, cycle: StateGraph) -> list[int]:
         if always_waits and not automaton.is_server:
             starving.append(device)
     return starving
-
-
-def _build_livelock_violation(starving: list[int], lap: list[Transition]) -> Violation:
-    """Return the violation in which the `starving` devices wait while `lap` is repeated."""
-    moving = {transition.device for transition in lap}
-    reason = (
-        f"{devices(starving)} {wait_or_waits(starving)} forever, while {devices(moving)} may "
-        f"repeat the last {plural(len(lap), 'move')} of this run indefinitely"
-    )
-    about = tuple(subjects.device(device) for device in starving)
-    return Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
 
 
 def _fair_components(graph: StateGraph) -> Iterator[StateGraph]:

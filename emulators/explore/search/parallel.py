@@ -79,12 +79,6 @@ def _pack_parcel(parents: dict[int, int]) -> bytes:
     return marshal.dumps((list(parents), list(parents.values())))
 
 
-def _unpack_parcel(parcel: bytes) -> Iterator[tuple[int, int]]:
-    """Return the states in a parcel, each paired with its parent."""
-    states, parents = marshal.loads(parcel)
-    return zip(states, parents, strict=True)
-
-
 # -- the main process
 
 
@@ -392,20 +386,21 @@ class SearchWorker:
         """
         parents = self.parents
         for parcel in parcels:
-            for state, parent in _unpack_parcel(parcel):
+            states, their_parents = marshal.loads(parcel)
+            for state, parent in zip(states, their_parents, strict=True):
                 if state not in parents:
                     parents[state] = parent
                     self.next_frontier.append(state)
         self.frontier = self.next_frontier
         self.next_frontier = []
-        return len(self.frontier), len(parents), self._violating_frontier_states()
 
-    def _violating_frontier_states(self) -> list[int]:
-        """Return the states of the frontier whose monitor field says that a property failed."""
-        if not self.violating:
-            return []
-        shift = self.table.monitor_shift
-        return [state for state in self.frontier if (state >> shift) & FIELD_MASK in self.violating]
+        violating_states = []
+        if self.violating:
+            shift = self.table.monitor_shift
+            violating_states = [
+                state for state in self.frontier if (state >> shift) & FIELD_MASK in self.violating
+            ]
+        return len(self.frontier), len(parents), violating_states
 
     def handle_command(self, order: int, *content: Any) -> Any:
         """Carry out the command `order` with the arguments `content`, and return the reply."""

@@ -43,7 +43,9 @@ class StageFilter:
         """
         if not self._stages:
             return frontier
-        stage_counts = [self._count_stages(state) for state in frontier]
+        shift = self._system.table.monitor_shift
+        stages_reached = self._system.monitors.stages  # by the state of the monitors
+        stage_counts = [stages_reached[(state >> shift) & FIELD_MASK] for state in frontier]
         highest_count = max(stage_counts, default=0)
         while len(self.move_limits) < highest_count:
             self.move_limits.append(moves + self._moves_for_timeout)
@@ -52,11 +54,6 @@ class StageFilter:
             for state, stage_count in zip(frontier, stage_counts, strict=True)
             if stage_count == len(self.move_limits) or moves < self._limit_for(state, stage_count)
         ]
-
-    def _count_stages(self, state: int) -> int:
-        """Return how many stages were reached on the way to a packed state."""
-        monitor_state = (state >> self._system.table.monitor_shift) & FIELD_MASK
-        return self._system.monitors.stages[monitor_state]
 
     def _limit_for(self, state: int, stage_index: int) -> int:
         """Return the move limit of a stage, with the extra moves for the faults before `state`."""

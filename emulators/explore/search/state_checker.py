@@ -15,11 +15,12 @@ from typing import Any, NoReturn
 from emulators.base.deadlock_rules import forbids_idling, is_stuck
 from emulators.base.outcomes import describe_violated
 from emulators.base.phrases import devices, wait_or_waits
+from emulators.base.traversal import find_reachable
 from emulators.Device import Device, serves
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
 from emulators.explore.device.requests import PARKED
 from emulators.explore.search.global_states import CONTEXT_FIELD, MONITOR_FIELD, TransitionSystem
-from emulators.explore.search.graphs import nodes_not_reaching, strong_components
+from emulators.explore.search.graphs import nodes_not_reaching
 from emulators.explore.search.limitations import describe_dropped_work, has_untried_draws
 from emulators.explore.search.transition_table import pack_state
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
@@ -281,11 +282,11 @@ class StateChecker:
         """Return the devices that terminate or finish some work in some run from `start` on."""
         system = self.system
         reached: list[set[int]] = [set() for _ in system.local_states]
-        # Together, the components hold all states that `start` can reach.
-        for component in strong_components([pack_state(start)], system.table.successors):
-            for state in map(system.unpack, component):
-                for device, local_numbers in enumerate(reached):
-                    local_numbers.add(state[device])
+        for state in map(
+            system.unpack, find_reachable([pack_state(start)], system.table.successors)
+        ):
+            for device, local_numbers in enumerate(reached):
+                local_numbers.add(state[device])
 
         able = set()
         for device, local_states in enumerate(system.local_states):
@@ -340,8 +341,6 @@ class StateChecker:
 
 _END_TIME = 10**15
 """The time at the end of a run, in ticks. It is later than any timeout."""
-_ADVERTISED_MEMBERS = ("devices", "ids", "standing", "deadlocked")
-"""The members of `_FinalRun` that are suggested to a property that asks for a missing one."""
 
 
 def _describe_outcome(name: str) -> str:
@@ -411,7 +410,7 @@ class _FinalRun:
         self.closed = True
 
     def __getattr__(self, name: str) -> NoReturn:
-        available = ", ".join(_ADVERTISED_MEMBERS)
+        available = "devices, ids, standing, deadlocked"
         raise AttributeError(f"in a search the run has no {name}; it has {available}")
 
     def in_transit(self) -> list[Any]:

@@ -17,7 +17,7 @@ from __future__ import annotations
 
 import random
 from collections import deque
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from math import inf
 
@@ -243,22 +243,15 @@ class BreadthFirst(SearchStrategy):
         return None
 
     def _begin_level(self) -> None:
-        """Make the states that were found in the last level the frontier to expand next."""
-        self._frontier = deque(self._narrow_frontier(self._next_frontier))
-        self._next_frontier = []
-
-    def _narrow_frontier(self, frontier: list[int]) -> list[int]:
-        """Drop the states that ``--prune`` or ``--stage`` rules out, and return the others.
-
-        This also updates the number of reached stages in `result`.
-        """
+        """Make the new states the frontier, except those that a prune or a stage rules out."""
+        frontier = self._next_frontier
         pruned = self.system.monitors.pruned
         shift = self.system.table.monitor_shift
         if pruned:
             frontier = [state for state in frontier if (state >> shift) & FIELD_MASK not in pruned]
-        frontier = self.stage_filter.filter_level(frontier, moves=self.result.depth)
+        self._frontier = deque(self.stage_filter.filter_level(frontier, moves=self.result.depth))
         self.result.stage = len(self.stage_filter.move_limits)
-        return frontier
+        self._next_frontier = []
 
     def _check_last_level(self) -> int:
         """Check the states at the depth limit for violations at the end of a run, such as deadlock.
@@ -470,13 +463,9 @@ class PriorityWalks(RandomWalks):
         for transition, successor in self.system.edges(state):
             successors_by_device.setdefault(transition.device, []).append(successor)
         if step in self.change_points:
-            demoted = self._highest_priority(successors_by_device)
+            demoted = min(successors_by_device, key=self.priority_order.index)
             self.priority_order.remove(demoted)
             self.priority_order.append(demoted)
         self.longest_walk = max(self.longest_walk, step)
-        device = self._highest_priority(successors_by_device)
+        device = min(successors_by_device, key=self.priority_order.index)
         return self.rng.choice(successors_by_device[device])
-
-    def _highest_priority(self, enabled_devices: Collection[int]) -> int:
-        """Return the enabled device that comes first in `priority_order`."""
-        return next(device for device in self.priority_order if device in enabled_devices)

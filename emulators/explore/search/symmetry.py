@@ -209,23 +209,18 @@ class SymmetryReduction:
         devices are not symmetric, or if states are equal only in their effects.
         """
         concrete = [path[0]]
-        for representative in path[1:]:
-            concrete.append(self._successor_in_class(concrete[-1], pack_state(representative)))
+        for representative in map(pack_state, path[1:]):
+            successors, _ = self.system.expand(concrete[-1])
+            for successor in successors:
+                if self.representative(pack_state(successor)) == representative:
+                    concrete.append(successor)
+                    break
+            else:
+                raise self._build_restart()
         # The violation was seen in the representative. Without symmetry, no run need reach that.
         if concrete[-1] != path[-1] and self.describe_asymmetry():
             raise self._build_restart()
         return concrete
-
-    def _successor_in_class(self, state: GlobalState, representative: int) -> GlobalState:
-        """Return a successor of `state` that has this representative.
-
-        If there is none, raise `RestartSearch` to search again without symmetry.
-        """
-        successors, _ = self.system.expand(state)
-        for successor in successors:
-            if self.representative(pack_state(successor)) == representative:
-                return successor
-        raise self._build_restart()
 
     def _build_restart(self) -> RestartSearch:
         """Return the exception that starts the search over without symmetry."""
