@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import random
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from math import inf
 from typing import Any
@@ -371,7 +371,10 @@ class RandomPolicy(SchedulingPolicy):
         timeouts = set(self.emulator.timing.enabled_timeouts())
         excluded = self._find_excluded_actions(menu, timeouts)
         if excluded:
-            weights = _zero_excluded_weights(excluded, weights, menu)
+            weights = [
+                0.0 if action in excluded else weight
+                for action, weight in zip(menu, weights, strict=True)
+            ]
             if not any(weights):
                 raise EndOfSchedule
         [index] = self._rng.choices(range(len(menu)), weights)
@@ -386,19 +389,20 @@ class RandomPolicy(SchedulingPolicy):
         These are timeouts beyond the limit, timeouts that would expire too early, and the polling
         of idle devices if the run skips that. `timeouts` holds all timeouts on the menu.
         """
-        excluded = self._timeouts_beyond_limit(timeouts)
+        limit = self._max_timeouts
+        excluded = set()
+        if limit is not None:
+            excluded = {
+                action for action in timeouts if self._timeout_counts[action.device] >= limit
+            }
         if self._skips_idling:
             excluded |= self._idle_actions(menu) - timeouts
-        if not self._allows_early_timeouts and _can_act_without(timeouts | excluded, menu):
-            excluded |= timeouts
+        if not self._allows_early_timeouts:
+            postponed = timeouts | excluded
+            others = (action for action in menu if action not in postponed)
+            if any(action.kind not in FAULT_STEP_KINDS for action in others):
+                return postponed
         return excluded
-
-    def _timeouts_beyond_limit(self, timeouts: set[EnabledAction]) -> set[EnabledAction]:
-        """Return the timeouts of the devices that have already timed out as often as allowed."""
-        limit = self._max_timeouts
-        if limit is None:
-            return set()
-        return {action for action in timeouts if self._timeout_counts[action.device] >= limit}
 
     def _idle_actions(self, menu: Sequence[EnabledAction]) -> set[EnabledAction]:
         """Return the waits and empty polls of devices that have not sent or received for a while.
@@ -473,17 +477,3 @@ def _find_sender(serial: int, inbox: Iterable[RawEnvelope]) -> int:
         if envelope[SERIAL] == serial:
             return envelope[SENDER]
     raise AssertionError(f"message {serial} is not in the inbox")
-
-
-def _can_act_without(actions: Collection[EnabledAction], menu: Sequence[EnabledAction]) -> bool:
-    """Return whether `menu` has an action that is neither a fault nor one of `actions`."""
-    return any(action not in actions and action.kind not in FAULT_STEP_KINDS for action in menu)
-
-
-def _zero_excluded_weights(
-    excluded: Collection[EnabledAction], weights: list[float], menu: Sequence[EnabledAction]
-) -> list[float]:
-    """Return the weights of the actions in `menu`, with those of the `excluded` ones set to 0."""
-    return [
-        0.0 if action in excluded else weight for action, weight in zip(menu, weights, strict=True)
-    ]
