@@ -91,7 +91,7 @@ class ScheduledRun(Observer):
         self._record = record
         self._rounds = 0
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
-        self._events_before_policy = 0
+        self._lines_before_policy = 0
         self._violated_before_policy: list[str] = []
         self._is_provided_code = UnchangedCode(config.lecture).is_provided
         self._condition_violations: dict[str, Violation] = {}
@@ -146,7 +146,8 @@ class ScheduledRun(Observer):
         if schedule_takeover.takeover is self._takeover:
             schedule_takeover.decide_by(self._source)
             self._lost = schedule_takeover.lost
-            self._events_before_policy = len(self._trace)
+            kinds = [kind for (kind, _, _, _), _ in self._trace]
+            self._lines_before_policy = sum(kind not in _KINDS_WITHOUT_LINE for kind in kinds)
             violations = self._violations_so_far()
             self._violated_before_policy = [violation.property for violation in violations]
             self._attach_policy()
@@ -282,7 +283,7 @@ class ScheduledRun(Observer):
             self.schedule,
             self._config_with_losses(),
             lines=lines,
-            lines_before_search=self._count_lines_before_policy(),
+            lines_before_search=self._lines_before_policy,
             precedes_search=violation.property in self._violated_before_policy,
             names=names,
             message_event_count=self.message_event_count,
@@ -310,15 +311,6 @@ class ScheduledRun(Observer):
             subject for subject in violation.about if subject.kind not in (MESSAGE, IGNORED)
         )
         return replace(violation, events=(), notes=(), about=remaining_subjects)
-
-    def _count_lines_before_policy(self) -> int:
-        """Return how many lines of the report describe events from before the policy took over."""
-        line_count = 0
-        for event, _ in self._trace[: self._events_before_policy]:
-            kind, _, _, _ = event
-            if kind not in _KINDS_WITHOUT_LINE:
-                line_count += 1
-        return line_count
 
     def _describe_events(self, names: Names) -> list[EventLine]:
         """Return the recorded events as lines of a report."""

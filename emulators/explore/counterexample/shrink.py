@@ -20,7 +20,7 @@ necessarily the shortest.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from itertools import pairwise
 
@@ -33,7 +33,7 @@ from emulators.explore.counterexample.delta_debugging import (
 )
 from emulators.explore.counterexample.policies import ReplayPolicy
 from emulators.explore.counterexample.schedule_replay import ScheduledRun
-from emulators.explore.search.global_states import MONITOR_FIELD, Edge, TransitionSystem
+from emulators.explore.search.global_states import MONITOR_FIELD, TransitionSystem
 from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search_options import CAN_FINISH
 from emulators.explore.transition import GlobalState, ScheduleStep, Transition
@@ -81,7 +81,8 @@ def shrink_path(
         return size, taken
 
     path = [_CONSTRUCTION]
-    path += [_transition_between(system, source, target) for source, target in pairwise(states)]
+    for source, target in pairwise(states):
+        path.append(next(move for move, successor in system.edges(source) if successor == target))
     # A single state does not show a violation of `can_finish`, so `replay` could not confirm one.
     if name != CAN_FINISH:
         changes = [regrouped_variants] if is_shortest else [shorter_variants, regrouped_variants]
@@ -91,13 +92,6 @@ def shrink_path(
             path, last_state = _follow_variant(system, initial_state, shrunk)
     # Replace the placeholder at the start by the real transitions that construct the devices.
     return system.construction_paths[initial_state] + path[1:], last_state
-
-
-def _transition_between(
-    system: TransitionSystem, source: GlobalState, target: GlobalState
-) -> Transition:
-    """Return the first transition from `source` to `target`. The two must be neighbors."""
-    return next(transition for transition, state in system.edges(source) if state == target)
 
 
 def _follow_variant(
@@ -114,25 +108,15 @@ def _follow_variant(
     # the state after the last transition.
     for wanted in [*variant[1:], _CONSTRUCTION]:
         edges = system.edges(state)
-        shortcut = _first_violating_edge(system, edges)
-        if shortcut is not None:
-            transition, state = shortcut
-            path.append(transition)
-            break
+        for transition, successor in edges:
+            if successor[MONITOR_FIELD] in system.monitors.violations:
+                return [*path, transition], successor
         for transition, successor in edges:
             if transition.steps == wanted.steps:
                 path.append(transition)
                 state = successor
                 break
     return path, state
-
-
-def _first_violating_edge(system: TransitionSystem, edges: Iterable[Edge]) -> Edge | None:
-    """Return the first edge after which a monitor reports a violation, or None."""
-    for transition, successor in edges:
-        if successor[MONITOR_FIELD] in system.monitors.violations:
-            return transition, successor
-    return None
 
 
 def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
