@@ -195,7 +195,11 @@ def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: 
     )
     untimed = without_timing(network)
     if untimed is not None:
-        byzantine = tuple(_with_both_outcomes(entry) for entry in untimed.byzantine)
+        # The few random floats that a search tries must cover both misbehaving and behaving.
+        byzantine = tuple(
+            replace(entry, probability=representative_probability(entry.probability))
+            for entry in untimed.byzantine
+        )
         untimed = replace(untimed, byzantine=byzantine)
     return FaultModel(limits, scope, untimed, tuple(_describe_unmodeled(network)))
 
@@ -269,15 +273,6 @@ def _crashing_devices(network: Network, devices: int) -> set[int]:
     if "any" in targets:
         return set(range(devices))
     return {devices - 1 if target == "last" else int(target) for target in targets}
-
-
-def _with_both_outcomes(entry: Byzantine) -> Byzantine:
-    """Return a Byzantine device's entry, with its probability of misbehaving adapted to a search.
-
-    A search tries only a few random floats. The new probability ensures that they cover both
-    outcomes: that the device misbehaves, and that it does not.
-    """
-    return replace(entry, probability=representative_probability(entry.probability))
 
 
 def _describe_unmodeled(network: Network) -> Iterator[str]:

@@ -58,8 +58,17 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
     """
     question = replace(options, checks=(), invariants=(), goals=(goal,), strategy="bfs")
     [condition] = question.conditions()
-    runs = _GoalRuns(condition.name)
-    if runs.any_reaches_goal(Explorer(question).random_runs(_RANDOM_RUNS, record=False)):
+    was_evaluated = False  # whether some random run has had all the values that the goal reads
+
+    def any_reaches_goal(runs: Iterator[ScheduledRun]) -> bool:
+        nonlocal was_evaluated
+        for run in runs:
+            if run.has_triggered(condition.name):
+                return True
+            was_evaluated |= run.checks.conditions[0].missing_values.is_evaluated
+        return False
+
+    if any_reaches_goal(Explorer(question).random_runs(_RANDOM_RUNS, record=False)):
         return GoalAnswer(condition.text, is_reached=True)
 
     answer = Explorer(question).search()
@@ -75,10 +84,10 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
         further_runs = _runs_beyond_timer_limit(question)
         if not answer.is_complete:
             further_runs = chain(Explorer(question).fallback_runs(record=False), further_runs)
-        if runs.any_reaches_goal(further_runs):
+        if any_reaches_goal(further_runs):
             return GoalAnswer(condition.text, is_reached=True)
 
-    unevaluated = None if runs.have_evaluated_goal else answer.unevaluated.get(condition.name)
+    unevaluated = None if was_evaluated else answer.unevaluated.get(condition.name)
     if unevaluated is not None and unevaluated.may_appear_later:
         unevaluated = None  # A goal whose value has not come about is simply not reached.
     if is_missed and unevaluated is None:
@@ -96,26 +105,6 @@ def search_for_goal(options: SearchOptions, goal: str | Predicate) -> GoalAnswer
         unevaluated=unevaluated,
         is_complete=answer.is_complete,
     )
-
-
-class _GoalRuns:
-    """Checks random runs for the goal with the given name, which must be their first condition."""
-
-    def __init__(self, name: str) -> None:
-        self._name = name
-        self.have_evaluated_goal = False
-
-    def any_reaches_goal(self, runs: Iterator[ScheduledRun]) -> bool:
-        """Return whether one of the runs reaches the goal.
-
-        This also sets `have_evaluated_goal` if a run had all the values that the goal reads.
-        """
-        for run in runs:
-            if run.has_triggered(self._name):
-                return True
-            if run.checks.conditions[0].missing_values.is_evaluated:
-                self.have_evaluated_goal = True
-        return False
 
 
 def _runs_beyond_timer_limit(question: SearchOptions) -> Iterator[ScheduledRun]:

@@ -19,7 +19,6 @@ from emulators.properties.property_verdict import PropertyVerdict
 
 _ALWAYS_CHECKED = ("deadlock", "no_failure")
 """The properties that are checked no matter what the algorithm promises."""
-_NO_OBSTACLE = ""
 
 
 def with_promised_checks(options: SearchOptions) -> SearchOptions:
@@ -48,7 +47,7 @@ def search_checkable_promises(
     while True:
         remaining = tuple(name for name in options.checks if name not in skipped)
         options = replace(options, checks=remaining)
-        promises = _promises_in(options)
+        promises = [name for name in remaining if name not in _ALWAYS_CHECKED]
         try:
             answer = search(options)
             obstacle = _describe_obstacle(answer)
@@ -58,7 +57,10 @@ def search_checkable_promises(
             obstacle = str(error)
         if not obstacle or not promises:
             break
-        skipped |= _promises_to_skip(promises, obstacle)
+        # If the obstacle reads "<promise>: <reason>", only that promise is skipped. Else all are.
+        blamed = [name for name in promises if obstacle.startswith(f"{name}: ")]
+        for name in blamed or promises:
+            skipped[name] = obstacle.removeprefix(f"{name}: ")
     if answer.todos:
         answer.give_up_as_unfinished()
     if answer.holds:
@@ -67,30 +69,15 @@ def search_checkable_promises(
     return options, answer
 
 
-def _promises_in(options: SearchOptions) -> list[str]:
-    """Return the names of the chosen checks that the algorithm promises, and so may be skipped."""
-    return [name for name in options.checks if name not in _ALWAYS_CHECKED]
-
-
-def _promises_to_skip(promises: list[str], obstacle: str) -> dict[str, str]:
-    """Return the promised properties to leave out of the next search, each with the reason.
-
-    `obstacle` says why the last search failed. If it reads "<promise>: <reason>", only that promise
-    is skipped. Otherwise all of them are.
-    """
-    blamed = [name for name in promises if obstacle.startswith(f"{name}: ")]
-    return {name: obstacle.removeprefix(f"{name}: ") for name in blamed or promises}
-
-
-def _describe_obstacle(answer: ExploreAnswer) -> str:
+def _describe_obstacle(answer: ExploreAnswer) -> str | None:
     """Return what kept a search from checking the algorithm's promised properties.
 
     The caller repeats the search with fewer properties if there is such an obstacle. So the result
-    is `_NO_OBSTACLE` both if there is none and if repeating would not help, for example because
-    time has run out.
+    is None both if there is none and if repeating would not help, for example because time has run
+    out.
     """
     if answer.delay_warning:
-        return _NO_OBSTACLE  # `run_search` deals with this by searching in rounds.
+        return None  # `run_search` deals with this by searching in rounds.
     if answer.verdict != UNKNOWN or answer.todos or answer.interrupted or budget.is_exhausted():
-        return _NO_OBSTACLE
+        return None
     return answer.because[0]  # `because` lists the main reason first

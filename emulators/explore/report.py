@@ -72,7 +72,11 @@ def format_report(
             if hint:
                 yield f"  not tried: {hint}"
     if in_full:
-        yield from _format_properties(answer)
+        for judgement in answer.judgements:
+            if judgement.tone == GOOD:
+                yield f"  {_format_holding_sentence(judgement.name, answer.verdict == HOLDS)}"
+            else:
+                yield f"  {judgement}."
 
 
 def _format_counterexample(
@@ -246,16 +250,6 @@ def _format_holding_sentences(names: list[str], is_complete: bool) -> list[str]:
         _format_holding_sentence(name, is_complete) for name in names if name in _VIOLATION_NOUNS
     ]
     return [f"{count_sentence}.", *built_in_sentences]
-
-
-def _format_properties(answer: ExploreAnswer) -> Iterator[str]:
-    """Yield a line for each property of a search that has found no violation."""
-    for judgement in answer.judgements:
-        if judgement.tone == GOOD:
-            is_complete = answer.verdict == HOLDS
-            yield f"  {_format_holding_sentence(judgement.name, is_complete)}"
-        else:
-            yield f"  {judgement}."
 
 
 def _describe_extent(answer: ExploreAnswer) -> str:

@@ -42,7 +42,12 @@ class Situation:
             # A story may end in the middle of a round, which a search in rounds has to finish.
             config = replace(config, attack=config.attack._replace(end=None))
         actions = [action for action in config.actions if action.step <= step]
-        in_rounds = _is_in_rounds_after(config, actions)
+        in_rounds = config.starts_in_rounds
+        for action in actions:
+            if action.kind == "swap":
+                in_rounds = not in_rounds
+            elif action.takeover is not None:
+                in_rounds = action.takeover.in_rounds
         actions.append(Action(step, TAKEOVER, takeover=Takeover()))
         return cls(_with_actions(config, actions), f"step {step}", in_rounds)
 
@@ -90,14 +95,3 @@ def _with_actions(config: RunConfig, actions: list[Action]) -> RunConfig:
         records_checks=False,
         finding=None,
     )
-
-
-def _is_in_rounds_after(config: RunConfig, actions: list[Action]) -> bool:
-    """Return whether a run is synchronous after these actions."""
-    in_rounds = config.starts_in_rounds
-    for action in actions:
-        if action.kind == "swap":
-            in_rounds = not in_rounds
-        elif action.takeover is not None:
-            in_rounds = action.takeover.in_rounds
-    return in_rounds

@@ -7,7 +7,7 @@ the system may use.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import Any
 
 from emulators.base.errors import UsageError, describe
 from emulators.explore.device.batch_medium import BatchCallMedium, BatchMedium
@@ -157,19 +157,10 @@ class SystemBuilder:
         return CallMedium if uses_calls else Medium
 
 
-class _LoadedProgram(NamedTuple):
-    """The user's program, freshly loaded for one search."""
-
-    device_class: Any
-    loader: Loader
-    network: Network | None
-    properties: list[Property]
-
-
 def _load_program(
     options: SearchOptions, situation: SituationReplay | None, late_imports: Iterable[LateImport]
-) -> _LoadedProgram:
-    """Load the program and its scenario, and create the properties that will watch it.
+) -> tuple[Any, Loader, Network | None, list[Property]]:
+    """Load the program afresh, and return its device class, loader, scenario and properties.
 
     A `situation` has loaded them already, for the run that leads to it. Raises `UnsupportedSharing`
     if loading draws random numbers, which a search cannot vary.
@@ -201,7 +192,7 @@ def _load_program(
     if draws.taken:
         raise UnsupportedSharing("the file draws random numbers while it is loaded")
     exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))
-    return _LoadedProgram(device_class, loader, network, properties)
+    return device_class, loader, network, properties
 
 
 def _needs_single_steps(options: SearchOptions) -> bool:

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from emulators.explore.fault_model import FaultModel, Faults
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search_options import SearchOptions
-from emulators.scenarios.schedule_options import FaultScope
 
 EARLY_TIMEOUTS = "early timeouts"
 _FAULT_NAMES = ("loss", "duplicate", "crash", "restart")
@@ -43,19 +42,17 @@ def list_untried(
         )
 
     untried.update(_untried_faults(options, fault_model))
-    untried.update(dict.fromkeys(_faults_out_of_scope(fault_model.scope, config.devices), ""))
-    return untried
 
-
-def _faults_out_of_scope(scope: FaultScope, devices: int) -> Iterator[str]:
-    """Yield a phrase for each kind of fault that was tried only on some channels or devices."""
-    channel_count = devices * (devices - 1)
+    # Some faults may have been tried only on some channels or devices.
+    scope = fault_model.scope
+    channel_count = config.devices * (config.devices - 1)
     if scope.losses is not None and len(scope.losses) < channel_count:
-        yield "losses on other channels"
+        untried["losses on other channels"] = ""
     if scope.duplicates is not None and len(scope.duplicates) < channel_count:
-        yield "duplicates on other channels"
-    if scope.crashes is not None and len(set(scope.crashes)) < devices:
-        yield "other victims"
+        untried["duplicates on other channels"] = ""
+    if scope.crashes is not None and len(set(scope.crashes)) < config.devices:
+        untried["other victims"] = ""
+    return untried
 
 
 def _has_deferred_timeouts(system: TransitionSystem) -> bool:
