@@ -78,7 +78,13 @@ class StateCondition:
         self._failed_assertion: str | None = None
         if isinstance(source, str):
             self.text = source.strip()
-            self._expression = _parse_condition(self.text, devices)
+            self._expression = ConditionExpression(self.text, dict.fromkeys(_VARIABLE_NAMES))
+            for index in self._expression.device_indices:
+                if index not in range(devices):
+                    raise UsageError(
+                        f"the condition {self.text}: there is no device {index!r}; the devices "
+                        f"are 0 to {devices - 1}"
+                    )
         else:
             self.text = _describe_function(source)
             self._function = source
@@ -167,24 +173,16 @@ class StateCondition:
         for index, device in devices.items():
             if named_indices and index not in named_indices:
                 continue
-            values = _existing_attributes(device, names)
-            if values:
-                descriptions.append(f"device {index} has {_format_attributes(values)}")
-                values_read += [subjects.value(index, name) for name in values]
+            phrases = []
+            for name in names:
+                value = _attribute_or_missing(device, name)
+                if value is not MISSING:
+                    phrases.append(f"{name} {format_value(value, _MAX_VALUE_LENGTH, exact=True)}")
+                    values_read.append(subjects.value(index, name))
+            if phrases:
+                descriptions.append(f"device {index} has {', '.join(phrases)}")
         reason = "; ".join(descriptions) or plain_reason
         return Violation(self.name, sentence, reason, about=tuple(values_read))
-
-
-def _parse_condition(text: str, device_count: int) -> ConditionExpression:
-    """Parse a condition. Raises `UsageError` if it is invalid, or names an unknown device."""
-    expression = ConditionExpression(text, dict.fromkeys(_VARIABLE_NAMES))
-    for index in expression.device_indices:
-        if index not in range(device_count):
-            raise UsageError(
-                f"the condition {text}: there is no device {index!r}; the devices are 0 "
-                f"to {device_count - 1}"
-            )
-    return expression
 
 
 def _describe_function(function: Predicate) -> str:
@@ -193,20 +191,6 @@ def _describe_function(function: Predicate) -> str:
     if docstring:
         return docstring.splitlines()[0].rstrip(".")
     return getattr(function, "__name__", "invariant")
-
-
-def _existing_attributes(device: Device, names: Iterable[str]) -> dict[str, Any]:
-    """Return the values of those named attributes that a device has."""
-    values = {name: _attribute_or_missing(device, name) for name in names}
-    return {name: value for name, value in values.items() if value is not MISSING}
-
-
-def _format_attributes(values: Mapping[str, Any]) -> str:
-    """Return a phrase such as ``leader 2, term 1``, in which long values are cut off."""
-    return ", ".join(
-        f"{name} {format_value(value, _MAX_VALUE_LENGTH, exact=True)}"
-        for name, value in values.items()
-    )
 
 
 def _attribute_or_missing(device: Device, name: str) -> Any:
