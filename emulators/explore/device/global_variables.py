@@ -149,9 +149,7 @@ class SharedVariableStore:
 
     def _find_variables(self, modules: list[ModuleType]) -> None:
         """Collect the variables that devices may assign to, and the objects they might change."""
-        assigned_names: set[str] = set()
-        for module in modules:
-            assigned_names |= _assigned_names(module)
+        assigned_names = {name for module in modules for name in _assigned_names(module)}
         for owner in self._owners:
             for name, value in list(vars(owner).items()):
                 if name.startswith("__") and name.endswith("__"):
@@ -189,31 +187,24 @@ class SharedVariableStore:
         for watched in self._watched_objects:
             if watched.has_changed:
                 raise UnsupportedSharing(f"{watched.qualified_name}, which devices change")
-        return self._capture_assignments()
 
-    def _capture_assignments(self) -> int:
-        """Number the values that are now assigned to the variables, and return that number."""
         values = [vars(owner)[name] for owner, name in self._variables]
         # Most steps assign nothing, and comparing identities is the fastest way to see that.
         if self._values_by_number:
             previous_values = self._values_by_number[self.current_number]
             if all(map(operator.is_, values, previous_values)):
                 return self.current_number
-        self.current_number = self._number_of(values)
+        key = tuple(map(_comparison_key, self._variables, values, self._initial_values))
+        if key not in self._numbers:
+            self._numbers[key] = len(self._values_by_number)
+            self._values_by_number.append(values)
+        self.current_number = self._numbers[key]
         return self.current_number
 
     def _check_no_new_variables(self) -> None:
         """Raise `UnsupportedSharing` if a module or class has gained or lost a variable."""
         if [len(vars(owner)) for owner in self._owners] != self._variable_counts:
             raise UnsupportedSharing("a class or module gets new variables while devices run")
-
-    def _number_of(self, values: list[Any]) -> int:
-        """Return the number of a combination of values, one per variable, and store it if new."""
-        key = tuple(map(_comparison_key, self._variables, values, self._initial_values))
-        if key not in self._numbers:
-            self._numbers[key] = len(self._values_by_number)
-            self._values_by_number.append(values)
-        return self._numbers[key]
 
     def restore(self, number: int) -> None:
         """Set the shared variables to the values that a number stands for."""
@@ -343,7 +334,8 @@ def _assigned_names(module: ModuleType) -> set[str]:
     If a function uses `setattr` or the like, that is every name in the module and its classes.
     """
     names: set[str] = set()
-    for code in _code_objects_in(module):
+    codes = {code for function in _functions_in(module) for code in walk_code(function.__code__)}
+    for code in codes:
         names |= _names_assigned_in(code)
         if not _NAMES_THAT_ASSIGN_ANYTHING.isdisjoint(code.co_names):
             names.update(vars(module))
@@ -360,11 +352,6 @@ def _names_assigned_in(code: CodeType) -> frozenset[str]:
         for instruction in dis.get_instructions(code)
         if instruction.opname in _ASSIGNING_INSTRUCTIONS
     )
-
-
-def _code_objects_in(module: ModuleType) -> set[CodeType]:
-    """Return the code of a module's functions and methods, and of the functions nested in them."""
-    return {code for function in _functions_in(module) for code in walk_code(function.__code__)}
 
 
 def _functions_in(module: ModuleType) -> Iterator[FunctionType]:

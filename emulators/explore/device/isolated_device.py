@@ -335,8 +335,12 @@ class IsolatedDevice(EmulatorStub):
             return self.scheduler.suspend()
         task = self.scheduler.current
         assert isinstance(task, Task)
-        if self.in_lazy_loop and self._interrupts_lazy_loop(request):
-            self.left_lazy_loop = True  # makes the search start over without `LazyInbox`
+        if self.in_lazy_loop:
+            # If another device or thread may act during the request, the loop no longer behaves as
+            # if it had received all of its messages at the start.
+            is_answered_at_once = request.kind in (RECEIVE_NEXT.kind, DRAW)
+            if len(self.requests) > 1 or not is_answered_at_once:
+                self.left_lazy_loop = True  # makes the search start over without `LazyInbox`
         if self.past_responses:
             response = self.past_responses.pop()
             if not self.past_responses:
@@ -345,15 +349,6 @@ class IsolatedDevice(EmulatorStub):
         self.requests[task] = request
         self.scheduler.suspend()
         return self._response
-
-    def _interrupts_lazy_loop(self, request: DeviceRequest) -> bool:
-        """Return whether another device or thread may act during a request in a `LazyInbox` loop.
-
-        If so, the loop no longer behaves as if it had received all of its messages at the start.
-        """
-        is_answered_at_once = request.kind in (RECEIVE_NEXT.kind, DRAW)
-        has_other_tasks = len(self.requests) > 1
-        return has_other_tasks or not is_answered_at_once
 
     def _offer_switch(self, task: Task, next_action: str) -> None:
         """Let the search decide which thread continues, if the device has several.
@@ -701,7 +696,10 @@ class IsolatedDevice(EmulatorStub):
         # The encoder notices when an object occurs twice. Copying each request into a new list
         # hides whether two equal requests are the same object.
         requests = [list(request) for request in self.requests.values()]
-        timers = self._relative_timers()
+        now = self.scheduler.time
+        timers = [
+            (max(0, alarm.due_time - now), alarm.timer.resume) for alarm in self.scheduler.alarms
+        ]
         # A thread that has not begun has no frames to show its function and its arguments.
         unstarted = [thread_of(task) for task in threads if not task.started]
         multitasking_state = (threads, requests, timers, unstarted)
@@ -740,13 +738,6 @@ class IsolatedDevice(EmulatorStub):
         if coroutine is None:
             return []
         return program_frames(coroutine.frames(), base)
-
-    def _relative_timers(self) -> list[tuple[int, Callable[[], Any]]]:
-        """Return the remaining ticks and the function of each pending timer."""
-        now = self.scheduler.time
-        return [
-            (max(0, alarm.due_time - now), alarm.timer.resume) for alarm in self.scheduler.alarms
-        ]
 
     @property
     def is_multitasking(self) -> bool:

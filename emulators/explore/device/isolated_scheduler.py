@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from bisect import insort
 from collections.abc import Callable, Iterable
-from operator import attrgetter
 from typing import Any, NamedTuple, Protocol
 
 from emulators.explore.device.program_model import ProgramModel
@@ -89,8 +89,7 @@ class IsolatedScheduler(Scheduler):
         """Add a timer that is due at the local `time`, and note if it overtakes an older timer."""
         if self.alarms and time < self.alarms[-1].due_time:
             self.has_reordered_timers = True
-        self.alarms.append(_PendingTimer(time, self.next_serial(), timer))
-        self.alarms.sort(key=attrgetter("due_time", "serial"))
+        insort(self.alarms, _PendingTimer(time, self.next_serial(), timer))
 
     def continue_from(self, other: Scheduler, time: int, tasks: Iterable[Task]) -> None:
         """Adopt the suspended tasks of one device from the scheduler of an ordinary run."""

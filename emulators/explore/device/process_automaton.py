@@ -364,7 +364,10 @@ class ProcessAutomaton:
         state = self._number_state(isolated, stimulus)
         outputs = self._number_outputs(isolated, stimulus)
         self._check_assumptions(isolated, shared)
-        self._note_uses_of_time(isolated)
+        # The verdict names the uses of time that the search has simplified.
+        self.has_slept_in_round |= isolated.has_slept_in_round
+        self.has_seen_time |= isolated.has_seen_time
+        self.has_reordered_timers |= isolated.scheduler.has_reordered_timers
         observed = self.states[state].observed
         if observed != self.states[previous_state].observed:  # conditions see new values
             outputs.append(DeviceOutput(OBSERVE, observed))
@@ -414,15 +417,6 @@ class ProcessAutomaton:
         if isolated.has_read_clock:
             abstraction.require(reads_clock=True)
 
-    def _note_uses_of_time(self, isolated: IsolatedDevice) -> None:
-        """Note how a device has used time, so that the verdict can name what was simplified."""
-        if isolated.has_slept_in_round:
-            self.has_slept_in_round = True
-        if isolated.has_seen_time:
-            self.has_seen_time = True
-        if isolated.scheduler.has_reordered_timers:
-            self.has_reordered_timers = True
-
     def _number_outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[DeviceOutput]:
         """Return the events of a device's last step, with messages and incarnations as numbers."""
         _, step, _ = stimulus
@@ -437,7 +431,9 @@ class ProcessAutomaton:
             if output.kind in SEND_OUTPUT_KINDS:
                 sent_count += 1
                 origin = (self.index, stimulus, len(outputs))
-                serial = self._serial_number(sent_count)
+                # This is unique among all devices, whatever the others have sent.
+                unique_serial = sent_count * self.program.devices + self.index + 1
+                serial = unique_serial if self.program.numbers_messages else 0
                 message = self.message_table.number_of(self.index, output.subject, origin, serial)
                 outputs.append(DeviceOutput(output.kind, message))
             elif output.kind == RESTART_POINT:
@@ -447,19 +443,16 @@ class ProcessAutomaton:
                 outputs.append(output)
         return outputs
 
-    def _serial_number(self, sent_count: int) -> int:
-        """Return a serial number for the device's n-th message, or 0 if messages need none.
-
-        It is unique among all devices, and does not depend on what the others have sent.
-        """
-        if not self.program.numbers_messages:
-            return 0
-        return sent_count * self.program.devices + self.index + 1
-
     def _number_state(self, isolated: IsolatedDevice, stimulus: Stimulus) -> int:
         """Return the number of the state that `stimulus` has led a device to, adding it if new."""
         previous_state, _, _ = stimulus
-        fingerprint = self._try_fingerprint(isolated)
+        try:
+            fingerprint = isolated.fingerprint()
+        except NotComparable as reason:
+            fingerprint = None
+            # Inside a constructor it does no harm, because the history is only a few draws.
+            if isolated.device is not None and not self.opaque_reason:
+                self.opaque_reason = str(reason)
         # A state that cannot be inspected is identified by its history instead.
         key = ("opaque", stimulus) if fingerprint is None else fingerprint
         observed = self._observed_by_conditions(isolated, previous_state, key)
@@ -469,16 +462,6 @@ class ProcessAutomaton:
         if state not in self.states:
             self._add_state(state, isolated, stimulus, fingerprint, observed)
         return state
-
-    def _try_fingerprint(self, isolated: IsolatedDevice) -> Fingerprint | None:
-        """Return the fingerprint of a device, or note why it has none and return None."""
-        try:
-            return isolated.fingerprint()
-        except NotComparable as reason:
-            # Inside a constructor it does no harm, because the history is only a few draws.
-            if isolated.device is not None and not self.opaque_reason:
-                self.opaque_reason = str(reason)
-            return None
 
     def _add_state(
         self,
@@ -508,16 +491,11 @@ class ProcessAutomaton:
         )
         if fingerprint is None:
             self.opaque_state_count += 1
-        if isinstance(isolated.device, WorkerDevice):
-            self.can_have_work = True
-        if has_work:
-            self.is_worker = True
-        if isolated.has_dropped_work:
-            self.has_dropped_work = True
-        if serves(isolated.device):
-            self.is_server = True
-        if isolated.scheduler.bounded_decisions.has_drawn_float:
-            self.has_drawn_float = True
+        self.can_have_work |= isinstance(isolated.device, WorkerDevice)
+        self.is_worker |= has_work
+        self.is_server |= serves(isolated.device)
+        self.has_dropped_work |= isolated.has_dropped_work
+        self.has_drawn_float |= isolated.scheduler.bounded_decisions.has_drawn_float
         self.max_work_count = max(self.max_work_count, isolated.work_count)
 
     def _count_empty_polls(self, origin: Stimulus) -> int:
@@ -657,7 +635,12 @@ class ProcessAutomaton:
         if draws:
             return [self.take_step(state, draw, shared) for draw in draws]
         is_constructed = is_construction and self.states[state].requests == (BEGIN,)
-        if is_cycle or is_constructed or self._must_stop_at_wait(state):
+        if is_cycle or is_constructed:
+            return []
+        # A thread, a timer, a shared variable or a restart could intervene in the wait.
+        if len(self.states[state].requests) > 1 or self.states[state].has_timer:
+            return []
+        if self.program.abstraction.shares_variables or self.program.may_restart(self.index):
             return []
         after_wait = self.take_step(state, steps[0], shared)
         if after_wait.observed:
@@ -687,15 +670,6 @@ class ProcessAutomaton:
                     seen.add(after_draw.device_state)
                     pending.append(after_draw.device_state)
         return bool(pending)
-
-    def _must_stop_at_wait(self, state: int) -> bool:
-        """Return whether a thread, timer, shared variable or restart could intervene in a wait."""
-        return (
-            len(self.states[state].requests) > 1
-            or self.states[state].has_timer
-            or self.program.abstraction.shares_variables
-            or self.program.may_restart(self.index)
-        )
 
     # -- suspended devices
 

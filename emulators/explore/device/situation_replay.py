@@ -95,7 +95,11 @@ class SituationReplay:
             self._history = recorder.finish()
             self._snapshot_numbers = dict(recorder.snapshot_numbers)
             self._running_devices = [port.index for port in run.running_ports()]
-            self._store_messages(run, recorder)
+            earlier = run.timing.earlier_messages if isinstance(run.timing, UntimedTiming) else []
+            in_transit = sorted(run.raw_in_transit(), key=lambda envelope: envelope[SERIAL])
+            for index in run.ids:
+                self.inboxes.append(recorder.numbers_of_messages_to(index, in_transit))
+                self.earlier_messages.append(recorder.numbers_of_messages_to(index, earlier))
             self._store_network(run)
             self.requests = run.requests
             monitors.message_table.block(run.schedule_takeover.blocks)
@@ -104,14 +108,6 @@ class SituationReplay:
                 run.close()
         self._variables.reset()  # Closing runs the program's `finally` blocks.
         return self._variables
-
-    def _store_messages(self, run: SteppingEmulator, recorder: HistoryRecorder) -> None:
-        """Set `inboxes` and `earlier_messages` from a run that has reached the situation."""
-        earlier = run.timing.earlier_messages if isinstance(run.timing, UntimedTiming) else []
-        in_transit = sorted(run.raw_in_transit(), key=lambda envelope: envelope[SERIAL])
-        for index in run.ids:
-            self.inboxes.append(recorder.numbers_of_messages_to(index, in_transit))
-            self.earlier_messages.append(recorder.numbers_of_messages_to(index, earlier))
 
     def _store_network(self, run: SteppingEmulator) -> None:
         """Store the topology, the scenario and the lasting faults of a run at the situation."""
