@@ -94,7 +94,6 @@ _POLLING_KINDS = frozenset({RECEIVE.kind, RECEIVE_FIRST.kind, RECEIVE_NEXT.kind,
 _SINGLE_MESSAGE_KINDS = _POLLING_KINDS | {LISTEN.kind, LISTEN_WITH_TIMEOUT.kind, LISTEN_FROM}
 """Requests that may be answered with one message."""
 
-
 _CRASH_OUTPUT = DeviceOutput("crash")
 _GONE_OUTPUT = DeviceOutput(OBSERVE, UNOBSERVED)
 """Tells the conditions that a device has crashed for good."""

@@ -282,9 +282,8 @@ class StateChecker:
         """Return the devices that terminate or finish some work in some run from `start` on."""
         system = self.system
         reached: list[set[int]] = [set() for _ in system.local_states]
-        for state in map(
-            system.unpack, find_reachable([pack_state(start)], system.table.successors)
-        ):
+        packed_states = find_reachable([pack_state(start)], system.table.successors)
+        for state in map(system.unpack, packed_states):
             for device, local_numbers in enumerate(reached):
                 local_numbers.add(state[device])
 
@@ -410,8 +409,9 @@ class _FinalRun:
         self.closed = True
 
     def __getattr__(self, name: str) -> NoReturn:
-        available = "devices, ids, standing, deadlocked"
-        raise AttributeError(f"in a search the run has no {name}; it has {available}")
+        raise AttributeError(
+            f"in a search the run has no {name}; it has devices, ids, standing, deadlocked"
+        )
 
     def in_transit(self) -> list[Any]:
         """Return the messages in transit, of which there are none at the end of a run."""
