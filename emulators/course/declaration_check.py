@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Mapping
+from itertools import starmap
 from typing import Any
 
 from emulators.base.time_units import Limits
@@ -57,12 +58,13 @@ def _find_invalid_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
 # -- predicates
 
 
-def _are_names(value: object) -> bool:
+def are_names(value: object) -> bool:
+    """Return whether a value is a tuple or a list of strings."""
     return isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
 
 
 def _are_course_paths(value: Any) -> bool:
-    return _are_names(value) and all(_stays_in_course(path) for path in value)
+    return are_names(value) and all(_stays_in_course(path) for path in value)
 
 
 def _stays_in_course(path: str) -> bool:
@@ -107,59 +109,40 @@ def _is_duration(value: Any) -> bool:
     return type(value) in (int, float) and bool(value >= 0)
 
 
-def _are_constant_choices(value: object) -> bool:
-    return isinstance(value, Mapping) and all(
-        isinstance(choices, (tuple, list, range)) and choices for choices in value.values()
-    )
+# -- predicates for one entry of a dictionary
 
 
-def _are_corners(value: object) -> bool:
-    """Return whether a value maps identifiers, except the reserved `NO_MIX`, to corner cases."""
-    return isinstance(value, Mapping) and all(
-        isinstance(name, str) and name.isidentifier() and name != NO_MIX and _is_corner(corner)
-        for name, corner in value.items()
-    )
+def _is_constant_choice(_name: object, choices: object) -> bool:
+    return isinstance(choices, (tuple, list, range)) and bool(choices)
 
 
-def _is_corner(value: object) -> bool:
+def _is_corner(name: object, corner: object) -> bool:
+    """Return whether an entry maps an identifier, except the reserved `NO_MIX`, to an edge case."""
+    if not isinstance(name, str) or not name.isidentifier() or name == NO_MIX:
+        return False
     return (
-        isinstance(value, Corner)
-        and all(isinstance(table, Mapping) for table in (value.constants, value.network))
-        and (value.devices is None or _is_device_count(value.devices))
-        and (value.limits is None or _are_limits(value.limits))
-        and type(value.share) in (int, float)
-        and 0 <= value.share <= 1
+        isinstance(corner, Corner)
+        and all(isinstance(table, Mapping) for table in (corner.constants, corner.network))
+        and (corner.devices is None or _is_device_count(corner.devices))
+        and (corner.limits is None or _are_limits(corner.limits))
+        and type(corner.share) in (int, float)
+        and 0 <= corner.share <= 1
     )
 
 
-def _are_results(value: object) -> bool:
-    return isinstance(value, Mapping) and all(
-        isinstance(text, str) for text in (*value, *value.values())
-    )
+def _is_reason(fact: object, reason: object) -> bool:
+    """Return whether a fact has a function, or a text with no braces but {left} and {right}."""
+    if not isinstance(fact, str):
+        return False
+    if not isinstance(reason, str):
+        return callable(reason)
+    return _has_braces_only_in("{(left|right)}", reason)
 
 
-def _are_sentences(value: object) -> bool:
-    return isinstance(value, Mapping) and all(
-        isinstance(key, str) and isinstance(text, str) and _has_valid_placeholders(key, text)
-        for key, text in value.items()
-    )
-
-
-def _are_reasons(value: object) -> bool:
-    return isinstance(value, Mapping) and all(
-        isinstance(fact, str) and _is_reason(reason) for fact, reason in value.items()
-    )
-
-
-def _is_reason(value: object) -> bool:
-    """Return whether a value is a function, or a text with no braces but {left} and {right}."""
-    if not isinstance(value, str):
-        return callable(value)
-    return _has_braces_only_in("{(left|right)}", value)
-
-
-def _has_valid_placeholders(key: str, sentence: str) -> bool:
+def _is_sentence(key: object, sentence: object) -> bool:
     """Return whether all braces in a sentence are placeholders that are available for its key."""
+    if not isinstance(key, str) or not isinstance(sentence, str):
+        return False
     prefix, _, _ = key.partition(":")
     if prefix == "invoke":
         allowed = "device|key|value"
@@ -172,20 +155,15 @@ def _has_valid_placeholders(key: str, sentence: str) -> bool:
     return _has_braces_only_in("{(" + allowed + ")}", sentence)
 
 
-def _are_labels(value: object) -> bool:
-    return isinstance(value, Mapping) and all(
-        isinstance(name, str)
-        and name.removesuffix("+").isidentifier()
-        and (callable(label) or _is_template(label))
-        for name, label in value.items()
-    )
-
-
-def _is_template(value: object) -> bool:
-    """Return whether a value is a text in which every placeholder starts with a field's name."""
-    if not isinstance(value, str) or not value.strip():
+def _is_label(name: object, label: object) -> bool:
+    """Return whether a class has a function, or a text whose placeholders start with a field."""
+    if not isinstance(name, str) or not name.removesuffix("+").isidentifier():
         return False
-    return _has_braces_only_in(r"\{\{|\}\}|\{[^\W\d][^{}]*\}", value)
+    if callable(label):
+        return True
+    if not isinstance(label, str) or not label.strip():
+        return False
+    return _has_braces_only_in(r"\{\{|\}\}|\{[^\W\d][^{}]*\}", label)
 
 
 def _has_braces_only_in(pattern: str, text: str) -> bool:
@@ -196,18 +174,18 @@ def _has_braces_only_in(pattern: str, text: str) -> bool:
 # -- rules
 
 
+def _dictionary_of(is_valid_entry: Callable[[Any, Any], bool]) -> Callable[[Any], bool]:
+    """Return a predicate for a dictionary, given one for a key and its value."""
+    return lambda value: isinstance(value, Mapping) and all(starmap(is_valid_entry, value.items()))
+
+
 def _dictionary_rule(item_type: type) -> FieldRule:
     """Return a predicate and its description for a dictionary of `item_type` values."""
-
-    def is_valid(value: object) -> bool:
-        return isinstance(value, Mapping) and all(
-            isinstance(item, item_type) for item in value.values()
-        )
-
+    is_valid = _dictionary_of(lambda _, item: isinstance(item, item_type))
     return is_valid, f'a dictionary, such as {{"Name": {item_type.__name__}(…)}}'
 
 
-_NAMES: FieldRule = (_are_names, 'a tuple of names, such as ("first",)')
+_NAMES: FieldRule = (are_names, 'a tuple of names, such as ("first",)')
 _PATHS: FieldRule = (_are_course_paths, 'a tuple of paths within the course, such as ("data/*",)')
 _TEXT: FieldRule = (lambda value: isinstance(value, str), "a text")
 _FUNCTION: FieldRule = (callable, "a function")
@@ -226,25 +204,28 @@ _RULES: dict[str, FieldRule] = {
     "bookkeeping": _NAMES,
     "hidden_timers": _NAMES,
     "final": _TEXT,
-    "unique_roles": (_are_sentences, 'a dictionary of strings, such as {"one_leader": "leader"}'),
+    "unique_roles": (
+        _dictionary_of(_is_sentence),
+        'a dictionary of strings, such as {"one_leader": "leader"}',
+    ),
     "reasons": (
-        _are_reasons,
+        _dictionary_of(_is_reason),
         'a dictionary of strings or functions, such as {"votes < *": "it has only {left} votes"}',
     ),
     "sentences": (
-        _are_sentences,
+        _dictionary_of(_is_sentence),
         'a dictionary of strings, such as {"vote": "{device} votes {value}"}',
     ),
     "results": (
-        _are_results,
+        _dictionary_of(lambda key, text: isinstance(key, str) and isinstance(text, str)),
         'a dictionary of strings, such as {"decided": "{devices} decided {value}"}',
     ),
     "labels": (
-        _are_labels,
+        _dictionary_of(_is_label),
         'a dictionary of templates or functions, such as {"Vote": "Vote for {candidate}"}',
     ),
     "survives": (
-        lambda value: _are_names(value) and set(value).issubset(MODEL_FAULTS),
+        lambda value: are_names(value) and set(value).issubset(MODEL_FAULTS),
         f"a tuple of some of {', '.join(MODEL_FAULTS)}",
     ),
     "devices": (
@@ -260,7 +241,7 @@ _RULES: dict[str, FieldRule] = {
     "picture": (lambda value: isinstance(value, Picture), "a Picture(…)"),
     "assumes": (lambda value: isinstance(value, Assumptions), "Assumptions(…)"),
     "victims": (
-        lambda value: callable(value) or _are_names(value),
+        lambda value: callable(value) or are_names(value),
         'a tuple of class names, such as ("Server",), or a function',
     ),
     **dict.fromkeys(("most_crashes", "most_liars"), _COUNT),
@@ -270,9 +251,12 @@ _RULES: dict[str, FieldRule] = {
         "seconds or a function",
     ),
     **dict.fromkeys(("longest_outage", "faults_until"), _DURATION),
-    "constants": (_are_constant_choices, 'a dictionary of tuples, such as {"ENTRIES": (1, 2, 4)}'),
+    "constants": (
+        _dictionary_of(_is_constant_choice),
+        'a dictionary of tuples, such as {"ENTRIES": (1, 2, 4)}',
+    ),
     "corners": (
-        _are_corners,
+        _dictionary_of(_is_corner),
         'a dictionary, such as {"long_backlog": Corner(constants={"REQUESTS": 20}, share=0.3)}',
     ),
     "workload": (
@@ -285,7 +269,7 @@ _RULES: dict[str, FieldRule] = {
     "read": _FUNCTION,
     **dict.fromkeys(("label", "checks"), _TEXT),
     "laws": (
-        lambda value: isinstance(value, Mapping) and _are_names(list(value)),
+        _dictionary_of(lambda measure, _: isinstance(measure, str)),
         'a dictionary, such as {"messages": "2(n - 1)"}',
     ),
 }

@@ -10,6 +10,7 @@ from typing import Any
 from emulators.base.usage_error import UsageError
 from emulators.course.course_errors import describe_course_error
 from emulators.course.declaration import Algorithm
+from emulators.course.declaration_check import are_names
 from emulators.scenarios.workload import ClientRequest, Workload
 from emulators.stand_ins.provided_programs import install_stand_ins
 
@@ -42,7 +43,7 @@ def _find_workload_mistake(workload: object) -> str | None:
         return f"the clients of a workload must be {_DEVICE_SELECTOR_FORMS}"
     if not _is_mapping(workload.requests):
         return 'requests must be a dictionary, such as {"submit": ClientRequest(…)}'
-    if not _is_mapping(workload.constants) or not _are_names(workload.waives):
+    if not _is_mapping(workload.constants) or not are_names(workload.waives):
         return 'constants must be a dictionary, and waives a tuple of names, such as ("fairness",)'
     if workload.quiet_after and type(workload.quiet_after) not in (int, float):
         return "quiet_after must be a number of virtual seconds"
@@ -88,10 +89,6 @@ def _accepts_arguments(function: Any, count: int) -> bool:
     return True
 
 
-def _are_names(value: object) -> bool:
-    return isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
-
-
 def _is_mapping(value: object) -> bool:
     # A declaration may put anything into a field that is annotated as a mapping, but mypy would
     # reject an inline check as redundant.
@@ -99,7 +96,7 @@ def _is_mapping(value: object) -> bool:
 
 
 def _is_device_selector(value: object) -> bool:
-    return _are_names(value) or (callable(value) and not isinstance(value, type))
+    return are_names(value) or (callable(value) and not isinstance(value, type))
 
 
 def _are_suggestions(value: object) -> bool:
