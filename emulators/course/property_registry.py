@@ -14,7 +14,7 @@ from textwrap import indent
 from typing import TYPE_CHECKING
 
 from emulators.base.file_cache import cached_while_files_unchanged
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError, format_suggestion
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates
@@ -178,9 +178,7 @@ def _describe_unknown_property(name: str, available: dict[str, PropertyFactory])
     if lectures:
         problem = f"{name} is a property of lecture {', '.join(lectures)}"
     else:
-        problem = f"there is no property {name!r}"
-        if suggestion := closest_match(name, available):
-            problem += f"; did you mean {suggestion}?"
+        problem = f"there is no property {name!r}{format_suggestion(name, available)}"
     return f"--check: {problem}; choose from {', '.join(available)}"
 
 

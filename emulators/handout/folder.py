@@ -10,7 +10,7 @@ import contextlib
 import glob
 import os
 from collections.abc import Iterable, Mapping
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base import input_limits
@@ -139,7 +139,13 @@ def _hash_existing_file(folder: Path, name: str) -> str | None:
 def write_handout(folder: Path, files: Mapping[str, bytes], changes: HandoutChanges) -> None:
     """Apply the changes from `plan_changes`, and update the manifest. Raises `OSError`."""
     for name in changes.files_to_remove:
-        _remove_file(folder, name)
+        file = folder / name
+        file.unlink()
+        _remove_bytecode(file)
+        # This stops at the first folder that is not empty. The handout's own has the manifest.
+        with contextlib.suppress(OSError):
+            os.removedirs(file.parent)
+
     # If only the case of a name has changed, removing the old file may have removed the new one.
     missing_files = [name for name in files if not os.path.lexists(folder / name)]
     for name in dict.fromkeys(changes.files_to_write + missing_files):
@@ -150,16 +156,6 @@ def write_handout(folder: Path, files: Mapping[str, bytes], changes: HandoutChan
     has_changes = changes.files_to_write or changes.files_to_remove
     if has_changes or _read_manifest_digests(folder) != _compute_digests(files):
         write_manifest(folder, files)
-
-
-def _remove_file(folder: Path, name: str) -> None:
-    """Remove a file of a handout, and the folders that this leaves empty."""
-    (folder / name).unlink()
-    _remove_bytecode(folder / name)
-    *subfolders, _ = PurePosixPath(name).parents  # The last one is the handout's folder itself.
-    for subfolder in subfolders:
-        with contextlib.suppress(OSError):  # It is not empty.
-            (folder / subfolder).rmdir()
 
 
 def _remove_bytecode(file: Path) -> None:

@@ -18,6 +18,7 @@ import msgspec
 
 from emulators.base.input_limits import read_toml
 from emulators.base.source_locations import display_path
+from emulators.base.traversal import find_reachable
 from emulators.base.usage_error import UsageError
 from emulators.course import manual
 from emulators.course.catalog import current_course
@@ -233,16 +234,15 @@ def _collect_given_code(
 
 def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> list[str]:
     """Return the template and the course's files that it imports, directly or indirectly."""
-    if template_path not in handout:
-        return []
     roots = [Path(root) for root in current_course().roots]
-    paths = [template_path]
-    for path in paths:  # The list grows as we go.
+
+    def list_imports(path: str) -> Iterator[str]:
         for module in imports_of(path, handout[path], Path(path), roots):
             is_course_file = module.name in handout and not module.name.startswith("emulators/")
-            if is_course_file and not module.is_parent_package and module.name not in paths:
-                paths.append(module.name)
-    return paths
+            if is_course_file and not module.is_parent_package:
+                yield module.name
+
+    return find_reachable([template_path], list_imports) if template_path in handout else []
 
 
 # -- a lecture's entry on the front page, which lists the lectures without loading them
@@ -308,16 +308,14 @@ def _collect_pages_and_pictures(
 
 def _find_linked_pages(text_paths: Sequence[str], handout: Mapping[str, bytes]) -> list[str]:
     """Return the help page, and each page of the manual that it or a lecture's text leads to."""
-    page_paths = {manual.BROWSER_HELP_PAGE}
-    pending = [*text_paths, manual.BROWSER_HELP_PAGE]
-    while pending:
-        document = pending.pop()
+
+    def list_pages(document: str) -> Iterator[str]:
         for path, _ in links.find_link_targets(document, handout[document]):
-            is_page = path.endswith(".md") and not LECTURE_TEXT_PATH.fullmatch(path)
-            if is_page and path in handout and path not in page_paths:
-                page_paths.add(path)
-                pending.append(path)
-    return sorted(page_paths)
+            if path.endswith(".md") and path in handout and not LECTURE_TEXT_PATH.fullmatch(path):
+                yield path
+
+    documents = find_reachable([*text_paths, manual.BROWSER_HELP_PAGE], list_pages)
+    return sorted(set(documents).difference(text_paths))
 
 
 def _collect_pictures(

@@ -11,6 +11,7 @@ import base64
 import contextlib
 import hashlib
 import json
+import os
 import re
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
@@ -159,7 +160,6 @@ def _remove_file(folder: Path, name: str) -> None:
     if not path.is_file() or not path.resolve().is_relative_to(folder.resolve()):
         return
     path.unlink()
-    # `rmdir` fails at the first folder that is not empty, which is the site's own at the latest.
+    # This stops at the first folder that is not empty, which is the site's own at the latest.
     with contextlib.suppress(OSError):
-        for parent in path.parents:
-            parent.rmdir()
+        os.removedirs(path.parent)

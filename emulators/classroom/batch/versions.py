@@ -18,6 +18,7 @@ from typing import NamedTuple
 from emulators.classroom.batch.record import GradingRecord, join_remarks
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.grading.outcome import Outcome
+from emulators.grading.reports.text_report import format_quantity
 
 _MISSING_PART_ERROR = re.compile(r"\b(Name|Import|FileNotFound)Error\b")
 """The errors of a run that needs a statement or a file which is not there."""
@@ -168,5 +169,4 @@ def _find_scoring_cases(record: GradingRecord) -> set[str]:
 
 def _format_points(record: GradingRecord) -> str:
     points = sum(verdict["points"] for verdict in record.verdicts)
-    unit = "point" if points == 1 else "points"
-    return f"{points:g} {unit}"
+    return format_quantity(points, "point")

@@ -9,9 +9,9 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import sys
-from collections.abc import Generator, Iterable, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
-from functools import cached_property
+from functools import cache, cached_property
 from pathlib import Path
 
 from emulators.base.clutter import find_paths
@@ -54,9 +54,6 @@ class ClassGrader:
 
     _fresh_results: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
     """The submissions whose results this object has stored."""
-    _fingerprints: dict[str, str] = field(
-        default_factory=dict, init=False, repr=False, compare=False
-    )
 
     def __post_init__(self) -> None:
         course = current_course()
@@ -134,14 +131,13 @@ class ClassGrader:
             return None
         return record
 
-    def _fingerprint_file(self, path: str) -> str:
-        """Return the fingerprint of a file of the course, as it was when first asked for.
+    @cached_property
+    def _fingerprint_file(self) -> Callable[[str], str]:
+        """Returns the fingerprint of a file of the course, as it was when first asked for.
 
         It is cached so that an edit during grading cannot affect only a part of the class.
         """
-        if path not in self._fingerprints:
-            self._fingerprints[path] = path_fingerprint(Path(current_course().folder, path))
-        return self._fingerprints[path]
+        return cache(lambda path: path_fingerprint(Path(current_course().folder, path)))
 
     def forget(self, job: GradingJob) -> None:
         """Remove the stored result of a submission and its page, which are no longer valid."""

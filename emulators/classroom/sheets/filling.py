@@ -15,6 +15,7 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed, replace_unprintable
+from emulators.base.usage_error import write_bytes
 from emulators.classroom.sheets.joining import RowMatch, match_students
 from emulators.classroom.sheets.layout import Assignment, SheetColumn, SheetLayout, StudentRow
 from emulators.classroom.sheets.names import fold_text
@@ -26,7 +27,6 @@ from emulators.classroom.sheets.table import (
     Table,
     format_number,
     is_number,
-    open_for_replacing,
     parse_number,
     sanitize_message,
 )
@@ -150,8 +150,7 @@ class FilledSheet:
         sheet = self._sheet
         _check_target(sheet, path)
         content = sheet.table.encode_with_changes(self._new_cells, sheet.decimal_sign)
-        with open_for_replacing(path) as file:
-            file.write(content)
+        write_bytes(path, content)
 
     # -- filling
 

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from statistics import mode
 
 from emulators.classroom.sheets.names import fold_text
 from emulators.classroom.sheets.table import parse_number
@@ -31,8 +31,7 @@ class SheetColumn:
     @property
     def most_common_value(self) -> str:
         """The most frequent of the values, or an empty string if there are none."""
-        counts = Counter(self.values)
-        return max(counts, key=lambda value: counts[value], default="")
+        return mode(self.values or [""])
 
     def is_mostly(self, holds: Callable[[str], object]) -> bool:
         """Return whether the predicate `holds` is true for more than half of the values."""

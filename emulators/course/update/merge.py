@@ -16,6 +16,7 @@ from collections.abc import Iterator
 from difflib import SequenceMatcher
 
 from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_MERGE_LINES
+from emulators.base.traversal import find_reachable
 from emulators.course.manifest import is_text, normalize_text
 from emulators.inspection.file_parts import FileParts
 from emulators.inspection.source import parse_source, symbol_table_of
@@ -155,10 +156,7 @@ def _global_names(source: bytes) -> set[str]:
 def _undefined_names(source: bytes) -> set[str]:
     """Return the global names that a file uses but does not bind, including the built-ins."""
     used: set[str] = set()
-    pending: list[symtable.SymbolTable] = [symbol_table_of(source)]
-    while pending:
-        scope = pending.pop()
-        pending += scope.get_children()
+    for scope in find_reachable([symbol_table_of(source)], symtable.SymbolTable.get_children):
         for symbol in scope.get_symbols():
             if symbol.is_global() and symbol.is_referenced():
                 used.add(symbol.get_name())
