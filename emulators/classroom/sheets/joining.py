@@ -32,6 +32,8 @@ _WHOLE_NUMBER = re.compile(r"0*(?P<digits>[1-9]\d*)(?:[.,]0+)?")
 _SYSTEMS_WITH_STUDENT_NUMBERS = (System.GRADESCOPE, System.BRIGHTSPACE, System.FOLDERS)
 """Systems whose number for a student may also be known to other systems."""
 
+_RowIndex = defaultdict[str, list[StudentRow]]
+
 
 @dataclass(frozen=True)
 class RowMatch:
@@ -83,13 +85,17 @@ class _RowFinder:
     def __init__(self, students: Sequence[Student], layout: SheetLayout) -> None:
         rows = layout.rows
         self._system = layout.system
-        self._by_system_id = _RowIndex(rows, lambda row: [normalize_key(row.system_id)])
-        self._by_key = _RowIndex(rows, lambda row: [normalize_key(key) for key in row.keys])
-        self._by_login_tail = _RowIndex(rows, _list_login_tails)
-        self._by_name = _RowIndex(rows, _spell_row_names)
+        self._by_system_id = _index_rows(rows, lambda row: [normalize_key(row.system_id)])
+        self._by_key = _index_rows(rows, lambda row: [normalize_key(key) for key in row.keys])
+        self._by_login_tail = _index_rows(rows, _list_login_tails)
+        self._by_name = _index_rows(rows, _spell_row_names)
         download_names = [_get_download_name(student) for student in students]
-        self._anonymous_names = _collect_anonymous_names(download_names, layout)
         self._group_indices = _index_group_columns(rows, download_names)
+        self._anonymous_names = {"", "participant", fold_as_file_name(layout.anonymous_name)}
+        """The folded names that a download may use for a person whose name is hidden."""
+        # If everybody has the same name, it is "Participant" in another language than the sheet's.
+        if len(download_names) > 2 and len(set(download_names)) == 1:
+            self._anonymous_names.add(download_names[0])
 
     def match(self, student: Student) -> RowMatch:
         """Return the rows of a student."""
@@ -116,16 +122,16 @@ class _RowFinder:
         group.
         """
         name = _get_download_name(student)
-        numbered_rows = self._by_system_id.find(normalize_key(student.number))
+        numbered_rows = self._by_system_id[normalize_key(student.number)]
         participant_rows = [row for row in numbered_rows if self._is_participant(name, row)]
-        columns = [column for column, index in self._group_indices.items() if index.find(name)]
+        columns = [column for column, index in self._group_indices.items() if index[name]]
         if not columns:  # no group has this name
             if numbered_rows and not participant_rows:
                 return RowMatch(doubt=_DIFFERENT_NAME)
             return _match_single_row(participant_rows)
 
         group_column = columns[0]
-        member_rows = self._group_indices[group_column].find(name)
+        member_rows = self._group_indices[group_column][name]
         group_names = {row.groups[group_column] for row in member_rows}
         is_one_group = len(columns) == 1 and len(group_names) == 1
         fits_outsider = any(row not in member_rows for row in participant_rows)
@@ -148,18 +154,18 @@ class _RowFinder:
 
     def _match_in_blackboard(self, student: Student) -> RowMatch:
         login = normalize_key(student.login)
-        rows = self._by_system_id.find(login) or self._by_key.find(login)
+        rows = self._by_system_id[login] or self._by_key[login]
         if rows and not student.name:
             # Without Blackboard's receipt, the login comes from a file name. Its beginning may have
             # been taken for a part of the title, so any login that ends like this one fits too.
-            rows = rows + self._by_login_tail.find(login)
+            rows = rows + self._by_login_tail[login]
         return _match_single_row(rows)
 
     def _match_in_canvas(self, student: Student) -> RowMatch:
         """Match by the user id. A group's submission has its own name, but one member's id."""
-        rows = self._by_system_id.find(normalize_key(student.number))
+        rows = self._by_system_id[normalize_key(student.number)]
         name = "".join(split_name(student.name))
-        if len(rows) == 1 and name and rows[0] not in self._by_name.find(name):
+        if len(rows) == 1 and name and rows[0] not in self._by_name[name]:
             return RowMatch(rows, is_perhaps_group=True)
         return _match_single_row(rows)
 
@@ -171,7 +177,7 @@ class _RowFinder:
         has_name_conflict = False
         for identifier in (student.email, student.login, number, folder_name):
             key = normalize_key(identifier)
-            for row in self._by_key.find(key):
+            for row in self._by_key[key]:
                 # Two systems may number people differently, so a number needs a name that fits.
                 if key.isdigit() and _has_different_name(student, row):
                     has_name_conflict = True
@@ -181,7 +187,7 @@ class _RowFinder:
             return _match_single_row(list(keyed_rows.values()))
 
         name = " ".join(split_name(student.name or folder_name))
-        named_rows = self._by_name.find(name)
+        named_rows = self._by_name[name]
         if has_name_conflict and not named_rows:
             return RowMatch(doubt=_DIFFERENT_NAME)
         return _match_single_row(named_rows, is_by_name=True)
@@ -198,15 +204,6 @@ def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> R
 
 def _get_download_name(student: Student) -> str:
     return fold_as_file_name(student.name or student.group)
-
-
-def _collect_anonymous_names(download_names: Sequence[str], layout: SheetLayout) -> set[str]:
-    """Return the folded names that a download may use for a person whose name is hidden."""
-    anonymous_names = {"", "participant", fold_as_file_name(layout.anonymous_name)}
-    # If everybody has the same name, it is "Participant" in another language than the sheet's.
-    if len(download_names) > 2 and len(set(download_names)) == 1:
-        anonymous_names.add(download_names[0])
-    return anonymous_names
 
 
 def _is_same_person(download_name: str, full_name: str) -> bool:
@@ -228,21 +225,16 @@ def _has_different_name(student: Student, row: StudentRow) -> bool:
 # -- looking up rows
 
 
-class _RowIndex:
-    """Looks up rows by a text. `list_texts` gives the texts under which a row is found."""
-
-    def __init__(
-        self, rows: Iterable[StudentRow], list_texts: Callable[[StudentRow], Iterable[str]]
-    ) -> None:
-        self._rows_by_text: dict[str, list[StudentRow]] = defaultdict(list)
-        for row in rows:
-            for text in set(list_texts(row)):
-                if text:
-                    self._rows_by_text[text].append(row)
-
-    def find(self, text: str) -> list[StudentRow]:
-        """Return the rows that have this text."""
-        return self._rows_by_text.get(text, [])
+def _index_rows(
+    rows: Iterable[StudentRow], list_texts: Callable[[StudentRow], Iterable[str]]
+) -> _RowIndex:
+    """Index each row under the texts that `list_texts` gives for it, except for empty ones."""
+    index: _RowIndex = defaultdict(list)
+    for row in rows:
+        for text in set(list_texts(row)):
+            if text:
+                index[text].append(row)
+    return index
 
 
 def normalize_key(text: str) -> str:
@@ -270,10 +262,10 @@ def _index_group_columns(
     The keys of the result are positions in `StudentRow.groups`.
     """
     indices = [_index_by_group(rows, column) for column in range(len(rows[0].groups))]
-    hit_counts = [sum(1 for name in download_names if index.find(name)) for index in indices]
+    hit_counts = [sum(1 for name in download_names if index[name]) for index in indices]
     max_hits = max(hit_counts, default=0)
     return {column: index for column, index in enumerate(indices) if hit_counts[column] == max_hits}
 
 
 def _index_by_group(rows: Sequence[StudentRow], group_column: int) -> _RowIndex:
-    return _RowIndex(rows, lambda row: spell_group_name(row.groups[group_column]))
+    return _index_rows(rows, lambda row: spell_group_name(row.groups[group_column]))
