@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 import zipfile
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path, PurePosixPath
 
 from emulators.base.errors import UsageError
@@ -34,13 +34,24 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
     If `path` is the archive of empty folders that ILIAS provides, these folders are filled.
     """
     student_pages = list(pages)
-    system = _detect_system(student for student, _ in student_pages)
-    if system is None:
+    # Plain folders were added to the download by hand.
+    systems = [
+        student.system for student, _ in student_pages if student.system is not System.FOLDERS
+    ]
+    if not systems:
         return [f"No student in the download has a report, so {path} was not written."]
+    system = systems[0]
 
     provided_folders = _read_provided_folders(path, system)
     pages_by_folder, omissions = _assign_folders(student_pages, path, system, provided_folders)
-    _write_archive(path, provided_folders, pages_by_folder)
+    with (
+        open_for_replacing(path) as file,
+        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
+    ):
+        for folder in provided_folders:
+            archive.writestr(folder, b"")
+        for folder, page in pages_by_folder.items():
+            archive.write(page, folder + _PAGE_NAME)
 
     lines = [f"Feedback for {len(pages_by_folder)} is in {path}, to upload to {system}."]
     for reason, submissions in omissions.items():
@@ -51,14 +62,6 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
             "(multi_feedback_….zip), so it is best to pass that file to --feedback."
         )
     return [replace_unprintable(line) for line in lines]
-
-
-def _detect_system(students: Iterable[Student]) -> System | None:
-    """Return the course system of a download. Plain folders were added to it by hand."""
-    for student in students:
-        if student.system is not System.FOLDERS:
-            return student.system
-    return None
 
 
 def _read_provided_folders(path: Path, system: System) -> list[str]:
@@ -94,19 +97,6 @@ def _is_feedback_entry(name: str, system: System) -> bool:
     if system is System.MOODLE:
         return name.endswith(f"{_MOODLE_FOLDER_SUFFIX}/{_PAGE_NAME}")
     return name.endswith(("/", f"/{_PAGE_NAME}"))
-
-
-def _write_archive(
-    path: Path, provided_folders: Sequence[str], pages_by_folder: Mapping[str, Path]
-) -> None:
-    with (
-        open_for_replacing(path) as file,
-        zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
-    ):
-        for folder in provided_folders:
-            archive.writestr(folder, b"")
-        for folder, page in pages_by_folder.items():
-            archive.write(page, folder + _PAGE_NAME)
 
 
 # -- the folder of each student

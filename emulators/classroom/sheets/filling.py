@@ -12,6 +12,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from statistics import mode
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed, replace_unprintable
@@ -91,13 +92,13 @@ def list_default_targets(sheet: Path) -> list[Path]:
 
 
 def _find_decimal_sign(columns: Iterable[SheetColumn]) -> str:
-    sign_counts: Counter[str] = Counter()
+    signs = []
     for column in columns:
         for cell in column.values:
             match = _DECIMAL_NUMBER.fullmatch(cell)
             if match and is_number(cell):
-                sign_counts[match["sign"]] += 1
-    return max(sign_counts, key=lambda sign: sign_counts[sign], default="")
+                signs.append(match["sign"])
+    return mode(signs or [""])
 
 
 def _check_scaling(sheet: GradeSheet, scale: bool) -> None:
@@ -131,13 +132,15 @@ class FilledSheet:
         self._filled_count = 0
         self._matched_rows: set[int] = set()
         self._grades_without_row: list[Grade] = []
-        self._grade_changes: list[str] = []
+        self._changes: list[str] = []
         self._labels_with_replaced_comment: list[str] = []
         self._unfilled_by_reason: dict[str, list[str]] = defaultdict(list)
         self._labels_by_warning: dict[str, list[str]] = defaultdict(list)
         self._fill()
+        if labels := self._labels_with_replaced_comment:
+            self._changes.append(f"The comment is replaced for {listed(labels)}")
 
-        self.changes = [sanitize_message(line) for line in self._describe_changes()]
+        self.changes = [sanitize_message(line) for line in self._changes]
         """Lines about the grades and comments that the sheet had, and that are replaced."""
         self.lines = [sanitize_message(line) for line in self._summarize()]
         """Lines that tell the user how filling went."""
@@ -171,7 +174,10 @@ class FilledSheet:
 
     def _fill_rows(self, grade: Grade, total: float, match: RowMatch) -> None:
         """Enter a grade in each row of its match. `total` is already in the sheet's points."""
-        points = self._clamp(total)
+        points = max(0.0, round(total, GRADE_DECIMALS))  # Course systems round like this.
+        if self._maximum is not None:
+            points = min(points, self._maximum)
+
         for row in match.rows:
             label = self._format_label(row)
             if obstacle := self._find_obstacle(row, points):
@@ -205,11 +211,6 @@ class FilledSheet:
         # Bonus points above the maximum are cut off, and must not make up for a deduction.
         reduced_maximum = max(0, self._maximum - grade.deducted * factor)
         return min(total, round(reduced_maximum, _CONVERTED_DECIMALS))
-
-    def _clamp(self, total: float) -> float:
-        """Round a total as course systems do, and limit it to the range from 0 to the maximum."""
-        points = max(0.0, round(total, GRADE_DECIMALS))
-        return points if self._maximum is None else min(points, self._maximum)
 
     def _warn_of_clamping(self, label: str, total: float, points: float) -> None:
         if points > total:
@@ -245,7 +246,7 @@ class FilledSheet:
         if fold_text(old_text) not in _UNGRADED_TEXTS:
             old_grade = old_text if old_points is None else format_number(old_points)
             change = f"{self._format_label(row)}: {old_grade} → {format_number(points)}"
-            self._grade_changes.append(change)
+            self._changes.append(change)
 
     def _compose_comment(self, grade: Grade, points: float) -> str:
         """Return a grade's comment. If the sheet gets other points than the total, it says so."""
@@ -282,11 +283,6 @@ class FilledSheet:
         return f"{row.label} (row {row.index + 1})"
 
     # -- the summary
-
-    def _describe_changes(self) -> Iterator[str]:
-        yield from self._grade_changes
-        if self._labels_with_replaced_comment:
-            yield f"The comment is replaced for {listed(self._labels_with_replaced_comment)}"
 
     def _summarize(self) -> Iterator[str]:
         sheet = self._sheet

@@ -58,7 +58,15 @@ def read_sheet(
         if table.lacks_values:
             raise UsageError(f"{table.label}: {NO_VALUES_MESSAGE}") from None
         raise
-    layout = _detect_layout(columns, grade_column, comment_column, students)
+    fits_download = partial(_fits_moodle_download, students=students, grade_column=grade_column)
+    columns_to_fill = find_columns(columns, fold_text(grade_column), fold_text(comment_column))
+    layout = (
+        detect_blackboard_layout(columns)
+        or detect_canvas_layout(columns)
+        or detect_moodle_layout(columns, fits_download)
+        or detect_brightspace_layout(columns)
+        or guess_layout(columns, columns_to_fill)
+    )
 
     chooser = _ColumnChooser(columns, layout)
     assignment = chooser.choose_assignment(grade_column, title)
@@ -80,26 +88,6 @@ def read_table(path: Path) -> Table:
     if content.startswith(b"PK\3\4"):  # A workbook is a zip archive.
         return WorkbookTable(path, content)
     return DelimitedTable(path, content)
-
-
-def _detect_layout(
-    columns: Sequence[SheetColumn],
-    grade_column: str,
-    comment_column: str,
-    students: Sequence[Student] | None,
-) -> SheetLayout:
-    fits_download = partial(_fits_moodle_download, students=students, grade_column=grade_column)
-    detectors = (
-        detect_blackboard_layout,
-        detect_canvas_layout,
-        partial(detect_moodle_layout, fits_download=fits_download),
-        detect_brightspace_layout,
-    )
-    for detect in detectors:
-        if layout := detect(columns):
-            return layout
-    columns_to_fill = find_columns(columns, fold_text(grade_column), fold_text(comment_column))
-    return guess_layout(columns, columns_to_fill)
 
 
 def _fits_moodle_download(
@@ -225,21 +213,18 @@ class _ColumnChooser:
             candidates = [item for item in assignments if _has_words(item.title, lecture_title)]
             reason = f'the only assignment with "{lecture_title}" in its name'
         if len(candidates) != 1:
-            self._ask_for_grade_column()
+            assignment_columns = [assignment.column for assignment in assignments]
+            if choices := _quote_headers(assignment_columns or self._writable_columns):
+                problem = f"which column is for the grade? Use --grade-column with one of {choices}"
+            else:
+                problem = "no column can take the grade: add one, and name it with --grade-column"
+            self.problems.append(problem)
             return None
 
         [assignment] = candidates
         if self._layout.system is not System.MOODLE:  # a worksheet is always for one assignment
             self.notes.append(f"The grades are in {_quote_header(assignment.column)}, {reason}.")
         return assignment
-
-    def _ask_for_grade_column(self) -> None:
-        assignment_columns = [assignment.column for assignment in self._layout.assignments]
-        if choices := _quote_headers(assignment_columns or self._writable_columns):
-            problem = f"which column is for the grade? Use --grade-column with one of {choices}"
-        else:
-            problem = "no column can take the grade: add one, and name it with --grade-column"
-        self.problems.append(problem)
 
     def _check_takes_points(self, assignment: Assignment) -> None:
         header = _quote_header(assignment.column)

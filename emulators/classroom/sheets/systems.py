@@ -44,7 +44,10 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
     preamble_rows = _list_rows_before_first_value(id_column)
     preamble = [column.select_rows(preamble_rows) for column in columns]
     maxima = _read_canvas_maxima(preamble)
-    titles = _read_canvas_titles(columns)
+    titles = {}
+    for column in columns:
+        if match := _CANVAS_ASSIGNMENT.fullmatch(column.header):
+            titles[column.index] = match["title"]
     if not _has_canvas_traits(preamble, has_titles=bool(titles), has_maxima=bool(maxima)):
         return None
 
@@ -95,15 +98,6 @@ def _read_canvas_maxima(preamble: Sequence[SheetColumn]) -> dict[int, float]:
             if maximum is not None:
                 maxima[column.index] = maximum
     return maxima
-
-
-def _read_canvas_titles(columns: Sequence[SheetColumn]) -> dict[int, str]:
-    """Return the titles in the headers that are written as Canvas does, by the column's index."""
-    titles = {}
-    for column in columns:
-        if match := _CANVAS_ASSIGNMENT.fullmatch(column.header):
-            titles[column.index] = match["title"]
-    return titles
 
 
 def _has_remark(column: SheetColumn) -> bool:
