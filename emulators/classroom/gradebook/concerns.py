@@ -17,9 +17,9 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
     has_points_to_earn = report.max_points + report.max_bonus > 0
     if report.points == 0 and has_points_to_earn:
         reason = record.load_error or record.problem or _describe_first_cause(report)
-        concerns[Concern.ZERO] = _shorten_reason(reason, record)
+        concerns[Concern.ZERO] = shorten_reason(reason, record)
     if record.load_error:
-        concerns[Concern.DOES_NOT_LOAD] = _shorten_reason(record.load_error, record)
+        concerns[Concern.DOES_NOT_LOAD] = shorten_reason(record.load_error, record)
     if record.ungraded_classes:
         ungraded_classes = listed(record.ungraded_classes)
         missing_classes = listed(record.missing_classes)
@@ -27,7 +27,7 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
             f"not graded: {ungraded_classes}; missing: {missing_classes}"
         )
     untested = [
-        _shorten_reason(verdict.happened, record)
+        shorten_reason(verdict.happened, record)
         for verdict in report.verdicts
         if verdict.outcome is Outcome.COULD_NOT_RUN and verdict.case.points and not verdict.blocker
     ]
@@ -53,7 +53,7 @@ def _describe_first_cause(report: Report) -> str:
     return verdict.happened
 
 
-def _shorten_reason(reason: str, record: GradingRecord) -> str:
+def shorten_reason(reason: str, record: GradingRecord) -> str:
     """Return the first line of a reason, with the student's paths in place of the grader's."""
     project = StudentProject(record.lecture, record.file)
     first_line, _, _ = project.rewrite_text(reason).partition("\n")

@@ -89,7 +89,10 @@ def read_decisions(
         raise UsageError(f'{file}: [weights] and [students."NAME"] must be tables')
 
     mistakes = list(_find_unknown_keys(document, ("lecture", "weights", "students"), "key"))
-    mistakes.extend(_find_weight_mistakes(weights, cases))
+    mistakes.extend(_find_unknown_keys(weights, [case.name for case in cases], "case"))
+    for case_name, weight in weights.items():
+        if not _is_finite_number(weight) or weight < 0:
+            mistakes.append(f"the weight of {case_name} must be 0 or more")
     mistakes.extend(_find_name_mistakes(student_tables, students))
     for name, table in student_tables.items():
         mistakes.extend(f"{name}: {mistake}" for mistake in _find_decision_mistakes(table))
@@ -111,13 +114,6 @@ def _find_unknown_keys(
             suggestion = closest_match(key, known_keys)
             advice = f"{suggestion}?" if suggestion else ", ".join(known_keys)
             yield f"there is no {noun} {key} ({advice})"
-
-
-def _find_weight_mistakes(weights: Mapping[str, Any], cases: Sequence[Case]) -> Iterator[str]:
-    yield from _find_unknown_keys(weights, [case.name for case in cases], "case")
-    for case_name, weight in weights.items():
-        if not _is_finite_number(weight) or weight < 0:
-            yield f"the weight of {case_name} must be 0 or more"
 
 
 def _find_name_mistakes(names: Iterable[str], students: Sequence[Student]) -> Iterator[str]:

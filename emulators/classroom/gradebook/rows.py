@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord, join_remarks
-from emulators.classroom.gradebook.concerns import find_concerns
+from emulators.classroom.gradebook.concerns import find_concerns, shorten_reason
 from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.grades import Grade, Status, Student
@@ -113,7 +113,11 @@ def compose_note(record: GradingRecord) -> str:
     distinct_shortcuts = dict.fromkeys(shortcuts)
     notes = [problem, *distinct_shortcuts, record.remark, record.note]
     if record.template == ORIGINAL:
-        notes.append(_describe_original_template(record))
+        note = "graded as based on the original course's template"
+        outcomes = [verdict["outcome"] for verdict in record.verdicts]
+        if not_asked_count := outcomes.count(str(Outcome.NOT_ASKED)):
+            note += f", which does not ask for {format_quantity(not_asked_count, 'case')}"
+        notes.append(note)
     return join_remarks(*notes, *offences)
 
 
@@ -126,33 +130,23 @@ def _find_common_error(record: GradingRecord) -> str:
     return _use_student_paths(str(reasons.pop()), record)
 
 
-def _describe_original_template(record: GradingRecord) -> str:
-    note = "graded as based on the original course's template"
-    outcomes = [verdict["outcome"] for verdict in record.verdicts]
-    if not_asked_count := outcomes.count(str(Outcome.NOT_ASKED)):
-        note += f", which does not ask for {format_quantity(not_asked_count, 'case')}"
-    return note
-
-
 # -- the comment for the student
 
 
 def _compose_comment(record: GradingRecord, report: Report) -> str:
-    reasons = _list_reasons(record, report) if record.verdicts else [record.problem]
+    """Return the total, and a sentence for each cause of lost points."""
+    reasons = []
+    if record.verdicts:
+        for cause in group_by_cause(report.verdicts):
+            reason = shorten_reason(cause.verdict.happened_with_names, record)
+            reasons.append(f"{cause.verdict.outcome.label}: {reason}")
+    else:
+        reasons.append(record.problem)
+
     sentences = [format_total(report)]
     sentences.extend(_capitalize_first_word(reason) for reason in reasons)
     comment = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
     return textwrap.shorten(comment, _MAX_COMMENT_LENGTH, placeholder=" …")
-
-
-def _list_reasons(record: GradingRecord, report: Report) -> list[str]:
-    """Return one line for each cause of lost points, with the student's name for the file."""
-    reasons = []
-    for cause in group_by_cause(report.verdicts):
-        verdict = cause.verdict
-        first_line, _, _ = _use_student_paths(verdict.happened_with_names, record).partition("\n")
-        reasons.append(f"{verdict.outcome.label}: {first_line}")
-    return reasons
 
 
 def _capitalize_first_word(line: str) -> str:

@@ -58,9 +58,14 @@ def write_gradebook(
     rows = _build_rows(grades, cases, lecture)
     if is_workbook(path):
         write_workbook(path, rows)
-    else:
-        separator = "\t" if path.suffix.lower() == ".tsv" else ","
-        write_table(path, _format_csv(rows, separator))
+        return
+
+    buffer = io.StringIO()
+    separator = "\t" if path.suffix.lower() == ".tsv" else ","
+    writer = csv.writer(buffer, delimiter=separator, lineterminator="\n")
+    for row in rows:
+        writer.writerow(map(_format_cell, row))
+    write_table(path, buffer.getvalue())
 
 
 def check_gradebook(path: Path) -> None:
@@ -100,14 +105,6 @@ def _build_rows(
         concerns = [grade.concerns.get(concern) for concern in _LISTED_CONCERNS]
         row.append("; ".join(filter(None, concerns)))
         yield row
-
-
-def _format_csv(rows: Iterable[list[CellValue]], separator: str = ",") -> str:
-    buffer = io.StringIO()
-    writer = csv.writer(buffer, delimiter=separator, lineterminator="\n")
-    for row in rows:
-        writer.writerow([_format_cell(value) for value in row])
-    return buffer.getvalue()
 
 
 def _format_cell(value: CellValue) -> str:
