@@ -86,7 +86,9 @@ def read_download(path: Path, opened: contextlib.ExitStack, own: Collection[Path
 
     system = system_uploads[0].student.system if system_uploads else System.FOLDERS
     unclaimed_names = [item.name for item in items if item.name not in claimed_names]
-    left_out = [name for name in unclaimed_names if not _is_hidden_or_system_file(name)]
+    left_out = [
+        name for name in unclaimed_names if not name.startswith(".") and name not in _SYSTEM_FILES
+    ]
     return Download(system, list(_make_names_unique(hand_ins)), left_out)
 
 
@@ -96,11 +98,11 @@ def _list_student_level(
     """Open a download, and return the students' items without any folders that wrap them all."""
     ignored_names = {file.name for file in ignored_paths if file.resolve().parent == path.resolve()}
     items = [item for item in _open_download(path, exit_stack) if item.name not in ignored_names]
-    if system_items := _unwrap_system_download(items, exit_stack, _MAX_WRAPPER_DEPTH):
-        return system_items
-    if class_items := _unwrap_class_folder(items, is_on_disk=path.is_dir()):
-        return class_items
-    return items
+    return (
+        _unwrap_system_download(items, exit_stack, _MAX_WRAPPER_DEPTH)
+        or _unwrap_class_folder(items, is_on_disk=path.is_dir())
+        or items
+    )
 
 
 def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[DownloadItem]:
@@ -119,10 +121,6 @@ def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[Downloa
     except Unreadable as error:
         advice = ": download it again" if str(error) == "is damaged" else ""
         raise UsageError(f"{path} {error}{advice}") from None
-
-
-def _is_hidden_or_system_file(name: str) -> bool:
-    return name.startswith(".") or name in _SYSTEM_FILES
 
 
 def _make_names_unique(hand_ins: Iterable[HandIn]) -> Iterator[HandIn]:
@@ -182,7 +180,9 @@ def _unwrap_system_download(
         # A folder with one student in it is that student's own, unless there is nothing else.
         min_size = 1 if len(wrappers) == 1 and not uploads else 2
         if any(size >= min_size for size in class_sizes):
-            unwrapped_items = _replace_wrappers(items, items_by_wrapper)
+            unwrapped_items = []
+            for item in items:
+                unwrapped_items += items_by_wrapper.get(item.name) or [item]
             if _find_system_uploads(unwrapped_items):
                 return unwrapped_items
     return items if uploads else []
@@ -217,19 +217,6 @@ def _list_folder_or_archive(
         with contextlib.suppress(Unreadable):  # The student's row in the results will say why.
             return open_archive(item, exit_stack)
     return list_folder_items(item)
-
-
-def _replace_wrappers(
-    items: list[DownloadItem], items_by_wrapper: dict[str, list[DownloadItem]]
-) -> list[DownloadItem]:
-    """Return `items`, with each folder or archive that holds a download replaced by its items."""
-    unwrapped_items = []
-    for item in items:
-        if inner_items := items_by_wrapper.get(item.name):
-            unwrapped_items += inner_items
-        else:
-            unwrapped_items.append(item)
-    return unwrapped_items
 
 
 def _count_students(uploads: list[Upload]) -> int:

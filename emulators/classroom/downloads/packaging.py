@@ -62,18 +62,15 @@ class ProgramPackage:
 
         companions = _select_companion_files(program, contents)
         self._renamed_data = _find_renamed_data(companions, self.programs, contents)
-        files = self._read_files(companions | self._renamed_data)
-        self.files, self._portable_paths = make_paths_portable(files)
-
-    def _read_files(self, paths: Mapping[str, PurePosixPath]) -> dict[str, bytes]:
-        """Return the files at `paths` under their new names, with the helpers and the program."""
-        files = {name: self._contents.read(path) for name, path in paths.items()}
+        paths = companions | self._renamed_data
+        files = {name: contents.read(path) for name, path in paths.items()}
         # A program's source may differ from its file, for example in the encoding.
         for name, helper in self._helpers.items():
             files[name] = helper.source
-        if self._program.path.suffix == ".py":
-            files[self._program.path.name] = self._program.source
-        return install_as_exercise_file(self._template, self._program, files)
+        if program.path.suffix == ".py":
+            files[program.path.name] = program.source
+        files = install_as_exercise_file(template, program, files)
+        self.files, self._portable_paths = make_paths_portable(files)
 
     def describe_changes(self) -> list[str]:
         """Return a note for the instructor about each thing that was renamed or left out."""

@@ -187,7 +187,13 @@ class _WorkSearch:
         main_programs = [program for program in programs if not self._is_helper(program, programs)]
         if main_programs:
             programs = main_programs
-        return self._remove_duplicates(programs)
+
+        programs_by_code: dict[object, SubmittedProgram] = {}
+        for program in programs:
+            helpers = find_helpers(program, self._programs)
+            helper_fingerprints = tuple(helper.fingerprint for _, helper in helpers)
+            programs_by_code.setdefault((program.fingerprint, helper_fingerprints), program)
+        return list(programs_by_code.values())
 
     def _is_helper(self, module: SubmittedProgram, programs: list[SubmittedProgram]) -> bool:
         """Return whether one of `programs` imports `module`, and fits the lecture no worse."""
@@ -195,14 +201,6 @@ class _WorkSearch:
             if any(helper is module for _, helper in find_helpers(importer, self._programs)):
                 return True
         return False
-
-    def _remove_duplicates(self, programs: list[SubmittedProgram]) -> list[SubmittedProgram]:
-        programs_by_code: dict[object, SubmittedProgram] = {}
-        for program in programs:
-            helpers = find_helpers(program, self._programs)
-            helper_fingerprints = tuple(helper.fingerprint for _, helper in helpers)
-            programs_by_code.setdefault((program.fingerprint, helper_fingerprints), program)
-        return list(programs_by_code.values())
 
     # -- entries
 

@@ -21,7 +21,7 @@ _POSSIBLE_TEAM_FOLDER = re.compile(r"\D+[ _]\d+")
 _MAX_TEAM_SIZE = 5
 _MIN_TEAM_COUNT = 3
 _LATE_PREFIX = re.compile(
-    r"(?i)(late\b|versp(ä|ae|a|_)t|(en )?retard|(for )?sen\b|forsink|te laat).*? - "
+    r"(?i)^(late\b|versp(ä|ae|a|_)t|(en )?retard|(for )?sen\b|forsink|te laat).*? - "
 )
 """Matches what ILIAS puts before the name of a late file, in the languages that we know."""
 
@@ -82,7 +82,7 @@ def _build_upload(
     name = " ".join(name_parts).strip()
     late = _detect_lateness([file.name for file in files])
     student = Student(student_folder, System.ILIAS, name, number, login, group=team, late=late)
-    original_files = [replace(file, name=_remove_late_prefix(file.name)) for file in files]
+    original_files = [replace(file, name=_LATE_PREFIX.sub("", file.name)) for file in files]
     return Upload(source, student, original_files)
 
 
@@ -94,8 +94,3 @@ def _detect_lateness(file_names: list[str]) -> str:
     if any(" - " in name for name in file_names):
         return "perhaps"
     return "no"
-
-
-def _remove_late_prefix(file_name: str) -> str:
-    prefix = _LATE_PREFIX.match(file_name)
-    return file_name[prefix.end() :] if prefix else file_name
