@@ -94,13 +94,12 @@ class FileSelection:
             if (provided_root / name).is_file():
                 self._add_file(name, provided_root / name)
         self.contents[RUFF_FILE] = RUFF_SETTINGS
-        self._add_manual(provided_root)
 
-    def _add_manual(self, provided_root: Path) -> None:
         for name, file in manual.files_for_students(provided_root).items():
             self._add_file(name, file)
         contents_page = manual.format_contents(provided_root, self.contents)
         self.contents[manual.CONTENTS_PAGE] = contents_page.encode()
+
         # Our list of lectures also has the books that the texts of our lectures cite.
         index = provided_root / LECTURE_INDEX
         is_all_user_defined = all(self._course.is_user_defined(number) for number in self._numbers)
@@ -121,7 +120,10 @@ class FileSelection:
                 self.warnings.append(f"{name} is data of {lecture}, but is never handed out")
             else:
                 self._add_file(name, file)
-        self._check_captioned_run(number)
+        try:
+            load_captioned_run(lecture)
+        except UsageError as error:
+            self.warnings.append(f"students cannot watch {lecture}: {error}")
 
     def add_data_of_suites(self) -> None:
         """Add the data files beside the course's own suites, for a grader's copy.
@@ -187,14 +189,6 @@ class FileSelection:
             files += [package / f"{module_path}.py", package / f"{module_path}/__init__.py"]
         return files
 
-    def _check_captioned_run(self, number: int) -> None:
-        """Add a warning if the command `watch` would fail for a lecture."""
-        lecture = self._course[number]
-        try:
-            load_captioned_run(lecture)
-        except UsageError as error:
-            self.warnings.append(f"students cannot watch {lecture}: {error}")
-
     # -- a file and its dependencies
 
     def _add_file(self, name: str, file: Path) -> None:
@@ -212,7 +206,10 @@ class FileSelection:
         self.sources[name] = file
 
         if name.startswith("exercises/"):
-            self._add_released_editions(name.removeprefix("exercises/"))
+            # Work that was begun on an earlier edition of a template is compared with that one.
+            template = name.removeprefix("exercises/")
+            if editions := editions_for_updates(template, self._course.roots):
+                self.contents[editions_file_name(template)] = editions
         if name.endswith((".py", ".toml")):
             for page in _PAGE_PATH.findall(content):
                 self._add_forwarding_page(page.decode())
@@ -257,12 +254,6 @@ class FileSelection:
             # If the command `new` has written the text, its links need to be adapted.
             return with_links_to_modules(file.read_bytes())
         return file.read_bytes()
-
-    def _add_released_editions(self, template: str) -> None:
-        """Add the earlier editions of a template, for comparing work that was begun on them."""
-        editions = editions_for_updates(template, self._course.roots)
-        if editions is not None:
-            self.contents[editions_file_name(template)] = editions
 
     def _add_imported_module(self, module: ImportedFile, importer: str) -> None:
         """Add a module that the file `importer` imports. Raises `UsageError` for a solution."""
@@ -315,13 +306,12 @@ class FileSelection:
     def _add_forwarding_page(self, path: str) -> None:
         """If a page of an earlier release was at `path`, add one that points to its successor."""
         forwarding_page = manual.forwarding_page(path)
-        if forwarding_page and not self._is_user_defined_page(path):
-            self.contents[path] = forwarding_page.encode()
-            self._add_linked_pages(path)  # the pages that it leads to
-
-    def _is_user_defined_page(self, path: str) -> bool:
-        """Return whether the course has a page at `path`, and the provided course has none."""
-        return os.path.exists(self.locate(path)) and not Path(PROVIDED_COURSE_DIR, path).exists()
+        if not forwarding_page:
+            return
+        if os.path.exists(self.locate(path)) and not Path(PROVIDED_COURSE_DIR, path).exists():
+            return  # The course has a page of its own there.
+        self.contents[path] = forwarding_page.encode()
+        self._add_linked_pages(path)  # the pages that it leads to
 
 
 def _list_secret_paths(course: Course) -> Iterator[Path]:

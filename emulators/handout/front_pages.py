@@ -43,8 +43,15 @@ def build_front_pages(
     `numbers` are its lectures, and `files` are all its other files. `with_hidden` is true for a
     grader's copy, which includes the hidden cases.
     """
+    examples = _list_example_commands(course, numbers)
+    readme = _README.format(
+        title=course.title or DEFAULT_TITLE,
+        index=LECTURE_INDEX,
+        commands="\n".join(f"| {purpose} | `{command}` |" for command, purpose in examples),
+        manual=manual.CONTENTS_PAGE,
+    )
     return {
-        "README.md": _format_readme(course, numbers, with_hidden),
+        "README.md": f"{_GRADER_NOTICE}\n\n{readme}" if with_hidden else readme,
         LECTURE_INDEX: _format_lecture_index(course, numbers, files),
         COURSE_SETTINGS_FILE: _format_course_settings(course, numbers, with_hidden),
         "pytest.ini": "[pytest]\npythonpath = .\naddopts = --import-mode=importlib\n",
@@ -55,17 +62,6 @@ def build_front_pages(
 def is_for_a_grader(readme: bytes) -> bool:
     """Return whether a README is that of a handout with hidden cases."""
     return readme.startswith(_GRADER_NOTICE.encode())
-
-
-def _format_readme(course: Course, numbers: Sequence[int], with_hidden: bool) -> str:
-    examples = _list_example_commands(course, numbers)
-    readme = _README.format(
-        title=course.title or DEFAULT_TITLE,
-        index=LECTURE_INDEX,
-        commands="\n".join(f"| {purpose} | `{command}` |" for command, purpose in examples),
-        manual=manual.CONTENTS_PAGE,
-    )
-    return f"{_GRADER_NOTICE}\n\n{readme}" if with_hidden else readme
 
 
 def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:

@@ -48,7 +48,13 @@ def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> It
     """
     course = current_course()
     known_paths = {Path(root, name).resolve() for root in course.roots for name in given}
-    has_undeclared_data = _has_undeclared_data(known_paths)
+
+    # A data file beside the suites is undeclared if it is neither handed out nor a lecture's data.
+    data_files = {file.resolve() for file in list_helper_files() if file.suffix != ".py"}
+    for lecture in course.valid_lectures():
+        data_files -= {file.resolve() for file in course.data_files(lecture.number).values()}
+    has_undeclared_data = bool(data_files - known_paths)
+
     with LocalPool(1) as pool:
         for number in with_progress("Looking for missing files", numbers, "lectures"):
             suite_source = given.get(f"tests/lectures/test_lecture{number}.py", b"")
@@ -66,15 +72,6 @@ def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> It
                         "which is not handed out; name it in `data` of the lecture's declaration"
                     )
                 known_paths.add(path)  # The worker will list it for later lectures too.
-
-
-def _has_undeclared_data(handout_files: set[Path]) -> bool:
-    """Return whether a data file beside the suites is neither handed out nor any lecture's data."""
-    course = current_course()
-    data_files = {file.resolve() for file in list_helper_files() if file.suffix != ".py"}
-    for lecture in course.valid_lectures():
-        data_files -= {file.resolve() for file in course.data_files(lecture.number).values()}
-    return bool(data_files - handout_files)
 
 
 def _is_left_behind(path: Path, known_paths: set[Path]) -> bool:

@@ -29,7 +29,11 @@ def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
     An algorithm that its own lecture declares is there on purpose, and may be another's bonus task.
     """
     course = current_course()
-    cases_by_lecture = _load_valid_suites()
+    cases_by_lecture = {}
+    for number in list_lectures_with_suites():
+        with contextlib.suppress(UsageError):  # A later week's suite may be unfinished.
+            cases_by_lecture[number] = load_cases(number)
+
     for number in with_progress("Looking for solved templates", list(numbers), "lectures"):
         template = course.template_path(number)
         classes = find_algorithms(template) if template.is_file() else []
@@ -50,15 +54,6 @@ def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
                     f"students get {display_path(str(template))}, which already earns "
                     f"{points:g} of the {max_points:g} points of lecture {lecture}"
                 )
-
-
-def _load_valid_suites() -> dict[int, list[Case]]:
-    """Return the cases of each lecture whose suite loads. A later week's may be unfinished."""
-    cases_by_lecture = {}
-    for number in list_lectures_with_suites():
-        with contextlib.suppress(UsageError):
-            cases_by_lecture[number] = load_cases(number)
-    return cases_by_lecture
 
 
 def compute_points(file: Path, lecture: int, cases: list[Case]) -> float:
