@@ -80,8 +80,8 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
     paths = [course.template_path(number), course.solution_path(number), course.suite_path(number)]
     sources += [path.read_bytes() for path in (*paths, *files) if path.is_file()]
     trees: list[ast.AST] = [syntax_tree_or_empty(source) for source in sources]
-    in_code = {"Device", "WorkerDevice", *used_names(*trees)}
-    in_code.update(node.name for node in find_nodes(ast.ClassDef, *trees))
+    classes = {"Device", "WorkerDevice", *(node.name for node in find_nodes(ast.ClassDef, *trees))}
+    in_code = classes | used_names(*trees)
     in_code.update(node.name for node in find_nodes(ast.FunctionDef, *trees))
     in_code.update(part.rpartition(".")[2] for part in parts)
     # A name that only students define is in a call, as in `case("Bonus")` or `getattr(x, "age")`.
@@ -92,7 +92,6 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
         in_code.update(re.findall(r"(?:`|class |--algorithm )(\w+)", text))
     in_code |= {name.lstrip("_") for name in in_code if not name.endswith("__")}
 
-    classes = {"Device", "WorkerDevice", *(node.name for node in find_nodes(ast.ClassDef, *trees))}
     imported = {node.name for node in find_nodes(ast.alias, *trees)}
 
     yield "harness", lecture.harness, parts

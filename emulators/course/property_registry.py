@@ -136,24 +136,15 @@ def choose_properties(
 
     Raises `UsageError` for an unknown name, with a suggestion.
     """
-    names = dict.fromkeys(_expand_names(wanted, lecture, algorithm, file))
+    names: list[str] = []
+    for argument in wanted:
+        for name in map(str.strip, argument.split(",")):
+            names += _require_promises(lecture, algorithm, file) if name == "all" else [name]
     if not names:
         return []  # A plain run does not need to load any properties.
     available = available_properties(lecture, algorithm, file, template)
     describe_unknown = partial(_describe_unknown_property, available=available)
-    return [choose_property(name, available, describe_unknown) for name in names]
-
-
-def _expand_names(
-    arguments: Iterable[str], lecture: int, algorithm: str, file: ExerciseFileSource
-) -> Iterator[str]:
-    """Split comma-separated property names, and replace ``all`` with the promised ones."""
-    for argument in arguments:
-        for name in map(str.strip, argument.split(",")):
-            if name == "all":
-                yield from _require_promises(lecture, algorithm, file)
-            else:
-                yield name
+    return [choose_property(name, available, describe_unknown) for name in dict.fromkeys(names)]
 
 
 def _require_promises(lecture: int, algorithm: str, file: ExerciseFileSource) -> tuple[str, ...]:

@@ -293,7 +293,8 @@ def unfinished_parts_with_lines(
     yet" only if it called one. The result is empty if a file cannot be read or parsed.
     """
     try:
-        todo_methods = set() if template is None else _methods_with_todo(template)
+        methods = {} if template is None else methods_by_qualified_name(classes_in(template))
+        todo_methods = {name for name, method in methods.items() if _calls_todo(method)}
         definitions = list(reachable_definitions(classes_in(file), algorithm))
         earlier = earlier_templates_for_file(template or file)
         parts = []
@@ -326,11 +327,6 @@ def has_unfinished_parts(file: Path, algorithm: str) -> bool:
 def is_left_to_student(function: FunctionNode) -> bool:
     """Return whether a template's function is for students to write: empty, or with a `todo`."""
     return _calls_todo(function) or _is_empty_function(function)
-
-
-def _methods_with_todo(template: Path) -> set[str]:
-    methods = methods_by_qualified_name(classes_in(template))
-    return {name for name, method in methods.items() if _calls_todo(method)}
 
 
 def _describe_if_unfinished(

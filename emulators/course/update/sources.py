@@ -92,7 +92,11 @@ def _package_files(root: Path) -> Iterator[tuple[str, Path]]:
     yield from manual.files_for_instructors(root).items()
     files = [file for pattern in _FOR_ALL_LECTURES for file in find_paths(root, pattern)]
     for number in BUILTIN_COURSE:
-        files += _lecture_files(root, number)
+        text = BUILTIN_COURSE.text_path(number)
+        files += [BUILTIN_COURSE.template_path(number), text]
+        if text.is_file():
+            files += [text.parent / link for link in _PICTURE_LINK.findall(text.read_text("utf-8"))]
+        files += [root / name for name in BUILTIN_COURSE.data_files(number)]
     for file in files:
         if not file.is_relative_to(root / SUITES_FOLDER):
             yield file.relative_to(root).as_posix(), file
@@ -101,16 +105,6 @@ def _package_files(root: Path) -> Iterator[tuple[str, Path]]:
     for file in scenario_files().values():
         if not str(file).startswith(other_course_folders):
             yield f"networks/{file.name}", file
-
-
-def _lecture_files(root: Path, number: int) -> list[Path]:
-    """Return a built-in lecture's template, its text with the pictures in it, and its data."""
-    text = BUILTIN_COURSE.text_path(number)
-    files = [BUILTIN_COURSE.template_path(number), text]
-    if text.is_file():
-        files += [text.parent / link for link in _PICTURE_LINK.findall(text.read_text("utf-8"))]
-    files += [root / name for name in BUILTIN_COURSE.data_files(number)]
-    return files
 
 
 def read_handout(path: Path) -> UpdateSource:
