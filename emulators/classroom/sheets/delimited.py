@@ -83,7 +83,14 @@ class DelimitedTable:
         assert preamble is not None  # all its parts are optional
         self._table_start = preamble.end()
         self._separator = preamble["separator"] or max(_SEPARATORS, key=self._score_separator)
-        self.suffixes: Sequence[str] = _list_suffixes(path, self._separator)
+
+        suffixes = [".csv", ".txt"]
+        if self._separator == "\t":
+            suffixes.append(".tsv")
+        # A copy may keep these. Blackboard gives its tab-separated text the suffix .xls.
+        if path.suffix.lower() in (".xls", ".tsv", ".tab", ".dat"):
+            suffixes.append(path.suffix.lower())
+        self.suffixes: Sequence[str] = suffixes
 
         self.rows: list[list[str]] = []
         self._row_starts: dict[int, int] = {}
@@ -232,14 +239,3 @@ def _guess_encoding(content: bytes) -> str:
     if b"\0" in content[:2]:
         return "utf-16-be" if content[0] == 0 else "utf-16-le"
     return "utf-8"
-
-
-def _list_suffixes(path: Path, separator: str) -> list[str]:
-    """Return the suffixes that a copy of a delimited file may have, the usual one first."""
-    suffixes = [".csv", ".txt"]
-    if separator == "\t":
-        suffixes.append(".tsv")
-    # The copy may keep these. Blackboard gives its tab-separated text the suffix .xls.
-    if path.suffix.lower() in (".xls", ".tsv", ".tab", ".dat"):
-        suffixes.append(path.suffix.lower())
-    return suffixes

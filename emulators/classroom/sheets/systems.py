@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 
 from emulators.classroom.sheets.layout import (
     Assignment,
@@ -38,10 +39,15 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
     Between its header and the students, that gradebook has rows with the maximum of each assignment
     and with remarks such as ``(read only)``. They are called the preamble here.
     """
-    id_column = _find_canvas_id_column(columns)
-    if id_column is None:
+    id_columns = find_columns(columns, "id")
+    if not id_columns:  # The user ids follow the one or two columns of the name.
+        id_columns = [column for column in columns[1:3] if column.is_mostly(str.isdigit)]
+    if not id_columns:
         return None
-    preamble_rows = _list_rows_before_first_value(id_column)
+    id_column = id_columns[0]
+
+    ids = id_column.cells
+    preamble_rows = list(takewhile(lambda row: not ids[row], ids)) if id_column.values else []
     preamble = [column.select_rows(preamble_rows) for column in columns]
     maxima = _read_canvas_maxima(preamble)
     titles = {}
@@ -69,24 +75,6 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
         reserved_columns=[id_column, *name_columns, *key_columns, *read_only_columns],
         assignments=assignments,
     )
-
-
-def _find_canvas_id_column(columns: Sequence[SheetColumn]) -> SheetColumn | None:
-    """Return the column of user ids, which follows the one or two columns of the name."""
-    candidates = find_columns(columns, "id")
-    if not candidates:
-        candidates = [column for column in columns[1:3] if column.is_mostly(str.isdigit)]
-    return candidates[0] if candidates else None
-
-
-def _list_rows_before_first_value(column: SheetColumn) -> list[int]:
-    """Return the indices of the rows above a column's first value, or none if it has no value."""
-    empty_rows: list[int] = []
-    for row_index, cell in column.cells.items():
-        if cell:
-            return empty_rows
-        empty_rows.append(row_index)
-    return []
 
 
 def _read_canvas_maxima(preamble: Sequence[SheetColumn]) -> dict[int, float]:
