@@ -142,7 +142,15 @@ class _WorkSearch:
                 f"{len(versions)} files may be the submission: {_format_paths(versions)}"
             )
         if versions:
-            return self._build_entry_with_rivals(versions, candidates)
+            rejections = [
+                f"{program.path} ({self._explain_rejection(program, versions)})"
+                for program in candidates
+                if program not in versions and not self._is_helper(program, versions)
+            ]
+            entry, *rivals = [self._build_entry(program) for program in versions]
+            passed_over = tuple(rejections[:_MAX_LISTED_REJECTIONS])
+            return replace(entry, rivals=tuple(rivals), passed_over=passed_over)
+
         if doubt := self._describe_ungradable_work(has_template=template_copy is not None):
             return self._leave_undecided(doubt)
         if template_copy:
@@ -203,19 +211,6 @@ class _WorkSearch:
         return False
 
     # -- entries
-
-    def _build_entry_with_rivals(
-        self, versions: list[SubmittedProgram], candidates: list[SubmittedProgram]
-    ) -> Entry:
-        """Return the entry for the first version, with the others and the rejected candidates."""
-        rejections = [
-            f"{program.path} ({self._explain_rejection(program, versions)})"
-            for program in candidates
-            if program not in versions and not self._is_helper(program, versions)
-        ]
-        entry, *rivals = [self._build_entry(program) for program in versions]
-        passed_over = tuple(rejections[:_MAX_LISTED_REJECTIONS])
-        return replace(entry, rivals=tuple(rivals), passed_over=passed_over)
 
     def _explain_rejection(
         self, program: SubmittedProgram, versions: list[SubmittedProgram]

@@ -336,24 +336,18 @@ def _describe_if_unfinished(
 
     `todo_methods` names the methods that call `todo` in the current template.
     """
-    if _is_untouched_stub(name, definition, earlier):
-        return f"empty, {UNTOUCHED}" if _is_empty_function(definition) else UNTOUCHED
+    # `earlier.left_open` has the space-separated fingerprints of the stubs of earlier templates.
+    if stubs := earlier.left_open.get(name, "").split():
+        if isinstance(definition, ast.ClassDef):
+            fingerprint = _fingerprint_class(definition)
+        else:
+            fingerprint = loose_fingerprint(definition)
+        if fingerprint in stubs:
+            return f"empty, {UNTOUCHED}" if _is_empty_function(definition) else UNTOUCHED
+
     is_task_for_student = name in todo_methods or name in earlier.left_open
     needs_code = is_task_for_student or name.endswith(".run")
     return "empty" if needs_code and _is_empty_function(definition) else None
-
-
-def _is_untouched_stub(name: str, definition: ast.AST, earlier: EarlierTemplates) -> bool:
-    """Return whether a class or method is still the stub that an earlier template provided.
-
-    `earlier.left_open` has the space-separated fingerprints of these stubs, by name.
-    """
-    fingerprints = earlier.left_open.get(name, "").split()
-    if not fingerprints:
-        return False
-    if isinstance(definition, ast.ClassDef):
-        return _fingerprint_class(definition) in fingerprints
-    return loose_fingerprint(definition) in fingerprints
 
 
 @lru_cache(maxsize=1024)
