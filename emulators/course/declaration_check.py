@@ -131,7 +131,7 @@ def _is_corner(name: object, corner: object) -> bool:
 
 
 def _is_reason(fact: object, reason: object) -> bool:
-    """Return whether a fact has a function, or a text with no braces but {left} and {right}."""
+    """Return whether a reason is a function, or a text with no braces but {left} and {right}."""
     if not isinstance(fact, str):
         return False
     if not isinstance(reason, str):
@@ -156,7 +156,7 @@ def _is_sentence(key: object, sentence: object) -> bool:
 
 
 def _is_label(name: object, label: object) -> bool:
-    """Return whether a class has a function, or a text whose placeholders start with a field."""
+    """Return whether a label is a function, or a text whose placeholders start with a field."""
     if not isinstance(name, str) or not name.removesuffix("+").isidentifier():
         return False
     if callable(label):
