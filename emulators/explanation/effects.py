@@ -10,6 +10,7 @@ import ast
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
+from emulators.base.traversal import find_reachable
 from emulators.explanation.tracing.statements import SourceFunction, Statement
 from emulators.inspection.source import cached_source_lines, syntax_tree_or_empty
 
@@ -30,7 +31,8 @@ class EffectAnalysis:
 
     def __init__(self, files: Iterable[Sequence[SourceFunction]]) -> None:
         self._effects_by_call: dict[str, set[str]] = defaultdict(set)
-        self._closures: dict[frozenset[str], frozenset[str]] = {}  # a cache of `_follow_calls`
+        self._closures: dict[frozenset[str], frozenset[str]] = {}
+        """A cache: some effects, together with those of all the functions that they lead to."""
         for functions in files:
             for function in functions:
                 self._add_function(function)
@@ -50,15 +52,8 @@ class EffectAnalysis:
         """Return the effects of the code that a condition skips when it has this outcome."""
         direct_effects = statement.skipped_effects.get(outcome, frozenset())
         if direct_effects not in self._closures:
-            self._closures[direct_effects] = self._follow_calls(direct_effects)
+            effects = find_reachable(
+                direct_effects, lambda call: self._effects_by_call.get(call, ())
+            )
+            self._closures[direct_effects] = frozenset(effects)
         return self._closures[direct_effects]
-
-    def _follow_calls(self, direct_effects: frozenset[str]) -> frozenset[str]:
-        """Return some effects together with those of all the functions that they lead to."""
-        effects = set(direct_effects)
-        worklist = list(direct_effects)
-        while worklist:
-            callee_effects = self._effects_by_call.get(worklist.pop(), set())
-            worklist.extend(callee_effects - effects)
-            effects |= callee_effects
-        return frozenset(effects)
