@@ -117,7 +117,7 @@ class TraceHistory:
         """The receipt of each message, by its serial."""
         self.receipts_by_object: dict[int, Cause] = {}
         """The same receipts, by the `id` of the message object that the program has got."""
-        self._sent_serials: dict[Cause | None, list[int]] = {}
+        self.causes_of_sends: set[Cause | None] = set()
         self._original_serials: dict[Any, int] = {}  # by the serial of each duplicate
 
         # Where the history ends, and what it lacks.
@@ -200,10 +200,6 @@ class TraceHistory:
                 return self.receipts[duplicate]
         return None
 
-    def get_sent_serials(self, cause: Cause) -> list[int]:
-        """Return the serials of the messages that a device has sent while it handled a cause."""
-        return self._sent_serials.get(cause, [])
-
     # -- starts and restarts of devices, which the subclass `Tracer` reports
 
     def _record_initial_values(self, index: int | None, restart: Cause | None) -> None:
@@ -281,6 +277,7 @@ class TraceHistory:
             execution.call.unlink()
         self._unlink_executions()
         self.printed.clear()
+        self.causes_of_sends.clear()
         # This includes the tables of subclasses. The functions stay, because a finalizer of the
         # program may still run and call its hooks.
         for name, table in vars(self).items():

@@ -192,7 +192,7 @@ class Tracer(TraceHistory, Observer):
         self.attributes.clear()
         self.collections.clear()
         self.sends.clear()
-        self._sent_serials.clear()
+        self.causes_of_sends.clear()
         self._pinned_objects.clear()
         self._origins.clear()
 
@@ -471,7 +471,7 @@ class Tracer(TraceHistory, Observer):
         self.traced_events.append(traced_event)
         if kind in ("send", "undeliverable"):
             self.sends[subject[SERIAL]] = traced_event
-            self._sent_serials.setdefault(traced_event.cause, []).append(subject[SERIAL])
+            self.causes_of_sends.add(traced_event.cause)
         elif kind == "duplicate":
             self._original_serials[subject[SERIAL]] = self.find_original(subject.original)
         elif kind == "crash" and self.run is not None:
