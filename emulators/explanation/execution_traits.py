@@ -6,7 +6,7 @@ import ast
 from bisect import bisect_left
 
 from emulators.events.snapshots import OPAQUE
-from emulators.explanation.tracing.executions import BATCH, OUTSIDE, Execution, Write
+from emulators.explanation.tracing.executions import BATCH, OUTSIDE, CallRecord, Execution, Write
 from emulators.explanation.tracing.statements import Statement, StatementKind
 
 _MAX_ITERATION_LENGTH = 40
@@ -59,6 +59,12 @@ def may_have_effect(execution: Execution) -> bool:
     if execution.children:  # the functions that it calls are traced, and speak for themselves
         return False
     return any(effect.endswith("()") and effect != "print()" for effect in statement.effects)
+
+
+def list_callees(execution: Execution) -> list[CallRecord]:
+    """Return the calls that an execution has made, except those that have run no statement."""
+    children = execution.children or ()
+    return [child for child in children if isinstance(child, CallRecord) and child.executions]
 
 
 def is_in_constructor(execution: Execution) -> bool:

@@ -13,9 +13,9 @@ from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
 from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
-from emulators.explanation.execution_traits import begins_iteration
+from emulators.explanation.execution_traits import begins_iteration, list_callees
 from emulators.explanation.line_text import describe_execution, describe_result, summarize_execution
-from emulators.explanation.tracing.executions import CallRecord, Execution
+from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
 from emulators.explanation.tracing.statements import SourceFunction, StatementKind
@@ -99,13 +99,12 @@ def _assign_lines(
 
 def _list_code_lines(function: SourceFunction, lines: range) -> list[int]:
     """Return those lines of a statement that have more than brackets, punctuation and comments."""
-    numbers = [number for number in lines[1:] if _has_code(function.source[number - 1])]
-    return [lines[0], *numbers][:_MAX_LINES_PER_STATEMENT]
-
-
-def _has_code(line: str) -> bool:
-    code, _, _ = line.partition("#")
-    return bool(code.strip(" \t()[]{}:,"))
+    numbers = [lines[0]]
+    for number in lines[1:]:
+        code, _, _ = function.source[number - 1].partition("#")
+        if code.strip(" \t()[]{}:,"):
+            numbers.append(number)
+    return numbers[:_MAX_LINES_PER_STATEMENT]
 
 
 def _find_heads(function: SourceFunction, node: ast.AST, line: int) -> Iterator[int]:
@@ -225,12 +224,8 @@ def _sends_literals(execution: Execution) -> bool:
 
 def _find_start(execution: Execution) -> int:
     """Return the clock at which a line does its work. That is after a call in which it waits."""
-    for call in execution.children or ():
-        if (
-            isinstance(call, CallRecord)
-            and call.executions
-            and call.executions[0].cause.time < execution.cause.time
-        ):
+    for call in list_callees(execution):
+        if call.executions[0].cause.time < execution.cause.time:
             return call.executions[-1].number + 1
     return execution.number
 

@@ -10,6 +10,7 @@ from emulators.events.envelopes import DESTINATION
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.value_text import format_message
+from emulators.explanation.history_search import list_preceding
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.tracing.executions import Execution
 from emulators.explanation.tracing.history import TracedEvent, TraceHistory
@@ -97,9 +98,6 @@ def prepare_describer(history: TraceHistory, event: TracedEvent) -> EventDescrib
     """
     if event.kind in ("respond", "refuse"):
         invocations = find_events(history, event.device, "invoke")
-        earlier_invocations = [
-            invocation for invocation in invocations if invocation.number < event.number
-        ]
-        if earlier_invocations:
-            history.describer.note(earlier_invocations[-1].event)
+        for invocation in list_preceding(invocations, event.number, limit=1):
+            history.describer.note(invocation.event)
     return history.describer

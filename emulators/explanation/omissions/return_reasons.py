@@ -6,6 +6,7 @@ import ast
 from collections.abc import Sequence
 
 from emulators.explanation.dependences import DependenceGraph
+from emulators.explanation.execution_traits import list_callees
 from emulators.explanation.tracing.executions import CallRecord, Execution
 from emulators.explanation.tracing.history import TracedEvent
 from emulators.explanation.tracing.mailboxes import RECEIVE_CALLS
@@ -83,7 +84,7 @@ def _find_delegate(execution: Execution) -> CallRecord | None:
     result is None if `execution` makes no such call.
     """
     statement = execution.statement
-    callees = _list_callees(execution)
+    callees = list_callees(execution)
     if not callees or statement.loop or statement.uses_result or not _asks_for_message(execution):
         return None
     for other in execution.call.executions[-_MAX_LOOK_BACK:]:
@@ -127,14 +128,9 @@ def _asks_for_message(execution: Execution) -> bool:
         current = pending.pop()
         if current.statement.effects & RECEIVE_CALLS:
             return True
-        for call in _list_callees(current):
+        for call in list_callees(current):
             pending += call.executions[-_MAX_LOOK_BACK:]
     return False
-
-
-def _list_callees(execution: Execution) -> list[CallRecord]:
-    children = execution.children or ()
-    return [child for child in children if isinstance(child, CallRecord) and child.executions]
 
 
 def _find_outermost_loop(execution: Execution) -> Execution | None:
@@ -154,7 +150,7 @@ def _find_callee_result(execution: Execution) -> Execution | None:
     The result is None unless `execution` is a condition or a ``return``, and the called function
     ended with a ``return``.
     """
-    callees = _list_callees(execution)
+    callees = list_callees(execution)
     if not callees or execution.statement.kind not in (StatementKind.TEST, StatementKind.RETURN):
         return None
     *predecessors, final_execution = callees[-1].executions
