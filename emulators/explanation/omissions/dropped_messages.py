@@ -11,7 +11,6 @@ from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.explanation.tracing.history import TraceHistory
 from emulators.explanation.tracing.mailboxes import find_events
 from emulators.explanation.tracing.positions import locate_cause
-from emulators.explanation.tracing.statements import Statement
 from emulators.properties import subjects
 
 
@@ -75,12 +74,8 @@ def _is_discarded(history: TraceHistory, receipt: Cause) -> bool:
         return False
     last_taker = history.by_statement[taker.statement, receipt.device][-1]
     has_asked_again = last_taker is not taker and last_taker.call is taker.call
-    return has_asked_again and _is_in_while_loop(taker.statement)
-
-
-def _is_in_while_loop(statement: Statement) -> bool:
-    """Return whether the innermost loop around a statement is a ``while`` loop."""
-    if statement.loop is None:
+    statement = taker.statement
+    if not has_asked_again or statement.loop is None:
         return False
     while_lines = {other.lines[0] for other in statement.function.statements if other.is_while}
     return statement.loop[0] in while_lines

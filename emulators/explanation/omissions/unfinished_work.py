@@ -24,13 +24,15 @@ def describe_unfinished_work(
         sentences.append(sentence)
 
     unread_sends = find_unread_sends(history, device)
-    other_count = len(unread_sends) - 1
     events = [criterion.traced_event for criterion in criteria]
     named_sends = [event for event in events if event is not None and event in unread_sends]
-    if named_sends:
-        sentences.append(_describe_unread_message(history, named_sends[0], other_count))
-    elif unread_sends and not sentences:
-        sentences.append(_describe_unread_message(history, unread_sends[0], other_count))
+    if named_sends or (unread_sends and not sentences):
+        envelope = (named_sends or unread_sends)[0].envelope
+        is_from_itself = envelope[SENDER] == envelope[DESTINATION]
+        sender = "itself" if is_from_itself else device_name(envelope[SENDER], history.names)
+        text = f"It never reads {format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
+        other_count = len(unread_sends) - 1
+        sentences.append(f"{text} (and {other_count:,} more)." if other_count else f"{text}.")
     return " ".join(sentences)
 
 
@@ -47,28 +49,17 @@ def _describe_missing_send(
         return "It never sent a message."
 
     sent_classes = {send.envelope[CLASS].__name__ for send in sends}
-    for class_name in _list_expected_classes(history, device, criteria):
-        if class_name not in sent_classes:
-            return f"It never sent any {class_name}."
+    unsent_classes = collect_message_classes(history) - sent_classes
+    for criterion in criteria:
+        subject = criterion.subject
+        is_owed = subject.kind == subjects.MISSING and subject.device in (device, None)
+        if is_owed and subject.path[0] in unsent_classes:  # It may also name a method.
+            return f"It never sent any {subject.path[0]}."
 
     # Some device has to receive the last message, so that matters only if another one needs more.
     if history.waiting or _is_about_other_device(criteria, device):
         return _describe_missing_reply(history, device, last_send=sends[-1])
     return ""
-
-
-def _list_expected_classes(
-    history: TraceHistory, device: int, criteria: Sequence[SlicingCriterion]
-) -> list[str]:
-    """Return the names of the message classes that, according to the violation, a device owes."""
-    missing_names = [
-        str(criterion.subject.path[0])
-        for criterion in criteria
-        if criterion.subject.kind == subjects.MISSING and criterion.subject.device in (device, None)
-    ]
-    # A missing name may also be that of a method.
-    message_classes = collect_message_classes(history)
-    return [name for name in missing_names if name in message_classes]
 
 
 def _is_about_other_device(criteria: Sequence[SlicingCriterion], device: int) -> bool:
@@ -87,12 +78,3 @@ def _describe_missing_reply(history: TraceHistory, device: int, last_send: Trace
     received_text = format_message(receipts[-1].envelope, MAX_MESSAGE_LENGTH)
     sent_text = format_message(last_send.envelope, MAX_MESSAGE_LENGTH)
     return f"It never sent anything after it received {received_text}. It last sent {sent_text}."
-
-
-def _describe_unread_message(history: TraceHistory, send: TracedEvent, other_count: int) -> str:
-    """Say that a device has left a message unread, and `other_count` more."""
-    envelope = send.envelope
-    is_from_itself = envelope[SENDER] == envelope[DESTINATION]
-    sender = "itself" if is_from_itself else device_name(envelope[SENDER], history.names)
-    text = f"It never reads {format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
-    return f"{text} (and {other_count:,} more)." if other_count else f"{text}."

@@ -26,7 +26,8 @@ def find_criterion(
     The subject is taken as it is at the history's `goal_clock`, and no later than in `step`.
     """
     match subject.kind:
-        case subjects.VALUE if _is_local_variable(subject):
+        # The path of a local variable starts with its function, as in ("run()", "votes").
+        case subjects.VALUE if str(subject.path[0]).endswith("()"):
             return calls.find_variable_criterion(graph, subject, step)
         case subjects.VALUE:
             return values.find_value_criterion(graph, subject, step)
@@ -43,8 +44,3 @@ def find_criterion(
         case subjects.DEVICE:
             return devices.find_device_criterion(graph, subject, all_subjects)
     raise ValueError(f"unknown kind of subject: {subject.kind!r}")
-
-
-def _is_local_variable(subject: Subject) -> bool:
-    """Return whether a value's path starts with a function, as ``("run()", "votes")`` does."""
-    return str(subject.path[0]).endswith("()")

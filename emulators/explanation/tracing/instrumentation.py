@@ -250,7 +250,9 @@ class _FileRewriter(ExpressionRewriter):
     # -- simple statements
 
     def _rewrite_simple_statement(self, node: ast.stmt, context: _FlowContext) -> ast.stmt:
-        kind = StatementKind.RETURN if _returns_or_yields(node) else StatementKind.PLAIN
+        is_yield = isinstance(getattr(node, "value", None), (ast.Yield, ast.YieldFrom))
+        is_return = is_yield or isinstance(node, ast.Return)
+        kind = StatementKind.RETURN if is_return else StatementKind.PLAIN
         nodes: list[ast.AST] = [node]
         if isinstance(node, ast.AnnAssign) and node.value is not None:
             nodes = [node.target, node.value]  # the annotation neither reads nor writes anything
@@ -451,11 +453,6 @@ def _is_traced_simple_statement(node: ast.stmt) -> bool:
     if isinstance(node, ast.AnnAssign) and node.value is None:
         return False
     return isinstance(node, _SIMPLE_STATEMENTS) and not is_docstring(node)
-
-
-def _returns_or_yields(node: ast.stmt) -> bool:
-    value = getattr(node, "value", None)
-    return isinstance(node, ast.Return) or isinstance(value, (ast.Yield, ast.YieldFrom))
 
 
 def _guards_a_jump(statement: Statement) -> bool:

@@ -69,7 +69,14 @@ def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = Fa
         end = survey.ticks + 1
 
     essential_blocks = _find_blocks(_iter_essential_ranges(survey, goal, end, divisor))
-    candidates = _list_candidates(survey, goal, about)
+
+    # The positions that deserve a short stretch, the most important first.
+    named_devices = survey.named_devices | {subject.device for subject in about}
+    candidates = _sort_by_importance(goal.last_seen, named_devices)
+    continues_long_after_goal = survey.ticks - goal.position.tick > _TICKS_AT_END
+    if continues_long_after_goal:
+        candidates += _sort_by_importance(survey.last_seen, named_devices)
+
     block_budget = _OPTIONAL_TICKS_BUDGET // divisor // _BLOCK_TICKS
     blocks, optional_positions = _add_short_stretches(essential_blocks, candidates, block_budget)
 
@@ -133,18 +140,6 @@ def _iter_ranges_around(position: TickPosition, radius: int) -> Iterator[_TickRa
 class _RankedPosition(NamedTuple):
     rank: int
     position: TickPosition
-
-
-def _list_candidates(
-    survey: Survey, goal: SurveyGoal, about: Sequence[Subject]
-) -> list[TickPosition]:
-    """Return the positions that deserve a short stretch, the most important first."""
-    named_devices = survey.named_devices | {subject.device for subject in about}
-    candidates = _sort_by_importance(goal.last_seen, named_devices)
-    continues_long_after_goal = survey.ticks - goal.position.tick > _TICKS_AT_END
-    if continues_long_after_goal:
-        candidates += _sort_by_importance(survey.last_seen, named_devices)
-    return candidates
 
 
 def _sort_by_importance(

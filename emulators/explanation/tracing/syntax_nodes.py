@@ -51,12 +51,10 @@ def make_attribute(variable: str, attribute: str, anchor: ast.AST) -> ast.expr:
 
 def make_call(function: ast.expr, arguments: Sequence[object], anchor: ast.AST) -> ast.expr:
     """Return the node for a call. An argument that is not a syntax node becomes a literal."""
-    argument_nodes = []
-    for argument in arguments:
-        if isinstance(argument, ast.expr):
-            argument_nodes.append(argument)
-        else:
-            argument_nodes.append(make_constant(argument, anchor))
+    argument_nodes = [
+        argument if isinstance(argument, ast.expr) else make_constant(argument, anchor)
+        for argument in arguments
+    ]
     return make_node(ast.Call, anchor, func=function, args=argument_nodes, keywords=[])
 
 
