@@ -92,22 +92,19 @@ class BranchAnswer:
             headline = f"Nothing was found from step {self.step} in {states}, but there are more"
         else:
             headline = f"Nothing goes wrong from step {self.step} within these bounds ({states})"
-        lines = [headline, _describe_checks(answer)]
+
+        checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
+        unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
+        checks_line = f"Checked: {_format_property_names(checked)}."
+        if unchecked:
+            checks_line += f" Not decided: {_format_property_names(unchecked)}."
+
+        lines = [headline, checks_line]
         if answer.because:
             lines.append(f"Bounds: {'; '.join(answer.because)}.")
         if answer.left_out:
             lines.append(f"Not tried: {listed(answer.left_out)}.")
         return lines
-
-
-def _describe_checks(answer: ExploreAnswer) -> str:
-    """Return which properties were checked and which were not, in a line for a small banner."""
-    checked = [verdict.name for verdict in answer.judgements if verdict.tone == GOOD]
-    unchecked = [verdict.name for verdict in answer.judgements if verdict.tone != GOOD]
-    line = f"Checked: {_format_property_names(checked)}."
-    if unchecked:
-        line += f" Not decided: {_format_property_names(unchecked)}."
-    return line
 
 
 def _format_property_names(names: list[str]) -> str:

@@ -82,16 +82,10 @@ class ClassInput:
         """Return the instructor's files and their backups, which are never part of a submission."""
         request = self._request
         files: list[Path] = list(vars(self.paths).values())
-        if request.fill:
-            files.append(request.fill)
-        if request.to:
-            files.append(request.to)
-        elif request.fill:
-            files.extend(list_default_targets(request.fill))
-        if request.feedback:
-            files.append(request.feedback)
-        if request.decisions:
-            files.append(request.decisions)
+        optional_files = (request.fill, request.to, request.feedback, request.decisions)
+        files += [file for file in optional_files if file]
+        if request.fill and not request.to:
+            files += list_default_targets(request.fill)
         backups: list[Path] = []
         for file in files:
             backups.extend(list_copies(file))

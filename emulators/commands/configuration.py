@@ -185,8 +185,18 @@ def _add_lecture_and_type(
     """Add the default lecture and network type. Only a standalone file needs no lecture."""
     if _is_standalone_file(fields):
         fields.setdefault("lecture", NO_LECTURE)
-    _require_lecture_and_algorithm(fields, command_name)
+
     exercises = fields.get("exercises", default_exercises_folder())
+    if "lecture" in fields and "algorithm" not in fields:
+        # If the lecture or its file does not exist, this raises a more useful error.
+        exercise_file(RunConfig(fields["lecture"], "", exercises=exercises))
+    for name in ("lecture", "algorithm"):
+        if name not in fields:
+            arguments = _suggest_program_arguments(fields)
+            if command_name != "run":
+                arguments = [command_name, *arguments]
+            raise UsageError(f"--{name} is missing, as in: {command(*arguments)}")
+
     program_config = RunConfig(fields["lecture"], fields["algorithm"], exercises=exercises)
     network_type = default_type(program_config)
     if fields.get("type") == "stepping":
@@ -198,19 +208,6 @@ def _add_lecture_and_type(
 def _is_standalone_file(fields: dict[str, Any]) -> bool:
     exercises: Path | None = fields.get("exercises")
     return exercises is not None and exercises.is_file()
-
-
-def _require_lecture_and_algorithm(fields: dict[str, Any], command_name: str) -> None:
-    if "lecture" in fields and "algorithm" not in fields:
-        # If the lecture or its file does not exist, this raises a more useful error.
-        exercises = fields.get("exercises", default_exercises_folder())
-        exercise_file(RunConfig(fields["lecture"], "", exercises=exercises))
-    for name in ("lecture", "algorithm"):
-        if name not in fields:
-            arguments = _suggest_program_arguments(fields)
-            if command_name != "run":
-                arguments = [command_name, *arguments]
-            raise UsageError(f"--{name} is missing, as in: {command(*arguments)}")
 
 
 def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
@@ -242,15 +239,12 @@ def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig
     has_device_count = "devices" in fields
     if not has_device_count:
         config = replace(config, devices=default_device_count(config))
-    if config.mix:
-        return _resolve_corner_cases(config, may_resize=not has_device_count)
-    return config
+    if not config.mix:
+        return config
 
-
-def _resolve_corner_cases(config: RunConfig, *, may_resize: bool) -> RunConfig:
     from emulators.runs.corner_cases import resolve_mix, undeclared_corner_cases
 
-    config = resolve_mix(config, may_resize=may_resize)
+    config = resolve_mix(config, may_resize=not has_device_count)
     for name in undeclared_corner_cases(config):
         warn(f"--mix {name} may have no effect: {config.algorithm} does not declare that edge case")
     return config

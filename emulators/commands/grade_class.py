@@ -111,7 +111,19 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
         with Progress("Reading the download"):
             class_input = ClassInput(request, stack, show_and_save)
         stack.callback(report_backups, class_input)  # even if grading ends with an error
-        store = _open_result_store(request, class_input)
+
+        decisions = class_input.decisions.students
+        chosen_files = {name: decision.file for name, decision in decisions.items()}
+        store = ClassGrader(
+            request.lecture,
+            request.download,
+            class_input.paths.results,
+            request.seeds,
+            request.limits,
+            request.template,
+            chosen_files,
+            class_input.instructor_files,
+        )
         session = _GradingSession(request, class_input, store, listener)
         try:
             grades = session.grade_all()
@@ -123,22 +135,6 @@ def grade_class(request: ClassRequest, listener: Listener | None = None) -> Clas
                 request, class_input, grades, store.get_page_path, session.history
             )
     return ClassResult(class_input, grades, is_complete, report_lines)
-
-
-def _open_result_store(request: ClassRequest, class_input: ClassInput) -> ClassGrader:
-    """Return the object that grades the class's submissions and stores their results on disk."""
-    decisions = class_input.decisions.students
-    chosen_files = {name: decision.file for name, decision in decisions.items()}
-    return ClassGrader(
-        request.lecture,
-        request.download,
-        class_input.paths.results,
-        request.seeds,
-        request.limits,
-        request.template,
-        chosen_files,
-        class_input.instructor_files,
-    )
 
 
 class _GradingSession:

@@ -26,9 +26,9 @@ RECORD_FLAGS = "--record --save --out"
 """The spellings of the option that says where recordings are written."""
 
 
-def declare_record_option() -> Any:
-    """Declare the dataclass field for ``--record`` in a command that looks for a counterexample."""
-    help_text = "save the counterexample as a recording for --replay"
+def declare_record_option(what: str = "the counterexample") -> Any:
+    """Declare the dataclass field for ``--record``. `what` names the run in the help text."""
+    help_text = f"save {what} as a recording for --replay"
     return option(
         None, help_text, values.output_path, "FILE", flags=RECORD_FLAGS, group=OUTPUT_GROUP
     )
@@ -64,14 +64,7 @@ class RunRequest(ProgramRequest):
     is_quiet: ClassVar[bool] = False
     """Whether the terminal leaves out the messages by default, as with `--quiet`."""
 
-    record: PathOption = option(
-        None,
-        "save the run as a recording for --replay",
-        values.output_path,
-        "FILE",
-        flags=RECORD_FLAGS,
-        group=OUTPUT_GROUP,
-    )
+    record: PathOption = declare_record_option("the run")
     replay: PathOption = option(None, "replay a recording", values.path, "FILE", group=OUTPUT_GROUP)
     log: PathOption = option(
         None,

@@ -154,8 +154,12 @@ def _build_request(
             options = with_default_algorithm(options)
         request = request_class(**options, named=tuple(options))
 
+    callbacks = []
+    for name in ("observers", "properties", "adversary", "invariants", "goals", "prunes", "stages"):
+        if value := getattr(request, name, None):
+            callbacks += ensure_list(value)
     script = _find_unreloaded_script(caller_globals, options.get("file"))
-    reject_stale_references(_list_callbacks(request), copied_classes, script)
+    reject_stale_references(callbacks, copied_classes, script)
     return request
 
 
@@ -223,14 +227,6 @@ def _find_unreloaded_script(caller_globals: dict[str, Any], program_file: str | 
     if script and program_file and Path(script).resolve() == Path(program_file).resolve():
         return ""
     return script
-
-
-def _list_callbacks(request: Request) -> list[object]:
-    callbacks = []
-    for name in ("observers", "properties", "adversary", "invariants", "goals", "prunes", "stages"):
-        if value := getattr(request, name, None):
-            callbacks += ensure_list(value)
-    return callbacks
 
 
 def use_course_from(options: Mapping[str, Any]) -> AbstractContextManager[object]:

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
+import signal
 from collections.abc import Sequence
-from typing import NoReturn
 
 from emulators.base import input_limits
 from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, describe_violated
@@ -24,7 +24,7 @@ from emulators.experiments.execution import ExecutionOptions, run_experiment
 from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
 from emulators.experiments.plan import ExperimentPlan, distinct
-from emulators.experiments.results import BadRun, ExperimentResults
+from emulators.experiments.results import ExperimentResults
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
@@ -100,17 +100,15 @@ def _build_table(results: ExperimentResults) -> Table:
     headings, *cells_by_row = report.table_cells(results)
     rows = []
     for cells, row in zip(cells_by_row, results.rows, strict=False):
-        first_bad_run = next(iter(row.bad_runs), None)
-        request = None if first_bad_run is None else _build_repeat_request(first_bad_run)
+        request = None
+        if run := next(iter(row.bad_runs), None):
+            config = run.point.config
+            options = dict(
+                run.point.run_options, seed=run.seed, checks=config.checks, load=config.load
+            )
+            request = RunRequest(**options)
         rows.append(Row(cells, BAD if row.is_bad else OPEN, request))
     return Table(headings, rows)
-
-
-def _build_repeat_request(run: BadRun) -> RunRequest:
-    """Return the request for `run` that repeats one run of a sweep."""
-    config = run.point.config
-    options = dict(run.point.run_options, seed=run.seed, checks=config.checks, load=config.load)
-    return RunRequest(**options)
 
 
 class NothingMeasured(KeyboardInterrupt):
@@ -131,7 +129,7 @@ def sweep(
     with (
         request.in_course(),
         on_stuck_code(print_stuck_code),
-        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, _raise_keyboard_interrupt)),
+        handle_signals(dict.fromkeys(TERMINATION_SIGNALS, signal.default_int_handler)),
     ):
         request.check()
         plan = plan_sweep(request, is_playable=is_reloadable)
@@ -169,10 +167,6 @@ def describe_interruption(results: ExperimentResults) -> str:
     if results.is_resumable:
         text += "; the same command resumes"
     return text
-
-
-def _raise_keyboard_interrupt(signal_number: int, frame: object) -> NoReturn:
-    raise KeyboardInterrupt
 
 
 def _check_figure(plan: ExperimentPlan) -> None:

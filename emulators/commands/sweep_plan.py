@@ -76,7 +76,14 @@ def plan_sweep(request: SweepRequest, is_playable: bool = True) -> ExperimentPla
     points = [_adapt_to_columns(point, measures, checks) for point in points]
     if is_playable:
         points = [point._replace(command=command(*point.arguments)) for point in points]
-    _prepare_all_data(points)
+
+    # The lectures generate their input data once for each distinct set of constants.
+    configs_by_settings = {}
+    for point in points:
+        key = repr((point.config.lecture, point.config.settings))  # settings are not hashable
+        configs_by_settings[key] = point.config
+    for config in configs_by_settings.values():
+        prepare_data(config)
 
     first_seed = 1 if request.seed is None else request.seed
     seeds = range(first_seed, first_seed + request.seeds)
@@ -91,16 +98,6 @@ def _deduplicate_warnings() -> Iterator[None]:
         yield
     for line in dict.fromkeys(warnings.getvalue().splitlines()):
         print(line, file=sys.stderr)
-
-
-def _prepare_all_data(points: Sequence[SweepPoint]) -> None:
-    """Let the lectures generate their input data, once for each distinct set of constants."""
-    configs = {}
-    for point in points:
-        key = repr((point.config.lecture, point.config.settings))  # settings are not hashable
-        configs[key] = point.config
-    for config in configs.values():
-        prepare_data(config)
 
 
 # -- axes
@@ -211,7 +208,8 @@ def _build_runnable_points(
         for choices in product(*axes):
             point = _build_point(choices, checks)
             try:
-                module = _load_program(point.config)
+                validate_config(point.config)
+                _, module, _ = load_silently(point.config)
             except Misfit as misfit:
                 misfits[misfit.requirement][point.config.devices] = misfit
             except UnknownAlgorithm as error:  # another of the lectures or files may have it
@@ -264,13 +262,6 @@ def _build_point(choices: Sequence[SweepChoice], checks: Sequence[str]) -> Sweep
         published_values=published_values,
         run_options=request.given_options(),
     )
-
-
-def _load_program(config: RunConfig) -> ModuleType:
-    """Load a point's program without running it. Raises `UsageError` if it cannot run."""
-    validate_config(config)
-    _, module, _ = load_silently(config)
-    return module
 
 
 def _format_device_counts(counts: Sequence[int]) -> str:

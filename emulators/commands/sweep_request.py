@@ -139,7 +139,16 @@ class SweepRequest(Request):
         """Warn of options that have no effect, and raise `UsageError` for a bad output file."""
         if self.cluster:
             self.warn_of(["jobs"], "with --cluster")
-        reserved_paths = self._find_input_files()
+
+        # An output file must not replace an input file, such as a scenario.
+        arguments: list[str] = []
+        for axis in self.axes:
+            for choice in axis:
+                arguments.extend(choice.arguments)
+        reserved_paths = {
+            os.path.realpath(argument) for argument in arguments if os.path.isfile(argument)
+        }
+
         figures = [(path, path.suffix) for path in self.plot]
         for path, suffix in [*figures, (self.csv, ".csv"), (self.json, ".json")]:
             if path is None:
@@ -151,13 +160,6 @@ class SweepRequest(Request):
                 )
             reserved_paths.add(real_path)
             check_output_file(path, suffix)
-
-    def _find_input_files(self) -> set[str]:
-        arguments: list[str] = []
-        for axis in self.axes:
-            for choice in axis:
-                arguments.extend(choice.arguments)
-        return {os.path.realpath(argument) for argument in arguments if os.path.isfile(argument)}
 
 
 @dataclass(frozen=True, kw_only=True, repr=False, eq=False)
