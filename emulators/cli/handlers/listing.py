@@ -125,24 +125,8 @@ def _print_classes(lecture: Lecture, path: str) -> None:
     label_by_role = {role: f"roles in {name}" for role, name in algorithm_by_role.items()}
     if len(role_tables(path)) > 1:  # Several systems may share a role.
         label_by_role = dict.fromkeys(algorithm_by_role, "roles")
-    algorithms, helpers_by_label = _group_classes(lecture, class_names, label_by_role)
-    if algorithms:
-        print(f"    {file_name}: {', '.join(algorithms)}")
-    elif helpers_by_label:
-        print(f"    {file_name}: no algorithm")
-    else:
-        print(f"    {file_name}: no device class")
-    for label, names in helpers_by_label.items():
-        print(f"        {label}: {', '.join(names)}")
 
-
-def _group_classes(
-    lecture: Lecture, class_names: list[str], label_by_role: dict[str, str]
-) -> tuple[list[str], dict[str, list[str]]]:
-    """Separate the classes that can be run as algorithms from base classes and roles.
-
-    Return the algorithms, and the other classes grouped by a label that says what they are.
-    """
+    # Base classes and roles cannot be run as algorithms, so they are listed apart.
     algorithms = []
     helpers_by_label: dict[str, list[str]] = {}
     for name in class_names:
@@ -153,7 +137,15 @@ def _group_classes(
             helpers_by_label.setdefault(label_by_role[name], []).append(name)
         else:
             algorithms.append(name)
-    return algorithms, helpers_by_label
+
+    if algorithms:
+        print(f"    {file_name}: {', '.join(algorithms)}")
+    elif helpers_by_label:
+        print(f"    {file_name}: no algorithm")
+    else:
+        print(f"    {file_name}: no device class")
+    for label, names in helpers_by_label.items():
+        print(f"        {label}: {', '.join(names)}")
 
 
 # -- one algorithm

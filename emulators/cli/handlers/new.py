@@ -65,7 +65,18 @@ def _copy_exercises(options: argparse.Namespace, folder: StudentFolder) -> None:
     if manifest is None or folder.has_own_ruff_settings(manifest):
         package = package.without(RUFF_FILE)
     missing_names = [name for name in package.contents if not folder.exists(name)]
-    _write_missing_files(folder, package, missing_names)
+    try:
+        for name in missing_names:
+            target = folder.path / name
+            target.parent.mkdir(parents=True, exist_ok=True)
+            write_atomically(target, package.contents[name])
+        for name, content in editor_settings_files(folder.path).items():
+            if not (folder.exists(name) or folder.has_framework):
+                write_atomically(folder.path / name, content)
+    except OSError as error:
+        failed_path = error.filename or folder.path
+        raise UsageError(f"new: cannot write {failed_path}: {error.strerror}") from None
+
     if manifest is not None:
         manifest = _extend_manifest(manifest, folder, package, missing_names)
         _save_manifest(manifest, folder)
@@ -89,20 +100,6 @@ def _read_folder_manifest(folder: StudentFolder, package: UpdateSource) -> Manif
         warn(str(error))
         return None
     return None if manifest.handed_out else manifest
-
-
-def _write_missing_files(folder: StudentFolder, package: UpdateSource, names: list[str]) -> None:
-    try:
-        for name in names:
-            target = folder.path / name
-            target.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(target, package.contents[name])
-        for name, content in editor_settings_files(folder.path).items():
-            if not (folder.exists(name) or folder.has_framework):
-                write_atomically(folder.path / name, content)
-    except OSError as error:
-        failed_path = error.filename or folder.path
-        raise UsageError(f"new: cannot write {failed_path}: {error.strerror}") from None
 
 
 def _extend_manifest(
@@ -147,23 +144,20 @@ def _print_copy_report(
         f"{copied_count} new files in {absolute_path}; {existing_count} already existed and were "
         "left unchanged",
     )
-    for name, purpose in _describe_subfolders(package).items():
-        print_unless_quiet(options, f"  {name:<12}{purpose}")
-    first_run, _ = find_example_runs()
-    first_steps = command(*first_run, "--type", "async")
-    if absolute_path != Path.cwd():
-        first_steps = f"cd {folder.path}, then {first_steps}"
-    print_unless_quiet(options, f"Start with: {first_steps}")
 
-
-def _describe_subfolders(package: UpdateSource) -> dict[str, str]:
     purposes = dict(_PURPOSE_BY_FOLDER)
     for number in BUILTIN_COURSE:
         for file_name in BUILTIN_COURSE.data_files(number):
             folder_name, _, _ = file_name.partition("/")
             if file_name in package.contents and folder_name not in _PURPOSE_BY_FOLDER:
                 purposes[folder_name] = f"the data of lecture {number}"
-    return purposes
+    for name, purpose in purposes.items():
+        print_unless_quiet(options, f"  {name:<12}{purpose}")
+    first_run, _ = find_example_runs()
+    first_steps = command(*first_run, "--type", "async")
+    if absolute_path != Path.cwd():
+        first_steps = f"cd {folder.path}, then {first_steps}"
+    print_unless_quiet(options, f"Start with: {first_steps}")
 
 
 def build_parser() -> CommandParser:

@@ -45,7 +45,14 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     _check_arguments(number, title)
     title = title.strip()
     files = _render_files(number, title)
-    _check_number_is_free(number, folder, files)
+
+    conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
+    for declared_number, declaration in declarations_in(str(folder)):
+        if declared_number == number:
+            conflicts.append(os.path.relpath(declaration, folder))
+    if conflicts:
+        raise UsageError(f"new: {folder / conflicts[0]} already exists; choose another number")
+
     new_files = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
     # Look this up before writing: in a checkout, the new lecture becomes a built-in one.
     replaced_lecture = BUILTIN_COURSE.get(number)
@@ -145,15 +152,6 @@ def _render_files(number: int, title: str) -> dict[str, _LectureFile]:
 def _render_template(name: str, number: int, **values: str) -> str:
     template = Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8"))
     return template.substitute(number=number, page=f"{number:02}", **values)
-
-
-def _check_number_is_free(number: int, folder: Path, files: dict[str, _LectureFile]) -> None:
-    conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
-    for declared_number, declaration in declarations_in(str(folder)):
-        if declared_number == number:
-            conflicts.append(os.path.relpath(declaration, folder))
-    if conflicts:
-        raise UsageError(f"new: {folder / conflicts[0]} already exists; choose another number")
 
 
 def _write_all_or_none(folder: Path, files: dict[str, _LectureFile]) -> None:

@@ -75,9 +75,13 @@ def execute_request(request: RunRequest, options: argparse.Namespace) -> Command
     if options.live:
         if options.host.takes_live_run(request):
             return 0
-        request = _switch_to_stepping(request, options)
+        if options.replay or options.check_determinism or options.type in REAL_PROCESS_TYPES:
+            raise UsageError("--live steps through a new simulated run")
+        options.type = "stepping"
+        if not request.type:  # A request that names a network type keeps it.
+            request = replace(request, type="stepping")
+
     _check_option_combinations(options)
-    _check_real_process_options(options)
     _warn_of_ignored_options(options)
     if options.check_determinism:
         return _run_twice_and_compare(request, options)
@@ -119,17 +123,6 @@ def _is_stepping(options: argparse.Namespace) -> bool:
     return bool(options.gui) or options.type == "stepping"
 
 
-def _switch_to_stepping(request: RunRequest, options: argparse.Namespace) -> RunRequest:
-    """Set `options.type` to stepping, as ``--live`` requires, and return the matching request.
-
-    A request that names a network type keeps it. Raises `UsageError` if the run cannot be live.
-    """
-    if options.replay or options.check_determinism or options.type in REAL_PROCESS_TYPES:
-        raise UsageError("--live steps through a new simulated run")
-    options.type = "stepping"
-    return request if request.type else replace(request, type="stepping")
-
-
 def _check_option_combinations(options: argparse.Namespace) -> None:
     for name, conflicting_names in _CONFLICTING_OPTIONS.items():
         for other_name in conflicting_names:
@@ -142,8 +135,6 @@ def _check_option_combinations(options: argparse.Namespace) -> None:
     if options.remote and not _is_stepping(options):
         raise UsageError("--remote is for stepping: add --type stepping")
 
-
-def _check_real_process_options(options: argparse.Namespace) -> None:
     if options.type not in REAL_PROCESS_TYPES or options.replay:  # a replay is always simulated
         return
     for name, reason in _SIMULATION_ONLY_OPTIONS.items():

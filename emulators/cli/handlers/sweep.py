@@ -136,7 +136,20 @@ def _parse_value_list(option: Option, text: str) -> _ValueList:
 
 def build_sweep_request(options: argparse.Namespace) -> SweepRequest:
     """Create the request for a sweep. In `options`, each list is replaced with its first value."""
-    varied_values = _extract_value_lists(options)
+    # The lists as they were typed, as in {"devices": "3,6"}. If an option was repeated, its further
+    # occurrences get keys such as "crash 2".
+    varied_values = {}
+    for name in list_variable_options():
+        parsed_value = getattr(options, name, None)
+        if not parsed_value:
+            continue
+        occurrences = parsed_value if isinstance(parsed_value, list) else [parsed_value]
+        for number, (option, text) in enumerate(occurrences, start=1):
+            key = option.name if number == 1 else f"{option.name} {number}"
+            varied_values[key] = text
+            first_choice = parse_choices(option, text)[0]
+            setattr(options, name, first_choice.option_value)
+
     # In a sweep's request, `json` is the file to write, whereas in `options` it is a switch.
     request_options = argparse.Namespace(**vars(options))
     request_options.json = options.json_file
@@ -145,23 +158,3 @@ def build_sweep_request(options: argparse.Namespace) -> SweepRequest:
     return replace(
         request, vary=varied_values, settings=options.settings, fit=bool(needs_growth_rates)
     )
-
-
-def _extract_value_lists(options: argparse.Namespace) -> dict[str, str]:
-    """Return the lists that the user has typed, as in ``{"devices": "3,6"}``.
-
-    If an option was repeated, its further occurrences get keys such as ``crash 2``. In `options`,
-    each list is replaced with its first value, so that they describe a single run afterward.
-    """
-    text_by_name = {}
-    for name in list_variable_options():
-        parsed_value = getattr(options, name, None)
-        if not parsed_value:
-            continue
-        occurrences = parsed_value if isinstance(parsed_value, list) else [parsed_value]
-        for number, (option, text) in enumerate(occurrences, start=1):
-            key = option.name if number == 1 else f"{option.name} {number}"
-            text_by_name[key] = text
-            first_choice = parse_choices(option, text)[0]
-            setattr(options, name, first_choice.option_value)
-    return text_by_name

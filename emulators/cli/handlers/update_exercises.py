@@ -135,7 +135,15 @@ def _plan_update(
     Return the plan and the manifest of the newer files. Raises `UsageError` if there is no suitable
     source, or if it is older than the folder.
     """
-    source = _read_update_source(options, folder, handout)
+    if handout is None:
+        if not IS_INSTALLED:
+            raise _build_no_handout_error(options)
+        source = read_installed_package()
+    elif handout.resolve() == folder.path.resolve():
+        raise UsageError(f"new: {handout} is the folder to be updated; --from names the newer one")
+    else:
+        source = read_handout(handout)
+
     folder_manifest = folder.read_manifest(source.manifest)
     came_from_handout = folder_manifest.handed_out or folder.has_framework
     if handout is None and came_from_handout:  # then the package's files are not the right ones
@@ -150,18 +158,6 @@ def _plan_update(
     if handout is not None:
         _warn_of_modified_handout(handout, source)
     return UpdatePlan(folder, folder_manifest, source), source.manifest
-
-
-def _read_update_source(
-    options: argparse.Namespace, folder: StudentFolder, handout: Path | None
-) -> UpdateSource:
-    if handout is None:
-        if not IS_INSTALLED:
-            raise _build_no_handout_error(options)
-        return read_installed_package()
-    if handout.resolve() == folder.path.resolve():
-        raise UsageError(f"new: {handout} is the folder to be updated; --from names the newer one")
-    return read_handout(handout)
 
 
 def _build_no_handout_error(options: argparse.Namespace) -> UsageError:

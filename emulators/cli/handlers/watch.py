@@ -10,7 +10,6 @@ import argparse
 import shutil
 import sys
 import textwrap
-from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -127,10 +126,17 @@ def execute(options: argparse.Namespace) -> WatchResult | int:
         check_path(options.html, ".html")
     if options.to:
         check_path(options.to, ".html", *SLIDE_FORMATS)
+
     if options.recording is None:
         story = _load_lecture_story(options)
+    elif options.lecture is not None or options.record:
+        flag = "--record" if options.record else "--lecture"
+        raise UsageError(
+            f"{flag} is for a lecture's run: leave out either that option or {options.recording}"
+        )
     else:
-        story = _load_saved_story(options)
+        with Progress("Opening the run"):
+            story = load_story(options.recording, options.exercises)
 
     targets = [target for target in (options.html, options.to) if target]
     if targets:
@@ -141,8 +147,15 @@ def execute(options: argparse.Namespace) -> WatchResult | int:
         return WatchResult(story)
     if options.record and options.gui is None:  # --record only plays with --gui or --no-gui
         return 0
+
     with hide_status_line():
-        return _play_story(story, options.gui)
+        # `gui` is None if the user has passed neither --gui nor --no-gui.
+        if options.gui is not False and can_open_window(bool(options.gui), doing="watching"):
+            from emulators.window.app import play_story
+
+            return play_story(story)
+        _play_in_terminal(story)
+    return 0
 
 
 def _load_lecture_story(options: argparse.Namespace) -> Story:
@@ -167,16 +180,6 @@ def _describe_available_runs() -> str:
         return "no lecture of this course has a watch.toml (docs/how-to/courses.md)"
     example = command("watch", "--lecture", numbers[0])
     return f"there is a run to watch for {', '.join(numbers)}, as in: {example}"
-
-
-def _load_saved_story(options: argparse.Namespace) -> Story:
-    if options.lecture is not None or options.record:
-        flag = "--record" if options.record else "--lecture"
-        raise UsageError(
-            f"{flag} is for a lecture's run: leave out either that option or {options.recording}"
-        )
-    with Progress("Opening the run"):
-        return load_story(options.recording, options.exercises)
 
 
 def _export_story(story: Story, target: Path, options: argparse.Namespace) -> None:
@@ -219,7 +222,17 @@ def build_watch_config(
     `watched` is the parsed file, and `path` is its path, for error messages. The program is taken
     from `exercises`, or else from the lecture's reference solution if there is one.
     """
-    _check_watch_options(watched.options, path)
+    allowed_flags = [
+        option.flag
+        for name, option in options_of(RunOptions).items()
+        if name not in _RESERVED_OPTIONS
+    ]
+    for argument in watched.options:
+        flag, _, _ = argument.partition("=")
+        if flag.startswith("-") and flag not in allowed_flags:
+            choices = ", ".join(allowed_flags)
+            raise UsageError(f"{path}: options cannot contain {argument!r}; choose from {choices}")
+
     solution = current_course().solution_path(lecture.number)
     if exercises is None and solution.is_file():
         exercises = solution.parent
@@ -238,34 +251,7 @@ def build_watch_config(
     return replace(config, operation_steps=watched.operation_steps)
 
 
-def _check_watch_options(arguments: Sequence[str], path: Path) -> None:
-    """Raise `UsageError` if the `options` of the watch.toml at `path` have an unsuitable flag."""
-    allowed_flags = [
-        option.flag
-        for name, option in options_of(RunOptions).items()
-        if name not in _RESERVED_OPTIONS
-    ]
-    for argument in arguments:
-        flag, _, _ = argument.partition("=")
-        if flag.startswith("-") and flag not in allowed_flags:
-            choices = ", ".join(allowed_flags)
-            raise UsageError(f"{path}: options cannot contain {argument!r}; choose from {choices}")
-
-
 # -- playing
-
-
-def _play_story(story: Story, gui: bool | None) -> int:
-    """Play a story in a window if possible, or else in the terminal. Return the exit status.
-
-    `gui` is True for ``--gui``, False for ``--no-gui``, and None if the user has passed neither.
-    """
-    if gui is not False and can_open_window(is_wanted=bool(gui), doing="watching"):
-        from emulators.window.app import play_story
-
-        return play_story(story)
-    _play_in_terminal(story)
-    return 0
 
 
 def _play_in_terminal(story: Story) -> None:
