@@ -10,7 +10,6 @@ import contextlib
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.events.text_output import ConsolePrinter
@@ -36,7 +35,10 @@ def replay_for_debugger(
         return
     config = replace(config, checks=())
     with contextlib.suppress(UsageError, ReplayDiverged):  # Stepping reports these itself.
-        location = _find_first_debugger_call(config, recording)
+        with Progress("Loading"), skipping_debuggers() as locations, suppress_output():
+            if _mentions_debugger(config):  # This spares most programs the extra run.
+                _run_once(config, recording, is_quiet=True)
+        location = next(iter(locations), None)
         if location is None:
             return
         print(
@@ -46,14 +48,6 @@ def replay_for_debugger(
         )
         with contextlib.suppress(KeyboardInterrupt):  # This is how the debugger quits.
             _run_once(config, recording, is_quiet)
-
-
-def _find_first_debugger_call(config: RunConfig, recording: Path | None) -> SourceLocation | None:
-    """Return the line at which a run first calls a debugger, or None if it never does."""
-    with Progress("Loading"), skipping_debuggers() as locations, suppress_output():
-        if _mentions_debugger(config):  # This spares most programs the extra run.
-            _run_once(config, recording, is_quiet=True)
-    return next(iter(locations), None)
 
 
 def _mentions_debugger(config: RunConfig) -> bool:

@@ -20,7 +20,6 @@ from emulators.cli.stepping.step_printer import StepPrinter, print_messages_in_t
 from emulators.cli.stepping.step_why import WhyCommand
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.event_text import EventDescriber
-from emulators.events.model import RawEvent
 from emulators.export.saved_run import describe_unplayed_bookmarks, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
@@ -161,17 +160,14 @@ class TerminalStepper:
     def run_until(self, condition: str) -> None:
         """Run until a typed condition holds, or until the mark that it names changes."""
         target = ShownNames(self.config, self.stepper).parse_condition(condition)
-        if isinstance(target, str):
-            self._run_to_mark(target)
-        else:
+        if not isinstance(target, str):
             self._run_to_condition(target)
+            return
 
-    def _run_to_mark(self, mark_name: str) -> None:
-        """Run to the next step that changes a mark of a device, such as ``leader``."""
-        target = _complete_search(seek_annotation(self.config, self.stepper, mark_name))
+        step = _complete_search(seek_annotation(self.config, self.stepper, target))
         with self._printing_steps():
-            self.stepper.go_to(target)
-        print(f"Stopped at {self._describe_position()} ({mark_name})")
+            self.stepper.go_to(step)
+        print(f"Stopped at {self._describe_position()} ({target})")
 
     def _run_to_condition(self, condition: BreakCondition) -> None:
         stepper = self.stepper
@@ -243,18 +239,15 @@ class TerminalStepper:
             return f"step {stepper.position}, {RUN_IS_OVER}"
         text = f"step {stepper.position}, {stepper.emulator.describe_time()}"
         event = stepper.last
-        if event is not None:
-            text += f": {self._describe_event(event)}"
-        return text
+        if event is None:
+            return text
 
-    def _describe_event(self, event: RawEvent) -> str:
-        """Return a clause such as "device 0 receives pong"."""
         sentences = self.config.declared_lecture.picture.sentences
         describer = EventDescriber(self._read_device_names(), sentences)
         # The response to an operation is described in terms of its invocation.
-        for invocation in self.stepper.trace.of("invoke"):
+        for invocation in stepper.trace.of("invoke"):
             describer.note(invocation)
-        return describer.clause(event)
+        return f"{text}: {describer.clause(event)}"
 
     @property
     def shown_devices(self) -> ShownDevices:

@@ -86,7 +86,13 @@ class StepPrinter:
     def print_step(self, number: int) -> None:
         """Print the headline of a step, what it has changed and printed, and any failure in it."""
         step = self.describe_step(number)
-        self._print_skipped_key_moment(step)
+
+        # The user may have jumped over the step of the latest key moment.
+        moment = step.key_moment
+        if moment is not None and moment != self._last_key_moment and moment.step != step.number:
+            print(f"Key moment, step {moment.step}: {format_sentence(moment.sentence)}")
+        self._last_key_moment = moment
+
         print(format_headline(step, together=self.filter.broadcasts))
         if step.above:
             print(f"  ({format_sentence(step.above)})")
@@ -98,13 +104,6 @@ class StepPrinter:
             print(f"  {printed_line}")
         if step.failure is not None and step.failure.step == step.number:
             print(format_failure(step.failure))
-
-    def _print_skipped_key_moment(self, step: Step) -> None:
-        """Print the latest key moment of the lecture, if the user has jumped over its step."""
-        moment = step.key_moment
-        if moment is not None and moment != self._last_key_moment and moment.step != step.number:
-            print(f"Key moment, step {moment.step}: {format_sentence(moment.sentence)}")
-        self._last_key_moment = moment
 
     def _shows_change_of(self, view: DeviceView) -> bool:
         if self.filter.device not in (NOBODY, view.index):
@@ -172,20 +171,14 @@ def print_messages_in_transit(stepper: Stepper, device: int | None, device_names
 
     print(f"Messages in transit{scope}: {len(messages)}")
     for message in messages[:_MAX_LISTED_MESSAGES]:
-        print(_format_pending_message(message, stepper.emulator, device_names))
+        envelope = message.envelope
+        sender = device_name(envelope.sender, device_names)
+        destination = device_name(envelope.destination, device_names)
+        text = f"{format_message(envelope)} from {sender} to {destination}"
+        text += byzantine_sender_note(envelope, stepper.emulator.liars)
+        print(f"{message.serial:6}  {text}  ({_describe_arrival(message, stepper.emulator)})")
     if len(messages) > _MAX_LISTED_MESSAGES:
         print(f"        and {len(messages) - _MAX_LISTED_MESSAGES} more")
-
-
-def _format_pending_message(
-    message: PendingMessage, emulator: SteppingEmulator, device_names: Names
-) -> str:
-    envelope = message.envelope
-    sender = device_name(envelope.sender, device_names)
-    destination = device_name(envelope.destination, device_names)
-    text = f"{format_message(envelope)} from {sender} to {destination}"
-    text += byzantine_sender_note(envelope, emulator.liars)
-    return f"{message.serial:6}  {text}  ({_describe_arrival(message, emulator)})"
 
 
 def _describe_arrival(message: PendingMessage, emulator: SteppingEmulator) -> str:

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.annotations import describe_annotation_value
-from emulators.visualization.description import DeviceView, Mark, Sentence, StateLine, Step
+from emulators.visualization.description import DeviceView, Mark, Sentence, Step
 from emulators.visualization.narration.state import name_devices_in_route
 from emulators.visualization.sentences import collect_device_names
 
@@ -57,18 +57,12 @@ def format_annotations(view: DeviceView) -> str:
     return "; ".join(text for text in texts if text)
 
 
-def _summarize_device(view: DeviceView) -> str:
-    if marks := format_annotations(view):
-        return marks
-    return "; ".join(_highlight_change(change) for change in view.changes)
-
-
 def format_device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
     """Yield an aligned line for each of these devices of a step that has marks or changes."""
     device_names = collect_device_names(step.devices)
     summaries = {}
     for view in views:
-        if summary := _summarize_device(view):
+        if summary := format_annotations(view) or "; ".join(map(_highlight_change, view.changes)):
             summaries[view.index] = summary
     labels = {index: name_with_index(index, device_names) for index in summaries}
     width = max((len(label) for label in labels.values()), default=0)
@@ -84,18 +78,15 @@ def format_state_lines(view: DeviceView, names: Names = NO_NAMES) -> Iterator[st
     """
     old_values = {change.line: change.before for change in view.changed}
     for index, line in enumerate(view.state):
-        text = _format_state_line(line, names)
+        value = name_devices_in_route(line.text, names)
+        text = " = ".join(part for part in (line.name, value) if part)
+        if line.is_function:
+            text = f"in {text}:"
+        text = "  " * line.depth + text
+
         if index not in old_values:
             yield f"  {text}"
             continue
         old_value = old_values[index]
         note = f"was {name_devices_in_route(old_value, names)}" if old_value else "new"
         yield _highlight_change(f" {text}   ({note})")
-
-
-def _format_state_line(line: StateLine, names: Names) -> str:
-    value = name_devices_in_route(line.text, names)
-    text = " = ".join(part for part in (line.name, value) if part)
-    if line.is_function:
-        text = f"in {text}:"
-    return "  " * line.depth + text

@@ -57,7 +57,13 @@ class WhyCommand:
                 self._stepper.go_to(why.step)
             lines.append(format_headline(self._printer.describe_step()))
         lines += answer_lines
-        if hints := self._list_hints(why, origin):
+
+        hints = []
+        if why.message:
+            hints.append(f"why again follows message {why.message} to its sender")
+        if self._stepper.position != origin:
+            hints.append(f"goto {origin} returns")
+        if hints:
             lines.append(f"({'; '.join(hints)})")
 
         if why.problem:
@@ -84,14 +90,6 @@ class WhyCommand:
             return False
         is_about_headline = subject == inquiry.find_headline_subject()
         return is_about_headline and not inquiry.retell_headline(subject, why).steps
-
-    def _list_hints(self, why: Why, origin: int) -> list[str]:
-        hints = []
-        if why.message:
-            hints.append(f"why again follows message {why.message} to its sender")
-        if self._stepper.position != origin:
-            hints.append(f"goto {origin} returns")
-        return hints
 
     def explain_failure_if_it_prints(self) -> list[str]:
         """Return the explanation of the failure if any of its steps has printed something.
