@@ -88,13 +88,20 @@ def dispatch_command(
     `owns_process` says that the process ends after this command. The result is that of the
     command, or just the exit status for a command that has no result object.
     """
-    _check_argument_sizes(arguments)
+    max_length = input_limits.MAX_ARGUMENT_LENGTH
+    for argument in arguments:
+        input_limits.check_limit(len(argument), max_length, "characters in one argument")
+        input_limits.check_digits(argument, "the command line")
+
     with select_course(arguments) as remaining_arguments:
         try:
             return _Dispatcher(host, options, owns_process).dispatch(remaining_arguments)
         except UnknownArgument as error:
             host.check_allowed(error.suggestion)  # never suggest what the host would refuse
-            raise UsageError(_describe_unknown_argument(error)) from None
+            problem = error.problem
+            if other_commands := _find_commands_with_flag(error.option):
+                problem += f": it belongs to {' and to '.join(other_commands)}"
+            raise UsageError(problem + error.advice) from None
         except (UsageError, OSError, MemoryError):
             raise  # these have messages of their own, and are not blamed on the course
         except Exception as error:
@@ -103,13 +110,6 @@ def dispatch_command(
             if description := describe_course_error(error):
                 raise UsageError(description) from None
             raise
-
-
-def _check_argument_sizes(arguments: list[str]) -> None:
-    max_length = input_limits.MAX_ARGUMENT_LENGTH
-    for argument in arguments:
-        input_limits.check_limit(len(argument), max_length, "characters in one argument")
-        input_limits.check_digits(argument, "the command line")
 
 
 def get_exit_status(result: CommandResult | int) -> int:
@@ -292,13 +292,6 @@ def _build_unknown_command_error(name: str, host: Host) -> UsageError:
     else:
         hint = f"{command('--help')} lists the commands"
     return UsageError(f"no command {name!r}. {hint}")
-
-
-def _describe_unknown_argument(error: UnknownArgument) -> str:
-    problem = error.problem
-    if other_commands := _find_commands_with_flag(error.option):
-        problem += f": it belongs to {' and to '.join(other_commands)}"
-    return problem + error.advice
 
 
 def _find_commands_with_flag(flag: str) -> list[str]:

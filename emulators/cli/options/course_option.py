@@ -15,24 +15,10 @@ from emulators.course.catalog import using_course
 def select_course(arguments: list[str]) -> Iterator[list[str]]:
     """Switch to the course that a command line names, and yield its remaining arguments.
 
-    Without ``--course``, the course's environment variable is used if it is set.
+    Both ``--course DIR`` and ``--course=DIR`` are accepted, and the last occurrence wins. Without
+    either, the course's environment variable is used if it is set.
     """
-    typed_folder, other_arguments = _extract_course_option(arguments)
-    folder = typed_folder or os.environ.get(COURSE_VARIABLE)
-    if not folder:
-        yield other_arguments
-        return
-    is_new_command = bool(other_arguments) and other_arguments[0] == "new"
-    with using_course(os.path.expanduser(folder), may_be_new=is_new_command):
-        yield other_arguments
-
-
-def _extract_course_option(arguments: list[str]) -> tuple[str, list[str]]:
-    """Return the value of ``--course`` (empty if it is absent) and the other arguments.
-
-    Both ``--course DIR`` and ``--course=DIR`` are accepted, and the last occurrence wins.
-    """
-    folder = ""
+    folder = os.environ.get(COURSE_VARIABLE)
     other_arguments = []
     words = iter(arguments)
     for word in words:
@@ -43,4 +29,10 @@ def _extract_course_option(arguments: list[str]) -> tuple[str, list[str]]:
         folder = attached_value if equals_sign else next(words, "")
         if not folder:
             raise UsageError("--course needs the folder of a course, as in --course my-course")
-    return folder, other_arguments
+
+    if not folder:
+        yield other_arguments
+        return
+    is_new_command = bool(other_arguments) and other_arguments[0] == "new"
+    with using_course(os.path.expanduser(folder), may_be_new=is_new_command):
+        yield other_arguments

@@ -91,7 +91,13 @@ def add_run_options(
     )
     parser.add_help_option(program_group)
     parser.preferred_flags = {f"--{name}" for name in _PREFERRED_FLAG_NAMES.split()}
-    _customize_help(parser, hidden, help_texts)
+
+    for action in parser._actions:
+        is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden
+        if is_alias or action.dest in hidden:
+            action.help = argparse.SUPPRESS
+        elif action.dest in help_texts:
+            action.help = help_texts[action.dest]
     return command_group
 
 
@@ -144,17 +150,6 @@ def _add_output_options(group: OptionGroup) -> None:
     )
 
 
-def _customize_help(
-    parser: CommandParser, hidden: Collection[str], help_texts: dict[str, str]
-) -> None:
-    for action in parser._actions:
-        is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden
-        if is_alias or action.dest in hidden:
-            action.help = argparse.SUPPRESS
-        elif action.dest in help_texts:
-            action.help = help_texts[action.dest]
-
-
 # -- the other commands that run an algorithm
 
 
@@ -178,13 +173,8 @@ def add_request_options(
         if request_class.command in option.not_for:
             hidden_names.add(name)
     command_group = add_run_options(parser, title, hidden_names, **help_texts)
-    _add_command_options(parser, request_class, command_group)
 
-
-def _add_command_options(
-    parser: CommandParser, request_class: type[Request], group: OptionGroup
-) -> None:
-    """Add the options that a request class has beyond those of a run, or that it redefines."""
+    # The request class may have options beyond those of a run, and may redefine those.
     run_options = options_of(RunRequest)
     new_options = []
     reworded_options = []
@@ -198,7 +188,7 @@ def _add_command_options(
             reworded_options.append(option)
         if option.default != run_option.default:
             changed_defaults[name] = option.default
-    parser.add_declared_options(new_options + reworded_options, default_group=group)
+    parser.add_declared_options(new_options + reworded_options, default_group=command_group)
     parser.set_defaults(**changed_defaults)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from typing import TYPE_CHECKING
 
 from emulators.bootstrap.file_locations import command
@@ -81,7 +81,9 @@ def suggest_joined_list(word: str, arguments: list[str], lists: Collection[str])
     for index, argument in enumerate(arguments):
         if not argument.startswith("--"):
             continue
-        flag, values = _split_flag_and_values(arguments[index:])
+        flag, _, attached_value = argument.partition("=")
+        values = [attached_value] if attached_value else []
+        values += takewhile(lambda value: not value.startswith("-"), arguments[index + 1 :])
         has_comma_at_gap = any(
             left.endswith(",") or right.startswith(",") for left, right in pairwise(values)
         )
@@ -90,17 +92,6 @@ def suggest_joined_list(word: str, arguments: list[str], lists: Collection[str])
             joined_items = ",".join(item for item in items if item)
             return f"{flag} {joined_items}"
     return ""
-
-
-def _split_flag_and_values(arguments: list[str]) -> tuple[str, list[str]]:
-    """Return the flag with which `arguments` starts, and all the values up to the next flag."""
-    flag, _, attached_value = arguments[0].partition("=")
-    values = [attached_value] if attached_value else []
-    for argument in arguments[1:]:
-        if argument.startswith("-"):
-            break
-        values.append(argument)
-    return flag, values
 
 
 def fill_example(example: str, run: list[str]) -> str:

@@ -49,7 +49,11 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
     `show_all` prints all statistics, even the properties that hold, and every failure in full. If
     `with_code` is false, the report quotes no lines of the program.
     """
-    _print_sections(result, show_all)
+    print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
+    statistics = result.format_statistics(show_all)
+    print(colorize("Statistics", "bold", sys.stdout), *statistics, sep="\n")
+    if property_lines := result.format_properties(show_all):
+        print(colorize("Properties", "bold", sys.stdout), *property_lines, sep="\n")
     sys.stdout.flush()
     for line in result.format_divergence():
         print(colorize(line, "red", sys.stderr), file=sys.stderr)
@@ -59,25 +63,10 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
         print(f"\n{text}", file=sys.stderr)
     _print_lines(result.explain_endless_run(), sys.stdout)
     _print_lines(result.format_limit_hint(), sys.stdout)
-    if with_code:
-        _print_failures(result, show_all)
-    else:
+
+    if not with_code:
         _print_failures_without_code(result)
-
-
-def _print_sections(result: RunResult, show_all: bool) -> None:
-    print(colorize("Results", "bold", sys.stdout), *result.format_results(), sep="\n")
-    statistics = result.format_statistics(show_all)
-    print(colorize("Statistics", "bold", sys.stdout), *statistics, sep="\n")
-    if property_lines := result.format_properties(show_all):
-        print(colorize("Properties", "bold", sys.stdout), *property_lines, sep="\n")
-
-
-def _print_failures(result: RunResult, show_all: bool) -> None:
-    """Print what went wrong, and how to repeat the run.
-
-    If only properties were violated, and no device has failed, this goes to standard output.
-    """
+        return
     has_only_violations = bool(result.causes) and not result.failures
     stream = sys.stdout if has_only_violations else sys.stderr
     _print_lines(result.format_problems(show_all), stream)
