@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from functools import cached_property
+from functools import cache, cached_property, partial
 from inspect import isfunction
 from types import CodeType
 
@@ -37,8 +37,7 @@ class ControlTracker:
     def __init__(self, run: Simulation, hidden_timers: Collection[str] = ()) -> None:
         self._run = run
         self._workload = run.workload()
-        self._hidden_timers = hidden_timers
-        self._hidden_code_by_class: dict[type, set[CodeType]] = {}
+        self._get_hidden_code = cache(partial(_find_method_code, qualified_names=hidden_timers))
         self._timers: tuple[RunningTimer, ...] = ()
         self._requests: tuple[RequestView, ...] | None = None
         """None if the suggested values may have changed since they were last computed."""
@@ -144,20 +143,14 @@ class ControlTracker:
         for device, began, due, code_objects in timeouts:
             if device in timer_by_device:
                 continue
-            if self._get_hidden_code(device).isdisjoint(code_objects):
+            device_class = type(self._run.ports[device].device)
+            if self._get_hidden_code(device_class).isdisjoint(code_objects):
                 timer_by_device[device] = RunningTimer(device, began, due)
 
         timers = tuple(timer_by_device.values())
         if timers != self._timers:  # Equal steps share one object, which is stored only once.
             self._timers = timers
         return self._timers
-
-    def _get_hidden_code(self, device: int) -> set[CodeType]:
-        """Return the code of those methods of a device whose timers the lecture hides."""
-        cls = type(self._run.ports[device].device)
-        if cls not in self._hidden_code_by_class:
-            self._hidden_code_by_class[cls] = _find_method_code(cls, self._hidden_timers)
-        return self._hidden_code_by_class[cls]
 
 
 def _find_method_code(cls: type, qualified_names: Collection[str]) -> set[CodeType]:

@@ -14,9 +14,9 @@ import contextlib
 import operator
 import queue
 from collections import Counter, deque
-from collections.abc import Collection, Iterable, Mapping, Reversible, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Reversible, Sequence
 from enum import Enum
-from functools import partial
+from functools import cache, partial
 from itertools import islice
 from types import (
     BuiltinFunctionType,
@@ -108,8 +108,8 @@ class DeviceStateReader:
     def __init__(self) -> None:
         self.hidden_attributes: Collection[str] = ()
         """The names of the devices' attributes that are left out."""
-        self._kind_by_class: dict[type, str] = {}
-        self._own_attributes_by_class: dict[type, OwnAttributes] = {}
+        self._get_node_kind: Callable[[type], str] = cache(_choose_node_kind)
+        self._get_own_attributes: Callable[[type], OwnAttributes] = cache(OwnAttributes)
         self._last_state_by_device_id: dict[int, StateNode] = {}
         self._ancestor_ids: list[int] = []
         """The values that contain the one being read, to detect cycles."""
@@ -147,10 +147,7 @@ class DeviceStateReader:
 
     def _read_attributes(self, instance: object) -> dict[str, Any]:
         """Return the attributes of an object, without those that belong to the framework."""
-        cls = type(instance)
-        if cls not in self._own_attributes_by_class:
-            self._own_attributes_by_class[cls] = OwnAttributes(cls)
-        return self._own_attributes_by_class[cls].of(instance)
+        return self._get_own_attributes(type(instance)).of(instance)
 
     def _read_call(self, call: _RunningCall, previous: StateNode) -> StateNode:
         variables = call.variables
@@ -205,11 +202,6 @@ class DeviceStateReader:
         if previous.value_type is not value_type or previous.budget != budget:
             previous = EMPTY_STATE
         return self._read_composite(name, value, depth, budget, previous)
-
-    def _get_node_kind(self, cls: type) -> str:
-        if cls not in self._kind_by_class:
-            self._kind_by_class[cls] = _choose_node_kind(cls)
-        return self._kind_by_class[cls]
 
     def _refer_to_attribute(
         self, name: Any, value: Any, depth: int, previous: StateNode
