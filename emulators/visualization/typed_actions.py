@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from contextlib import closing
-from itertools import takewhile
 from typing import NamedTuple
 
 from emulators.base.device_names import Names, with_names
@@ -120,4 +119,4 @@ def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
 def _read_values(view: DeviceView) -> list[str]:
     if view.marks:
         return [describe_annotation_value(annotation) for annotation in view.marks]
-    return [line.text for line in takewhile(lambda line: not line.is_function, view.state)]
+    return [line.text for line in view.attribute_lines]

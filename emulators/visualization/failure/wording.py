@@ -95,7 +95,7 @@ def _choose_aside(step: Step, failure: Failure, rows: Sequence[EventRow]) -> Sen
         if not any(notes):
             return ()
         return (Part(capitalize_first("; ".join(notes))),)
-    if step.key_moment is not None and step.key_moment.step == step.number:
+    if step.is_key_moment:
         return ()  # A key moment explains a step as if the algorithm had worked.
 
     headline_without_reason, _, _ = to_plain_text(step.sentence).partition(": ")

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from emulators.base.device_names import choose_name
 from emulators.visualization.annotations import flag_changes
-from emulators.visualization.description import Change, DeviceView, Mark, Place, StateLine
+from emulators.visualization.description import Change, DeviceView, Mark, Place
 from emulators.visualization.narration.device_inspection import DeviceSnapshot
 from emulators.visualization.narration.state import VALUE
 from emulators.visualization.narration.state_changes import find_changed_lines, summarize_changes
@@ -144,7 +144,7 @@ def has_visible_change(
         new = new_views[index]
         if _get_visible_features(old) != _get_visible_features(new):
             return True
-        if not has_annotations and _get_attribute_lines(old) != _get_attribute_lines(new):
+        if not has_annotations and old.attribute_lines != new.attribute_lines:
             return True
     return False
 
@@ -152,10 +152,3 @@ def has_visible_change(
 def _get_visible_features(view: DeviceView) -> tuple[object, ...]:
     """Return a key that is equal for two views if they look alike apart from their highlights."""
     return view.flags, view.text, view.color, view.shape, clear_highlights(view).marks
-
-
-def _get_attribute_lines(view: DeviceView) -> tuple[StateLine, ...]:
-    for index, line in enumerate(view.state):
-        if line.is_function:
-            return view.state[:index]
-    return view.state

@@ -9,7 +9,6 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Callable, Hashable, Iterator, Sequence
-from itertools import takewhile
 
 from emulators.base.device_names import NO_NAMES, Names, device_name
 from emulators.base.usage_error import UsageError, closest_match
@@ -267,8 +266,8 @@ def choose_receipt_subject(serial: int, receiver: DeviceView) -> Subject:
     If an attribute or an annotation has changed, the question is why the message was sent.
     Otherwise it is why the message was ignored.
     """
-    attributes = list(takewhile(lambda line: not line.is_function, receiver.state))
-    has_changed_attribute = any(change.line < len(attributes) for change in receiver.changed)
+    attribute_count = len(receiver.attribute_lines)
+    has_changed_attribute = any(change.line < attribute_count for change in receiver.changed)
     if has_changed_attribute or any(annotation.changed for annotation in receiver.marks):
         return subjects.message(serial)
     return subjects.ignored(serial)
