@@ -137,21 +137,16 @@ def draw_variants(
 
     device_count = len(company.labels)
     if device_count <= MAX_SMALL_NETWORK:
-        indices = _select_for_small_network(drawer.kinds)
-        if indices == all_indices:
+        value_indices = [index for index in all_indices if drawer.kinds[index] == "values"]
+        surplus_indices = value_indices[_MAX_BACKGROUND_VALUES:]
+        indices = [index for index in all_indices if index not in surplus_indices]
+        if not surplus_indices:
             return front, front
         return front, drawer.draw_variants(indices, counts_folded=True)
     if device_count <= MAX_MEDIUM_NETWORK:
         indices = _select_for_medium_network(drawer.kinds)
         return front, drawer.draw_variants(indices, counts_folded=False)
     return front, drawer.draw_crowd_variants()
-
-
-def _select_for_small_network(kinds: Sequence[str]) -> list[int]:
-    """Return the indices of all entries of a card, except for the values after the first few."""
-    value_indices = [index for index, kind in enumerate(kinds) if kind == "values"]
-    surplus_indices = value_indices[_MAX_BACKGROUND_VALUES:]
-    return [index for index in range(len(kinds)) if index not in surplus_indices]
 
 
 def _select_for_medium_network(kinds: Sequence[str]) -> list[int]:

@@ -93,7 +93,13 @@ class ColumnTableBuilder:
         if has_survey_changed or self._plans is None:
             plans = plan_tables(self._survey, device_count=len(rows))
             self._plans = select_plans_for_page(plans) if self._for_page else plans
-        future_keys = self._find_future_columns(step.number, rows)
+
+        # The heading of a column that only later steps use would reveal what is coming.
+        future_keys = frozenset(
+            key for key, column in self._survey.columns.items() if column.first_step > step.number
+        )
+        if future_keys:
+            future_keys -= find_used_columns(rows)
         return tuple(
             _fill_table(plan, rows, context, future_keys, step.is_focused) for plan in self._plans
         )
@@ -112,17 +118,6 @@ class ColumnTableBuilder:
             row._replace(marks=annotations)
             for row, annotations in zip(rows, annotations_by_device, strict=True)
         )
-
-    def _find_future_columns(
-        self, step_number: int, rows: Sequence[DeviceRow]
-    ) -> frozenset[AnnotationKey]:
-        """Return the columns that only later steps use. A heading would reveal what is coming."""
-        later_keys = frozenset(
-            key for key, column in self._survey.columns.items() if column.first_step > step_number
-        )
-        if not later_keys:
-            return later_keys
-        return later_keys - find_used_columns(rows)
 
 
 def _has_annotations(step: Step) -> bool:

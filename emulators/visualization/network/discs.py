@@ -88,13 +88,19 @@ def _draw_cached_disc(
         shapes += _draw_cross(ORIGIN, radius, ink="bad", line_width=0.26)
 
     shapes.append(_draw_body(view.shape, radius, style))
-    shapes.append(_draw_label(view.label, radius, style.label_ink))
+
+    is_large = radius > _LARGE_LABEL_MIN_RADIUS and len(view.label) <= _LARGE_LABEL_MAX_LENGTH
+    size = _LARGE_LABEL_SIZE if is_large else 1.0
+    label = fit_text(view.label, 2 * radius / size, bold=True)
+    shapes.append(make_centered_text(label, 0, 0, ink=style.label_ink, bold=True, size=size))
 
     offset = round(_SIGN_OFFSET * radius, 2)
     if has_token:
         shapes += draw_token(offset, -offset)
     if is_guilty:
-        shapes += _draw_failure_sign(Point(-offset, -offset))
+        center = Point(-offset, -offset)
+        shapes.append(Shape("disc", (*center, _FAILURE_SIGN_RADIUS), ink="surface", fill="bad"))
+        shapes += _draw_cross(center, half_size=0.22, ink="on_color", line_width=0.15)
     return tuple(shapes)
 
 
@@ -152,13 +158,6 @@ def _draw_body(shape_name: str, radius: float, style: _DiscStyle) -> Shape:
     return replace(circle, kind="polygon", at=_flatten_rounded(corners))
 
 
-def _draw_label(label: str, radius: float, ink: str) -> Shape:
-    is_large = radius > _LARGE_LABEL_MIN_RADIUS and len(label) <= _LARGE_LABEL_MAX_LENGTH
-    size = _LARGE_LABEL_SIZE if is_large else 1.0
-    text = fit_text(label, 2 * radius / size, bold=True)
-    return make_centered_text(text, 0, 0, ink=ink, bold=True, size=size)
-
-
 def _draw_horns(radius: float) -> list[Shape]:
     """Draw the two horns that identify a Byzantine device."""
     right_horn = [Point(radius * x, radius * y) for x, y in _RIGHT_HORN]
@@ -166,11 +165,6 @@ def _draw_horns(radius: float) -> list[Shape]:
     return [
         Shape("polygon", _flatten_rounded(horn), fill="bad") for horn in (left_horn, right_horn)
     ]
-
-
-def _draw_failure_sign(center: Point) -> list[Shape]:
-    background = Shape("disc", (*center, _FAILURE_SIGN_RADIUS), ink="surface", fill="bad")
-    return [background, *_draw_cross(center, half_size=0.22, ink="on_color", line_width=0.15)]
 
 
 def _draw_cross(center: Point, half_size: float, ink: str, line_width: float) -> list[Shape]:

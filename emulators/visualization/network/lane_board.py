@@ -110,8 +110,18 @@ class LaneBoardBuilder:
         table_radius = max((table.radius for table in tables), default=0.0)
         radius = max(_MIN_RADIUS, table_radius)
         partition = combine_splits(step.network.splits, len(step.devices))
+        offending_devices = step.failure.devices if step.failure and step.is_focused else ()
+        discs = tuple(
+            draw_disc(
+                view,
+                radius,
+                is_acting=view.index == step.actor,
+                is_guilty=view.index in offending_devices,
+            )
+            for view in step.devices
+        )
         return LaneBoard(
-            discs=_draw_discs(step, radius),
+            discs=discs,
             radius=radius,
             order=tuple(step.list_lanes()),
             tables=tables,
@@ -140,16 +150,3 @@ class LaneBoardBuilder:
                 return
         if logs:
             self._legend = Tile()
-
-
-def _draw_discs(step: Step, radius: float) -> tuple[tuple[Shape, ...], ...]:
-    offending_devices = step.failure.devices if step.failure and step.is_focused else ()
-    return tuple(
-        draw_disc(
-            view,
-            radius,
-            is_acting=view.index == step.actor,
-            is_guilty=view.index in offending_devices,
-        )
-        for view in step.devices
-    )

@@ -7,7 +7,7 @@ web/player/src/lane_table.ts does the same for a page.
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from itertools import pairwise
 
 from emulators.visualization.description import NOBODY, RunningTimer
@@ -236,12 +236,16 @@ class LaneTable(DevicePicture):
         The button stands on the first line if it fits between the discs, and otherwise above them.
         """
         group_indices = Partition(self._board.groups).group_indices
-        for device in self._board.order:
-            if device in group_indices:
-                y = self.centers[device].y
-                band = draw_group_band(group_indices[device], _MARGIN, self.width, y, self._pitch)
-                self._sheet.back.append(Piece([band]))
-        border_ys = self._find_group_borders(group_indices)
+        grouped_devices = [device for device in self._board.order if device in group_indices]
+        for device in grouped_devices:
+            y = self.centers[device].y
+            band = draw_group_band(group_indices[device], _MARGIN, self.width, y, self._pitch)
+            self._sheet.back.append(Piece([band]))
+        border_ys = [
+            self.centers[upper].y + self._pitch / 2
+            for upper, lower in pairwise(grouped_devices)
+            if group_indices[upper] != group_indices[lower]
+        ]
         for y in border_ys:
             self._sheet.back.append(Piece([draw_border(Point(_MARGIN, y), Point(self.width, y))]))
         if can_heal and self._board.is_cut:
@@ -251,15 +255,6 @@ class LaneTable(DevicePicture):
             center = Point(self._table_left / 2, button_y)
             self.heal = Box.around(center, HEAL_BUTTON.width, HEAL_BUTTON.height)
             self._sheet.put(HEAL_BUTTON, self.heal.x, self.heal.y)
-
-    def _find_group_borders(self, group_indices: Mapping[int, int]) -> list[float]:
-        """Return the y of each boundary between rows that belong to different groups."""
-        grouped_devices = [device for device in self._board.order if device in group_indices]
-        return [
-            self.centers[upper].y + self._pitch / 2
-            for upper, lower in pairwise(grouped_devices)
-            if group_indices[upper] != group_indices[lower]
-        ]
 
     def _put_row(self, device: int, is_selected: bool) -> None:
         """Put the disc and the annotations of a device, and the beginning of its lane."""

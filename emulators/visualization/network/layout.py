@@ -303,19 +303,15 @@ class NetworkPicture(DevicePicture):
         if self._stage.groups:
             regions = draw_regions(self._stage.groups, tuple(self.centers), self._sheet.frame)
             self._sheet.back.insert(0, Piece(regions))
-        self._put_channels()
+
+        if not self._table:  # The channels of a table would all lie on one line.
+            self._clickable_links = self._stage.channels + self._stage.cuts
+            for link in self._stage.channels:
+                ends = (*self.centers[link.source], *self.centers[link.destination])
+                self._sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))
+
         for device in range(len(self.centers)):
             self._put_disc(device)
-
-    def _put_channels(self) -> None:
-        """Draw the channels, and remember them and the cut links for `find_channel_at`."""
-        if self._table:  # Its channels would all lie on one line.
-            return
-        channels = self._stage.channels
-        self._clickable_links = channels + self._stage.cuts
-        for link in channels:
-            ends = (*self.centers[link.source], *self.centers[link.destination])
-            self._sheet.back.append(Piece([replace(link.pen, kind="line", at=ends)]))
 
     @property
     def _shows_dots(self) -> bool:

@@ -129,33 +129,31 @@ class LinkLabeler:
             variants = [variant for variant in variants if variant.width <= MAX_PILL_WIDTH]
         complete = [variant for variant in variants if not variant.text.endswith(ELLIPSIS)]
         shortened = [variant for variant in variants if variant not in complete]
+
+        # Only the last search may cover arrows.
+        searches = [_Search(_CLOSE_SHIFTS, self.arrow_lines)]
+        if self._has_table:
+            searches.append(_Search(_FAR_SHIFTS, self.arrow_lines))
+        searches.append(_Search(_FAR_SHIFTS, avoided_lines=[]))
+
         # A complete text far away beats an abbreviation nearby.
         for group in (complete, shortened):
-            for search, variant in itertools.product(self._list_searches(), group):
+            for search, variant in itertools.product(searches, group):
                 if self._try_pill(variant, spot, search):
                     return
         self._put_pill_in_corner(pill, spot)
 
-    def _list_searches(self) -> list[_Search]:
-        """Return the attempts to place a pill. Only the last one may cover arrows."""
-        shift_lists = [_CLOSE_SHIFTS, _FAR_SHIFTS] if self._has_table else [_CLOSE_SHIFTS]
-        searches = [_Search(shifts, self.arrow_lines) for shifts in shift_lists]
-        searches.append(_Search(_FAR_SHIFTS, avoided_lines=[]))
-        return searches
-
     def _try_pill(self, variant: Saying, spot: MessageSpot, search: _Search) -> bool:
         """Put a pill by its curve, or else apart with a leader line. Return whether it fitted."""
         size = _measure_pill(variant)
+        anchors = [spot.curve.at(spot.share)]
         if not self._has_table:
             shares = [spot.share, spot.share - _PILL_SHARE_STEP, spot.share + _PILL_SHARE_STEP]
             box = self._find_box_near(spot.curve, shares, _PILL_GAPS, size, search.avoided_lines)
             if box is not None:
                 self._add_pill(variant, box, spot, is_current=True)
                 return True
-
-        anchors = [spot.curve.at(spot.share)]
-        if not self._has_table:
-            # A card may block every leader line from there, so try one from further back too.
+            # A card may block every leader line from the message, so try one from further back.
             anchors.append(spot.curve.at(spot.share / 2))
         for anchor in anchors:
             if box := self._find_box_apart(anchor, size, search):

@@ -194,8 +194,11 @@ class LinkLayout:
         for link, curve in zip(links, curves, strict=True):
             pill = self._get_pill(link.row)
             spot = MessageSpot(link.row, curve, _PILL_POSITION * link.reach, link.pen.ink)
-            if pill.holds and link.reach < 1:
-                self._put_token(spot)
+            if pill.holds and link.reach < 1:  # The token is still on its way.
+                box = Box.around(curve.at(spot.share), _TOKEN_SIZE, _TOKEN_SIZE)
+                token = Piece(self._token, box.center, box, row=link.row, start=curve.start)
+                self._sheet.back.append(token)
+                self._sheet.taken.append(box)
             self._labeler.put_label(link, curve, may_cover_arrows=False)
             if not self._has_table:
                 self._labeler.put_label(link, curve, may_cover_arrows=True)
@@ -208,13 +211,6 @@ class LinkLayout:
             return message
         share = self._curves.find_border_crossing(message.source, message.destination)
         return message if share is None else replace(message, reach=share)
-
-    def _put_token(self, spot: MessageSpot) -> None:
-        """Put the token on the arrow of a message that carries one and has not arrived."""
-        box = Box.around(spot.curve.at(spot.share), _TOKEN_SIZE, _TOKEN_SIZE)
-        piece = Piece(self._token, box.center, box, row=spot.row, start=spot.curve.start)
-        self._sheet.back.append(piece)
-        self._sheet.taken.append(box)
 
     # -- Flights
 

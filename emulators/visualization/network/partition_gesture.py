@@ -128,20 +128,16 @@ def draw_preview(
     regions = draw_regions(partition.groups, tuple(centers), frame)
     backgrounds = [replace(shape, opacity=0.16) for shape in regions if shape.kind == "polygon"]
     boundary = stroke.boundary if stroke.length >= MIN_STROKE_LENGTH else []
+
+    text = fit_text(caption, frame.width - _CAPTION_PADDING, bold=True)
+    width = measure_text(text, bold=True) + _CAPTION_PADDING
+    pointer = stroke.points[-1]
+    box = Box(pointer.x - width / 2, pointer.y - _CAPTION_RISE, width, _CAPTION_HEIGHT)
+    box = box.clamp_to(frame)
     return [
         *backgrounds,
         Shape("line", flatten_points(boundary), ink="bad", width=0.1, dash="dashed", opacity=0.6),
         Shape("line", flatten_points(stroke.points), ink="bad", width=0.22),
-        *_draw_caption(caption, stroke.points[-1], frame),
-    ]
-
-
-def _draw_caption(caption: str, pointer: Point, frame: Box) -> list[Shape]:
-    text = fit_text(caption, frame.width - _CAPTION_PADDING, bold=True)
-    width = measure_text(text, bold=True) + _CAPTION_PADDING
-    box = Box(pointer.x - width / 2, pointer.y - _CAPTION_RISE, width, _CAPTION_HEIGHT)
-    box = box.clamp_to(frame)
-    return [
         make_box(box, corner_radius=0.4, ink="bad", fill="surface"),
         make_centered_text(text, *box.center, ink="bad", bold=True),
     ]

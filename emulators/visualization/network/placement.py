@@ -275,7 +275,8 @@ def rank_sides(
         sides = sorted(
             _SIDES, key=lambda side: (-qualities[side], _measure_crowding(side, center, centers))
         )
-        best_side = _find_free_side(sides, boxes, taken_boxes)
+        free_sides = (side for side in sides if not any(map(boxes[side].overlaps, taken_boxes)))
+        best_side = next(free_sides, None)
         if best_side is None:
             quality *= _QUALITY_WITHOUT_SPACE
         else:
@@ -315,15 +316,6 @@ def _measure_crowding(side: CardSide, center: Point, centers: Sequence[Point]) -
     if not is_centered:
         crowding += _ASYMMETRY_PENALTY
     return math.floor(_CROWDING_RESOLUTION * crowding)
-
-
-def _find_free_side(
-    sides: Sequence[CardSide], boxes: dict[CardSide, Box], taken_boxes: Sequence[Box]
-) -> CardSide | None:
-    for side in sides:
-        if not any(boxes[side].overlaps(taken_box) for taken_box in taken_boxes):
-            return side
-    return None
 
 
 def place_beside(

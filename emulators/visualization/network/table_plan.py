@@ -88,7 +88,14 @@ def plan_tables(survey: TableSurvey, device_count: int) -> tuple[TablePlan, ...]
                 plans.append(plan)
                 previous_width = plan.width
     plans.sort(key=lambda plan: plan.folded)
-    return _drop_useless_plans(plans)
+
+    # A plan would never be chosen if an earlier one is no larger.
+    useful_plans: list[TablePlan] = []
+    for plan in plans:
+        space = _TableSpace(plan.width, plan.lines)
+        if not any(_fits(better_plan, space) for better_plan in useful_plans):
+            useful_plans.append(plan)
+    return tuple(useful_plans)
 
 
 def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
@@ -101,16 +108,6 @@ def select_plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
     return tuple(plan for plan in plans if plan in selection)
 
 
-def _drop_useless_plans(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
-    """Leave out each plan that would never be chosen, because an earlier one is no larger."""
-    useful_plans: list[TablePlan] = []
-    for plan in plans:
-        space = _TableSpace(plan.width, plan.lines)
-        if not any(_fits(better_plan, space) for better_plan in useful_plans):
-            useful_plans.append(plan)
-    return tuple(useful_plans)
-
-
 def _fits(plan: TablePlan, space: _TableSpace) -> bool:
     return plan.width <= space.width and plan.lines <= space.lines
 
@@ -120,7 +117,11 @@ def _fits(plan: TablePlan, space: _TableSpace) -> bool:
 
 def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) -> TablePlan | None:
     """Return the cheapest plan that fits into a space, or None. A tie goes to more columns."""
-    ranked_keys = _rank_annotations(survey)
+    # Cells have the best claim to a column, and then the annotations that most devices have.
+    ranked_keys = sorted(
+        survey.annotation_keys,
+        key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key)),
+    )
     max_columns = _limit_column_count(survey, device_count)
     name_column_options = [True, False] if _lacks_line_for_names(survey, space.lines) else [False]
 
@@ -142,14 +143,6 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
         if best_plan is None or total_cost < best_plan.folded:
             best_plan = replace(plan, folded=total_cost)
     return best_plan
-
-
-def _rank_annotations(survey: TableSurvey) -> list[AnnotationKey]:
-    """Sort annotations by their claim to a column: cells first, then by number of devices."""
-    return sorted(
-        survey.annotation_keys,
-        key=lambda key: (key.kind != "cells", -_count_devices_with(survey, key)),
-    )
 
 
 def _limit_column_count(survey: TableSurvey, device_count: int) -> int:

@@ -85,9 +85,20 @@ class DeviceRow(NamedTuple):
 
 
 def build_device_rows(step: Step) -> tuple[DeviceRow, ...]:
-    """Return the contents of the row of each device in a step."""
+    """Return the row of each device in a step. Roles and held items become statuses."""
     problems = _describe_link_problems(step)
-    return tuple(_build_device_row(view, problems.get(view.index, "")) for view in step.devices)
+    rows = []
+    for view in step.devices:
+        kind = get_device_kind(view)
+        row = DeviceRow(
+            name="" if is_kind_redundant(view) else kind,
+            statuses=_list_statuses(view, problems.get(view.index, "")),
+            end_text=view.condition if _has_ended_normally(view) else "",
+            marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
+            text="" if view.text == kind else view.text,
+        )
+        rows.append(row)
+    return tuple(rows)
 
 
 def _describe_link_problems(step: Step) -> dict[int, str]:
@@ -116,18 +127,6 @@ def _describe_pairs(
         labels = [view.label for view in views if view.index in partners]
         texts[device] = f"{relation} {', '.join(labels)}"
     return texts
-
-
-def _build_device_row(view: DeviceView, link_problem: str) -> DeviceRow:
-    """Sort what a device shows into the parts of a row. Roles and held items become statuses."""
-    kind = get_device_kind(view)
-    return DeviceRow(
-        name="" if is_kind_redundant(view) else kind,
-        statuses=_list_statuses(view, link_problem),
-        end_text=view.condition if _has_ended_normally(view) else "",
-        marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
-        text="" if view.text == kind else view.text,
-    )
 
 
 def _has_ended_normally(view: DeviceView) -> bool:

@@ -148,7 +148,13 @@ class TableSurvey:
                 width = min(_MAX_NOTE_WIDTH, math.ceil(measure_rounded(row.text)))
                 self.text_widths[device] = max(width, self.text_widths.get(device, 0))
             for annotation in row.marks:
-                self._add_annotation(device, annotation, step_number, context)
+                column = self._ensure_column(get_annotation_key(annotation), step_number)
+                needs = _measure_annotation(annotation, context, self._expects_growth)
+                column.in_one_line = column.in_one_line.combine(needs.in_one_line)
+                column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
+                column.note_widths[device] = max(
+                    needs.note_width, column.note_widths.get(device, 0)
+                )
         return self._snapshot_widths() != old_widths
 
     def _add_statuses(self, row: DeviceRow, step_number: int) -> None:
@@ -168,15 +174,6 @@ class TableSurvey:
             self.columns = {STATUS_COLUMN: column, **self.columns}
         column.in_one_line = column.in_one_line.combine(demand)
         column.in_two_lines = column.in_one_line  # A status is never wrapped.
-
-    def _add_annotation(
-        self, device: int, annotation: Mark, step_number: int, context: AnnotationContext
-    ) -> None:
-        column = self._ensure_column(get_annotation_key(annotation), step_number)
-        needs = _measure_annotation(annotation, context, self._expects_growth)
-        column.in_one_line = column.in_one_line.combine(needs.in_one_line)
-        column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
-        column.note_widths[device] = max(needs.note_width, column.note_widths.get(device, 0))
 
     def _ensure_column(self, key: AnnotationKey, step_number: int) -> ColumnSurvey:
         """Return a column, creating it if necessary, and record that this step uses it."""
@@ -277,7 +274,10 @@ def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthD
     """Return the demand of a log or a queue: at least one cell, and at best all visible ones."""
     length = count_cells(annotation)
     pitch = _estimate_cell_width(annotation, lines, expects_growth) + CELL_GAP
-    cell_count = _estimate_future_length(annotation) if expects_growth else length
+    cell_count = length
+    if expects_growth:  # The space for cells grows in steps of two.
+        min_length = _SPARE_LOG_CELLS if is_log(annotation) else _SPARE_QUEUE_CELLS
+        cell_count = max(length + length % 2, min_length)
     preferred = min(cell_count, MAX_VISIBLE_CELLS) * pitch + CELL_GAP / 2
     if length > MAX_VISIBLE_CELLS:
         count = max(_MIN_MEASURED_COUNT, length)
@@ -298,11 +298,3 @@ def _estimate_cell_width(annotation: Mark, lines: int, expects_growth: bool) -> 
     if lines == 1:
         return max(measure_one_line_cell(cell) for cell in annotation.cells)
     return max(measure_cell(cell) for cell in annotation.cells)
-
-
-def _estimate_future_length(annotation: Mark) -> int:
-    """Return the number of cells to leave space for. It grows in steps of two."""
-    length = count_cells(annotation)
-    min_length = _SPARE_LOG_CELLS if is_log(annotation) else _SPARE_QUEUE_CELLS
-    even_length = length + length % 2
-    return max(even_length, min_length)

@@ -111,29 +111,28 @@ class Traffic:
             if not text:
                 continue
             width = measure_text(text) + _LABEL_PADDING
-            candidates = _list_label_boxes(position, width)
-            if box := self._find_free_box(candidates, taken_boxes):
+            if box := self._find_free_box(position, width, taken_boxes):
                 taken_boxes.append(box)
-                pieces.append(_draw_label(text, box, ink))
+                outline = make_box(box, corner_radius=0.4, ink=ink, fill="surface", line_width=0.07)
+                pieces.append(Piece([outline, make_centered_text(text, *box.center)]))
         return pieces
 
-    def _find_free_box(self, candidates: Sequence[Box], label_boxes: Sequence[Box]) -> Box | None:
-        for box in candidates:
+    def _find_free_box(
+        self, position: Point, width: float, label_boxes: Sequence[Box]
+    ) -> Box | None:
+        """Return a box for the label of a message: right of it, or else left, above or below."""
+        x, y = position
+        corners = [
+            (x + _LABEL_DISTANCE, y - LINE_HEIGHT / 2),
+            (x - width - _LABEL_DISTANCE, y - LINE_HEIGHT / 2),
+            (x - width / 2, y - (_LABEL_DISTANCE + LINE_HEIGHT)),
+            (x - width / 2, y + _LABEL_DISTANCE),
+        ]
+        for left, top in corners:
+            box = Box(left, top, width, LINE_HEIGHT)
             if self._picture.is_free(box) and not any(box.overlaps(other) for other in label_boxes):
                 return box
         return None
-
-
-def _list_label_boxes(position: Point, width: float) -> list[Box]:
-    """Return the boxes to try for the label of a message: right, left, above and below."""
-    x, y = position
-    corners = [
-        Point(x + _LABEL_DISTANCE, y - LINE_HEIGHT / 2),
-        Point(x - width - _LABEL_DISTANCE, y - LINE_HEIGHT / 2),
-        Point(x - width / 2, y - (_LABEL_DISTANCE + LINE_HEIGHT)),
-        Point(x - width / 2, y + _LABEL_DISTANCE),
-    ]
-    return [Box(corner.x, corner.y, width, LINE_HEIGHT) for corner in corners]
 
 
 def _draw_message(event: EventRow, curve: Curve, share: float, ink: str) -> Piece:
@@ -146,11 +145,6 @@ def _draw_message(event: EventRow, curve: Curve, share: float, ink: str) -> Piec
     corners = compute_arrow_head(tip, position, _SIGN_SIZE)
     triangle = Shape("polygon", flatten_points(corners), ink="surface", fill=ink, width=0.06)
     return Piece([triangle], box=box, row=event.row)
-
-
-def _draw_label(text: str, box: Box, ink: str) -> Piece:
-    background = make_box(box, corner_radius=0.4, ink=ink, fill="surface", line_width=0.07)
-    return Piece([background, make_centered_text(text, *box.center)])
 
 
 @lru_cache(maxsize=256)
