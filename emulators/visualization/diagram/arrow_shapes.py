@@ -104,7 +104,11 @@ def _draw_arrow(
         apex, shaft_end = _locate_head(line, visible.marker_radius, pen.width)
         tip_shapes.append(_draw_head(apex, shaft_end, pen, labels, is_hollow=is_in_transit))
         if is_in_transit and line.arrow.message == visible.choices.message:
-            tip_shapes.append(_draw_selection_ring(line.tip, shaft_end, labels))
+            # The head of the selected message gets a ring.
+            center = line.tip.interpolate(shaft_end, 0.6)
+            radius = 0.75
+            tip_shapes.append(Shape("disc", (*center, radius), ink="text", width=0.13))
+            labels.occupied_boxes.append(Box.around(center, width=1.6, height=1.6))
     return _draw_shaft(line, shaft_end, pen) + tip_shapes
 
 
@@ -156,14 +160,6 @@ def _compute_bounding_box(coordinates: Sequence[float]) -> Box:
     left = min(xs)
     top = min(ys)
     return Box(left, top, max(xs) - left, max(ys) - top)
-
-
-def _draw_selection_ring(tip: Point, head_base: Point, labels: LabelPlacer) -> Shape:
-    """Return a ring around the head of the selected message, and keep labels away from it."""
-    center = tip.interpolate(head_base, 0.6)
-    radius = 0.75
-    labels.occupied_boxes.append(Box.around(center, width=1.6, height=1.6))
-    return Shape("disc", (*center, radius), ink="text", width=0.13)
 
 
 def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:

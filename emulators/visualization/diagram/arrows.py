@@ -150,8 +150,10 @@ def _lay_out_arrow(visible: VisibleEvents, arrow: Arrow, weight: int) -> ArrowLi
 
     relation = _find_relation(visible, arrow, fate) if visible.choices.relation else ""
     opacity = _choose_opacity(visible, last_row, fate, relation, weight)
-    rise = _compute_arc_rise(grid.spacing, weight) if is_level and fate == RECEIVED else 0.0
-
+    rise = 0.0
+    if is_level and fate == RECEIVED:
+        usual_rise = _ARC_RISE if weight == ORDINARY else 2 * _ARC_RISE
+        rise = min(usual_rise, _MAX_OFFSET_PER_LANE_SPACING * grid.spacing)
     has_tail = tail.x >= grid.left
     has_tip = tip.x <= grid.width
     # An arrow from before the left edge still leaves its sender's lane, and not mid-air.
@@ -218,12 +220,6 @@ def _choose_opacity(
         return _IN_TRANSIT_OPACITY
     age = max(0, visible.newest_column - visible.row_to_column(last_row))
     return _OPACITY_BY_AGE[age] if age < len(_OPACITY_BY_AGE) else OLDEST_OPACITY
-
-
-def _compute_arc_rise(lane_spacing: float, weight: int) -> float:
-    """Return the height of the arc for a message that is received on the lane that sent it."""
-    rise = _ARC_RISE if weight == ORDINARY else 2 * _ARC_RISE
-    return min(rise, _MAX_OFFSET_PER_LANE_SPACING * lane_spacing)
 
 
 # -- where an arrow begins and ends

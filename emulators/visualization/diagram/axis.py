@@ -98,14 +98,11 @@ class ScrollingAxis:
                 first_column = min(first_column, current_column)
         self.first_column = first_column
 
-        self.columns: Sequence[int] = self._find_columns_in_view()
-        self.is_dense = bool(self.columns) and self._has_too_many_rows()
-        self.rows: Sequence[int] = () if self.is_dense else self._list_rows_in_view()
-
-    def _find_columns_in_view(self) -> range:
         first = position_to_column(self.x_to_position(self.left))
         last = math.floor(self.x_to_position(self.right))
-        return range(first, min(self.column_count, last + 1))
+        self.columns: Sequence[int] = range(first, min(self.column_count, last + 1))
+        self.is_dense = bool(self.columns) and self._has_too_many_rows()
+        self.rows: Sequence[int] = () if self.is_dense else self._list_rows_in_view()
 
     def _has_too_many_rows(self) -> bool:
         if self.column_width < _MIN_COLUMN_WIDTH:

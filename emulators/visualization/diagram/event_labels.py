@@ -142,15 +142,13 @@ class EventLabeler:
         if self._labels.add(LabelRequest(text, style, places, container=box)) is None:
             return False
         if not is_finished and self._visible.is_prominent(bar.span):
-            self._label_as_unfinished(box, right, style._replace(bold=False))
+            # "not finished" stands at the right end of the bar, or else next to the bar.
+            inside = place_between(box.x, right, box.center.y, shares=(1.0,))
+            note = LabelRequest(_NOT_FINISHED, style._replace(bold=False), inside, container=box)
+            if self._labels.add(note) is None:
+                outside = place_around(box, _NEAR_GAP_TO_BAR)
+                self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), outside))
         return True
-
-    def _label_as_unfinished(self, box: Box, right: float, style: LabelStyle) -> None:
-        """Write "not finished" into a bar so that it ends at `right`, or else next to the bar."""
-        inside = place_between(box.x, right, box.center.y, shares=(1.0,))
-        if self._labels.add(LabelRequest(_NOT_FINISHED, style, inside, container=box)) is None:
-            outside = place_around(box, _NEAR_GAP_TO_BAR)
-            self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), outside))
 
     def _label_bar_outside(self, bar: OperationBar) -> None:
         """Write an operation above or below its bar."""
@@ -171,7 +169,9 @@ class EventLabeler:
         notes = self._collect_failure_notes()
         for row in sorted(notes, key=lambda row: (row != decisive_row, row)):
             if row in self._bar_by_row:
-                self._write_note_at_bar(row, notes[row])
+                style = LabelStyle("bad", bold=True) if row == decisive_row else LabelStyle("text")
+                places = place_around(self._bar_by_row[row].box, _NOTE_GAP_TO_BAR, _FAR_GAP_TO_BAR)
+                self._labels.add(LabelRequest(notes[row], style, places, ESSENTIAL))
             elif row in self._points:
                 self._write_note_at_point(row, notes[row])
 
@@ -188,12 +188,6 @@ class EventLabeler:
                 names = collect_device_names(self._visible.step.devices)
                 notes[row] = format_event_row(event, names)
         return notes
-
-    def _write_note_at_bar(self, row: int, text: str) -> None:
-        is_decisive = row == self._visible.focus.decisive
-        style = LabelStyle("bad", bold=True) if is_decisive else LabelStyle("text")
-        places = place_around(self._bar_by_row[row].box, _NOTE_GAP_TO_BAR, _FAR_GAP_TO_BAR)
-        self._labels.add(LabelRequest(text, style, places, ESSENTIAL))
 
     def _write_note_at_point(self, row: int, text: str) -> None:
         focus = self._visible.focus
