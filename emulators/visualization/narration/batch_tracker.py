@@ -87,27 +87,23 @@ class BatchTracker:
         """Record that the program's `frames` are about to get a message. This may begin a batch."""
         receipt = BatchReceipt(row, cause, frames, find_running_call(Medium.receive_all))
         if self.current is None:
-            self.current = self._create_batch(receipt)
+            device = row.device
+            assert device is not None
+            # The new batch includes what the same `receive_all` has taken before.
+            earlier_receipts = [
+                earlier
+                for earlier in self._unfinished_receipts.pop(device, ())
+                if earlier.receive_all_frame is receipt.receive_all_frame
+            ]
+            self.current = ReceiveBatch(
+                device=self._run.ports[device].device,
+                start=self._get_last_scene(device, self._scene.flags[device], row.row),
+                views_before=self._scene.devices,
+                take_snapshot=partial(self._inspect_running_device, device),
+                earlier_receipts=earlier_receipts,
+            )
         self.current.add_receipt(receipt)
         self._executions_before_receipt = len(self._tracer.executions)
-
-    def _create_batch(self, first_receipt: BatchReceipt) -> ReceiveBatch:
-        """Return a new batch, which includes what the same `receive_all` has taken before."""
-        device = first_receipt.row.device
-        assert device is not None
-        earlier_receipts = [
-            receipt
-            for receipt in self._unfinished_receipts.pop(device, ())
-            if receipt.receive_all_frame is first_receipt.receive_all_frame
-        ]
-        start = self._get_last_scene(device, self._scene.flags[device], first_receipt.row.row)
-        return ReceiveBatch(
-            device=self._run.ports[device].device,
-            start=start,
-            views_before=self._scene.devices,
-            take_snapshot=partial(self._inspect_running_device, device),
-            earlier_receipts=earlier_receipts,
-        )
 
     def add_send(
         self,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Sequence
 from functools import cache, cached_property, partial
 from inspect import isfunction
 from types import CodeType
@@ -109,26 +109,25 @@ class ControlTracker:
         if self._requests is None:
             with beside_run(self._run.scheduler):
                 self._suggestions = suggest_requests(self._run)
-                self._requests = tuple(self._iter_request_views())
+                self._requests = tuple(
+                    RequestView(
+                        device=index,
+                        name=name,
+                        words=request_template(name, request),
+                        fields=tuple(request.values),
+                        values=tuple(str(value) for value in values),
+                        of_client=index in self.clients,
+                        also_offered_at=request.also_offered_at,
+                    )
+                    for index, suggestions in self._suggestions.items()
+                    for name, request, values in suggestions
+                )
         return self._requests
 
     def list_refusals(self, views: Sequence[DeviceView]) -> tuple[Refusal, ...]:
         """Return the actions that are not possible at a step that shows the devices as `views`."""
         self.list_requests()  # This brings the suggestions up to date.
         return self._refusal_finder.find_refusals(views, self._suggestions)
-
-    def _iter_request_views(self) -> Iterator[RequestView]:
-        for index, suggestions in self._suggestions.items():
-            for name, request, values in suggestions:
-                yield RequestView(
-                    device=index,
-                    name=name,
-                    words=request_template(name, request),
-                    fields=tuple(request.values),
-                    values=tuple(str(value) for value in values),
-                    of_client=index in self.clients,
-                    also_offered_at=request.also_offered_at,
-                )
 
     # -- timers
 

@@ -308,7 +308,12 @@ class Narrator(Observer, ProgramRewriter):
         """Pass an event on to the trackers, and give it a row if it is to have one."""
         kind, _, device, _ = event
         if begins_step:
-            self._advance_step(event)
+            is_same_device = self._open_step is not None and self._open_step.event.device == device
+            self._close_step(is_followed_by_send=kind == "send" and is_same_device)
+            self.step_count += 1
+            self._step_builder.note_takeover(self.step_count)
+            self._handling.begin_step(event, is_traced=self._needs_tracing(self.step_count))
+
         self._controls.note_event(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note_event(kind, device)
@@ -324,14 +329,6 @@ class Narrator(Observer, ProgramRewriter):
         elif kind != "round":
             self.omitted_event_count += 1
         self.key_moments.note_event(event, number)
-
-    def _advance_step(self, event: RawEvent) -> None:
-        kind, _, device, _ = event
-        is_same_device = self._open_step is not None and self._open_step.event.device == device
-        self._close_step(is_followed_by_send=kind == "send" and is_same_device)
-        self.step_count += 1
-        self._step_builder.note_takeover(self.step_count)
-        self._handling.begin_step(event, is_traced=self._needs_tracing(self.step_count))
 
     def _add_row(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         """Add the row of an event, and open or close a step if the event does so."""

@@ -170,8 +170,13 @@ class ReasonFinder:
         # For the last message, the deciding condition may also come after the code that handles it.
         if test is None and cause is last_cause:
             was_only_received = all(execution is cause.taken_by for execution in handling)
-            is_unhandled = is_queued or was_only_received
-            test = self._find_later_blocking_test(cause, executions, is_unhandled)
+            # Unless the message is unhandled, the test must read something that its handling wrote.
+            candidates = [
+                execution
+                for execution in _select_executions_after_handling(cause, executions)
+                if is_queued or was_only_received or find_writes_read_by(execution, cause)
+            ]
+            test = self._find_blocking_test(cause, candidates)
         if test is None or not self._is_reason_for_silence(test, cause):
             return None
 
@@ -206,23 +211,9 @@ class ReasonFinder:
         wins, and then the latest.
         """
         tests = [execution for execution in executions if self._is_blocking_test(execution, cause)]
-        if not tests:
-            return None
-        return max(tests, key=lambda test: (_count_handlers(test, cause), test.number))
-
-    def _find_later_blocking_test(
-        self, cause: Cause, executions: Sequence[Execution], is_unhandled: bool
-    ) -> Execution | None:
-        """Return a test that has held an answer back after the code that handles the message.
-
-        Unless the message is still unhandled, the test must read something that its handling wrote.
-        """
-        candidates = [
-            execution
-            for execution in _select_executions_after_handling(cause, executions)
-            if is_unhandled or find_writes_read_by(execution, cause)
-        ]
-        return self._find_blocking_test(cause, candidates)
+        return max(
+            tests, key=lambda test: (_count_handlers(test, cause), test.number), default=None
+        )
 
     def _is_blocking_test(self, execution: Execution, cause: Cause) -> bool:
         """Return whether an execution is an ``if`` that skips a send or waits for more messages."""

@@ -260,7 +260,9 @@ class DeviceStateReader:
         if kind not in COLLECTION_KINDS:
             attributes = self._read_attributes(value)
             if kind == MESSAGE:
-                attributes = _read_route(value) | attributes
+                fields = vars(value)  # This runs none of the message's code.
+                route = {"source": fields.get("_source"), "destination": fields.get("_destination")}
+                attributes = route | attributes
             names = list(islice(attributes, _MAX_ENTRIES))
             return len(attributes), names, list(islice(attributes.values(), _MAX_ENTRIES))
 
@@ -369,12 +371,6 @@ def _inherits_foreign_repr(cls: type) -> bool:
 
 
 # -- the entries of a value
-
-
-def _read_route(message: MessageStub) -> dict[str, Any]:
-    """Return the sender and the destination of a message, without running any of its code."""
-    fields = vars(message)
-    return {"source": fields.get("_source"), "destination": fields.get("_destination")}
 
 
 def _take_last(entries: Reversible[Any], size: int, limit: int) -> list[Any]:

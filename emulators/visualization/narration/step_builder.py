@@ -206,9 +206,7 @@ class StepBuilder:
                 time=event.time,
                 detail=self._format_time(event),
             )
-        return self._add_devices(step, detail)
 
-    def _add_devices(self, step: Step, detail: DetailLevel) -> Step:
         scene = self._scene
         if detail is DetailLevel.NAMES:
             score = self._layout.score(self._run.devices)
