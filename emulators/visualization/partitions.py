@@ -56,25 +56,23 @@ class Partition(Struct, frozen=True):
         if len(set(labels)) < len(labels):
             labels = [str(index) for index in range(len(labels))]
         # The most detailed name comes first.
-        names = self._list_group_names(labels) if self.groups else self._list_cut_names(labels)
+        if self.groups:
+            members = [" ".join(labels[device] for device in group) for group in self.groups]
+            sizes = [str(len(group)) for group in self.groups]
+            names = [
+                f"partition {' | '.join(members)}",
+                f"partition of {' | '.join(sizes)} devices",
+                f"partition into {len(self.groups)} groups",
+            ]
+        else:
+            noun = "cut links" if len(self.cuts) > 1 else "cut link"
+            links = ", ".join(f"{labels[first]}–{labels[second]}" for first, second in self.cuts)
+            names = [f"{noun} {links}", f"{len(self.cuts)} cut links"]
+
         for name in names:
             if measure_rounded(name, bold=True) <= _MAX_NAME_WIDTH:
                 return name
         return names[-1]
-
-    def _list_group_names(self, labels: Sequence[str]) -> list[str]:
-        members = [" ".join(labels[device] for device in group) for group in self.groups]
-        sizes = [str(len(group)) for group in self.groups]
-        return [
-            f"partition {' | '.join(members)}",
-            f"partition of {' | '.join(sizes)} devices",
-            f"partition into {len(self.groups)} groups",
-        ]
-
-    def _list_cut_names(self, labels: Sequence[str]) -> list[str]:
-        noun = "cut links" if len(self.cuts) > 1 else "cut link"
-        links = ", ".join(f"{labels[first]}–{labels[second]}" for first, second in self.cuts)
-        return [f"{noun} {links}", f"{len(self.cuts)} cut links"]
 
 
 @lru_cache(maxsize=64)

@@ -164,12 +164,17 @@ def assemble_story(
 
 def illustrate_story(story: Story) -> Story:
     """Add the drawings and wordings that the HTML page needs, since it cannot compute them."""
+    device_count = len(story.steps[-1].devices)
+    pills = tuple(
+        None if event.source is None else build_pill(event.text, event.marks, device_count)
+        for event in story.rows
+    )
     return replace(
         story,
         labels=tuple(_iter_indicator_wordings(story.steps)),
         headed=_build_failure_step(story),
         boards=tuple(_iter_boards(story)),
-        pills=tuple(_iter_pills(story)),
+        pills=pills,
     )
 
 
@@ -200,9 +205,3 @@ def _iter_boards(story: Story) -> Iterator[Board]:
         ended_count = bisect_left(end_rows, step.rows)
         in_transit_count = sent_count - ended_count
         yield builder.build(step, story.rows, in_transit_count)
-
-
-def _iter_pills(story: Story) -> Iterator[Pill | None]:
-    device_count = len(story.steps[-1].devices)
-    for event in story.rows:
-        yield None if event.source is None else build_pill(event.text, event.marks, device_count)

@@ -131,17 +131,15 @@ def _parse_value(text: str, view: DeviceView, rows: Sequence[EventRow]) -> Subje
     has_crashed = any(row.kind == "crash" and row.device == view.index for row in rows)
     if has_crashed and not suggestion:  # the attribute may have existed before the crash
         return Subject(subjects.VALUE, view.index, path)
-    hint = f"did you mean {suggestion}?" if suggestion else f"it has {_format_names(view)}"
-    raise UsageError(
-        f"device {view.index} has no {format_annotation_value(name)} at this step; {hint}"
-    )
 
-
-def _format_names(view: DeviceView) -> str:
     names = list_askable_names(view)
     if len(names) > _MAX_LISTED_NAMES:
         names = [*names[:_MAX_LISTED_NAMES], "…"]
-    return ", ".join(names) or "no variables"
+    listing = ", ".join(names) or "no variables"
+    hint = f"did you mean {suggestion}?" if suggestion else f"it has {listing}"
+    raise UsageError(
+        f"device {view.index} has no {format_annotation_value(name)} at this step; {hint}"
+    )
 
 
 def list_askable_names(view: DeviceView) -> list[str]:
