@@ -65,7 +65,12 @@ class Actions(QObject):
         action.setToolTip(to_tooltip_html(reason) if is_refused else _format_tooltip(entry))
         action.setEnabled(not is_refused)
         if name not in self._refusal_shortcuts:
-            self._refusal_shortcuts[name] = self._create_refusal_shortcut(entry)
+            # Qt ignores the keys of an action while it is disabled.
+            shortcut = QShortcut(self.parent())
+            shortcut.setKeys(action.shortcuts())
+            shortcut.setAutoRepeat(entry.repeats)
+            shortcut.activated.connect(partial(self.refused_key_pressed.emit, entry))
+            self._refusal_shortcuts[name] = shortcut
         self._refusal_shortcuts[name].setEnabled(is_refused)
 
     def mirror(self, name: str, on: bool) -> None:
@@ -87,14 +92,6 @@ class Actions(QObject):
         else:
             action.triggered.connect(lambda: self._call(entry, True))
         return action
-
-    def _create_refusal_shortcut(self, entry: ActionEntry) -> QShortcut:
-        """Create a shortcut for an action's keys, which Qt ignores while it is disabled."""
-        shortcut = QShortcut(self.parent())
-        shortcut.setKeys(self._actions[entry.id].shortcuts())
-        shortcut.setAutoRepeat(entry.repeats)
-        shortcut.activated.connect(partial(self.refused_key_pressed.emit, entry))
-        return shortcut
 
     def _on_toggled(self, entry: ActionEntry, on: bool) -> None:
         """Carry out a switch that was toggled, unless `mirror` has toggled it."""

@@ -74,7 +74,11 @@ class FileWatcher(QObject):
             return
         self._register_paths()
         new_version = ProgramVersion.read(old_version.file)
-        if _has_lost_file(old_version, new_version) and not self._has_waited_for_missing_file:
+        has_lost_file = any(
+            old_content and not new_version.contents.get(file)
+            for file, old_content in old_version.contents.items()
+        )
+        if has_lost_file and not self._has_waited_for_missing_file:
             self._has_waited_for_missing_file = True
             self._settle_timer.start(_MISSING_FILE_GRACE_MS)
             return
@@ -82,11 +86,3 @@ class FileWatcher(QObject):
         if new_version != old_version:
             self.watch(new_version)
             self.saved.emit()
-
-
-def _has_lost_file(old_version: ProgramVersion, new_version: ProgramVersion) -> bool:
-    """Return whether a file that had content is now missing or empty."""
-    return any(
-        old_content and not new_version.contents.get(file)
-        for file, old_content in old_version.contents.items()
-    )

@@ -32,9 +32,12 @@ class FocusRing(QWidget):
             widget.removeEventFilter(self)
         self.target = target
         # The target also changes its position in the window when one of its ancestors moves.
-        self._watched_widgets = list(_iterate_with_ancestors(target))
-        for widget in self._watched_widgets:
-            widget.installEventFilter(self)
+        self._watched_widgets = []
+        ancestor = target
+        while ancestor is not None:
+            ancestor.installEventFilter(self)
+            self._watched_widgets.append(ancestor)
+            ancestor = ancestor.parentWidget()
         self._move_to_target()
         self.setVisible(target is not None)
 
@@ -221,10 +224,3 @@ def _find_first_button_of_each_row(controls: Sequence[QWidget]) -> list[QWidget]
         if isinstance(control, FlatButton):
             first_buttons.setdefault(control.parentWidget(), control)
     return list(first_buttons.values())
-
-
-def _iterate_with_ancestors(widget: QWidget | None) -> Iterator[QWidget]:
-    """Yield a widget, then its parent, and so on up to the window."""
-    while widget is not None:
-        yield widget
-        widget = widget.parentWidget()

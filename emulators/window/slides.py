@@ -109,7 +109,8 @@ def _render_gif(slide: Slide) -> bytes:
         frame = Image.frombytes(
             "P", (image.width(), image.height()), get_pixel_bytes(indexed_image)
         )
-        frame.putpalette(_encode_palette(indexed_image))
+        colors = indexed_image.colorTable()
+        frame.putpalette(b"".join(bytes([qRed(rgb), qGreen(rgb), qBlue(rgb)]) for rgb in colors))
         frames.append(frame)
         durations.append(_FRAME_BASE_MS + _FRAME_MS_PER_CHARACTER * len(text))
     durations[-1] += _PAUSE_BEFORE_LOOP_MS
@@ -120,11 +121,6 @@ def _render_gif(slide: Slide) -> bytes:
         buffer, "GIF", save_all=True, append_images=later_frames, duration=durations, loop=0
     )
     return buffer.getvalue()
-
-
-def _encode_palette(image: QImage) -> bytes:
-    """Return the color table of an indexed image as Pillow expects it: three bytes per color."""
-    return b"".join(bytes([qRed(rgb), qGreen(rgb), qBlue(rgb)]) for rgb in image.colorTable())
 
 
 def install_gif_support() -> None:

@@ -238,7 +238,8 @@ class WhyNavigator(QObject):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         """Drop the answers that no longer apply after a move, and explain a failure if due."""
-        if self._has_answer_from_other_branch(snapshot.branch):
+        answers = (self.answer, self._failure_answer, self._closed_trail_start)
+        if any(answer is not None and answer.branch != snapshot.branch for answer in answers):
             self._forget_answers()
         elif self._has_left_failure_explanation():
             self._trail = []
@@ -256,10 +257,6 @@ class WhyNavigator(QObject):
                 self._send_question(question=None, position=snapshot.failure_step)
         self._is_opening_at_chosen_step = False
         self._explain_failure_if_due()
-
-    def _has_answer_from_other_branch(self, branch_number: int) -> bool:
-        answers = (self.answer, self._failure_answer, self._closed_trail_start)
-        return any(answer is not None and answer.branch != branch_number for answer in answers)
 
     def _has_left_failure_explanation(self) -> bool:
         """Return whether the run has moved away from all steps of a failure's shown explanation.

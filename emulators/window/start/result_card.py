@@ -155,7 +155,8 @@ class ResultCard(QWidget):
     def _update_body(self) -> None:
         html = self._format_body() if self.is_unfolded else ""
         if not self.content.has_recording:  # the links would lead to steps of the recording
-            html = _disable_links(html)
+            html = _LINK_TAG.sub(r"<\1span", html)  # a span keeps the link's text and color
+            html = _UNDERLINE_TAG.sub("", html)
         self.body.show_html(html, self._theme)
         self.body.setVisible(bool(html))
 
@@ -240,9 +241,3 @@ def _format_hint(hint: str) -> str:
     if further_lines:
         html += f"<pre>{escape(further_lines)}</pre>"
     return html
-
-
-def _disable_links(html: str) -> str:
-    """Turn links into spans with the same text and color, and remove their underlines."""
-    html = _LINK_TAG.sub(r"<\1span", html)
-    return _UNDERLINE_TAG.sub("", html)

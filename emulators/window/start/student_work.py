@@ -117,7 +117,9 @@ class StudentWork:
         self.origins: dict[str, ResultOrigin] = {}
         self.problem: Verdict | None = None
         """What keeps the whole program from being graded, such as a syntax error."""
-        self._settings_key = _build_settings_key(lecture, program)
+        paths = ascii((current_course().folder, str(program)))
+        paths_hash = hashlib.sha256(paths.encode()).hexdigest()[:16]
+        self._settings_key = f"work/{paths_hash}-{lecture.number}"
         self._stored = _load_stored_work(self._settings_key)
 
     # -- the program
@@ -284,12 +286,6 @@ class StudentWork:
 
     def _save(self) -> None:
         open_settings().setValue(self._settings_key, msgspec.json.encode(self._stored).decode())
-
-
-def _build_settings_key(lecture: Lecture, program: Path) -> str:
-    paths = ascii((current_course().folder, str(program)))
-    paths_hash = hashlib.sha256(paths.encode()).hexdigest()[:16]
-    return f"work/{paths_hash}-{lecture.number}"
 
 
 def _load_stored_work(key: str) -> _StoredWork:

@@ -10,7 +10,6 @@ from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
 from emulators.base.outcomes import GOOD
-from emulators.checklists.results import Verdict
 from emulators.course.catalog import current_course
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.case_summary import CaseSummary
@@ -238,7 +237,14 @@ class TaskPage(QScrollArea):
         self.lecture_button.setVisible(is_lecture_complete and not self.is_last_lecture)
         self.next_button.setVisible(is_task_solved and work.task is not work.outline.tasks[-1])
         if work.problem is not None:
-            content = _describe_problem(work, work.problem)
+            content = CardContent(
+                "The program cannot be graded",
+                work.problem.tone,
+                description=work.problem.text,
+                hint=work.problem.hint,
+                location=work.problem.place,
+                origin=ResultOrigin(work.program, work.version),
+            )
         else:
             sentences = []
             if is_task_solved:
@@ -305,17 +311,6 @@ def _list_relevant_cases(work: StudentWork) -> list[str]:
         if blocking_task is not None and blocking_task != work.task:
             blocking_cases.append(result.blocker)
     return list(dict.fromkeys(blocking_cases + task_cases))
-
-
-def _describe_problem(work: StudentWork, problem: Verdict) -> CardContent:
-    return CardContent(
-        "The program cannot be graded",
-        problem.tone,
-        description=problem.text,
-        hint=problem.hint,
-        location=problem.place,
-        origin=ResultOrigin(work.program, work.version),
-    )
 
 
 def _format_task(task: SiteTask) -> str:

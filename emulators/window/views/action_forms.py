@@ -59,7 +59,13 @@ class ActionForm(QDialog):
         self._layout = QFormLayout(self)
         self.fields = [self._add_field(name, value) for name, value in initial_values.items()]
         self.problem = self._add_problem_label(parent.font())
-        self._add_buttons(confirm_label)
+
+        buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Cancel, self)
+        buttons.addButton(escape_ampersands(confirm_label), QDialogButtonBox.ButtonRole.AcceptRole)
+        buttons.accepted.connect(self.confirm)
+        buttons.rejected.connect(self.reject)
+        self._layout.addRow(buttons)
+
         self.fields[0].setFocus()
         self.fields[0].selectAll()
 
@@ -83,13 +89,6 @@ class ActionForm(QDialog):
         self._layout.addRow(label)
         label.setFont(font)
         return label
-
-    def _add_buttons(self, confirm_label: str) -> None:
-        buttons = QDialogButtonBox(QDialogButtonBox.StandardButton.Cancel, self)
-        buttons.addButton(escape_ampersands(confirm_label), QDialogButtonBox.ButtonRole.AcceptRole)
-        buttons.accepted.connect(self.confirm)
-        buttons.rejected.connect(self.reject)
-        self._layout.addRow(buttons)
 
     def format_command(self) -> str:
         """Return the command as a user would type it. Subclasses override this."""

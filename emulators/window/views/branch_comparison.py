@@ -104,7 +104,12 @@ class BranchComparison:
         viewport = Viewport(width, diagram_height, self._find_first_column())
         for branch in self._branches:
             yield ComparisonStrip(self._draw_title(branch, width), _TITLE_HEIGHT)
-            yield ComparisonStrip(self._draw_diagram(branch.history, viewport), diagram_height)
+
+            history = branch.history
+            focus_row = self._find_focus_row(history)
+            step = Step(number=0, rows=len(history), event=focus_row, devices=self._devices)
+            diagram = Diagram(history, step, build_grid(history, step, viewport), DiagramChoices())
+            yield ComparisonStrip(diagram.shapes, diagram_height)
 
     def _find_focus_row(self, history: EventIndex) -> int:
         """Return the row of a branch's first different event, or its last row if it ends before."""
@@ -135,9 +140,3 @@ class BranchComparison:
             _TITLE_HEIGHT - _TITLE_MARGIN_TOP,
         )
         return list(draw_strip(lines, box))
-
-    def _draw_diagram(self, history: EventIndex, viewport: Viewport) -> list[Shape]:
-        focus_row = self._find_focus_row(history)
-        step = Step(number=0, rows=len(history), event=focus_row, devices=self._devices)
-        grid = build_grid(history, step, viewport)
-        return Diagram(history, step, grid, DiagramChoices()).shapes

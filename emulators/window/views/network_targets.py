@@ -69,7 +69,7 @@ class NetworkHitTest:
         device_pieces = [piece for piece in self._pieces if piece.device != NO_SELECTION]
         # A message that passes over the disc of a device does not take that device's clicks.
         for piece in device_pieces:
-            if self._is_on_disc(piece):
+            if piece.box is not None and math.dist(self._point, piece.at) < piece.box.width / 2:
                 return NetworkTarget(piece.device)
         in_transit = {message.serial: message for message in self._session.waiting}
         messages = [in_transit[serial] for serial in self._list_serials() if serial in in_transit]
@@ -84,9 +84,6 @@ class NetworkHitTest:
         if link is not None and self._session.story is None:  # A story is read-only.
             return NetworkTarget(link=link)
         return NetworkTarget(self._picture.find_row_at(self._point))
-
-    def _is_on_disc(self, piece: Piece) -> bool:
-        return piece.box is not None and math.dist(self._point, piece.at) < piece.box.width / 2
 
     def _list_serials(self) -> list[int]:
         """Return the numbers of the messages at the point, each once and the foremost first."""

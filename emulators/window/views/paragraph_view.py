@@ -129,7 +129,12 @@ class ParagraphView(QTextBrowser):
             return
         heading_height = self.fontMetrics().lineSpacing() if any(self.headings) else 0
         free_height = self._surface.height() - heading_height
-        top, bottom = self._measure_marked(free_height)
+
+        # Only the marked paragraphs that fit count, but the first does even if it is too tall.
+        rects = [self.get_paragraph_rect(index) for index in self.marked]
+        top = rects[0].top()
+        fitting_bottoms = [rect.bottom() for rect in rects if rect.bottom() - top <= free_height]
+        bottom = max(fitting_bottoms, default=rects[0].bottom())
 
         visible_top = self.scroll_bar.value() + heading_height
         is_visible = visible_top <= top and bottom <= visible_top + free_height
@@ -145,16 +150,6 @@ class ParagraphView(QTextBrowser):
             self.scroll_to_top()
         else:
             self.scroll_bar.setValue(round(self.get_paragraph_rect(first).top()) - heading_height)
-
-    def _measure_marked(self, max_height: int) -> tuple[float, float]:
-        """Return the top and the bottom y of the marked paragraphs that fit into `max_height`.
-
-        The first marked paragraph is always included, even if it is too tall.
-        """
-        rects = [self.get_paragraph_rect(index) for index in self.marked]
-        top = rects[0].top()
-        fitting_bottoms = [rect.bottom() for rect in rects if rect.bottom() - top <= max_height]
-        return top, max(fitting_bottoms, default=rects[0].bottom())
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Keep the marked paragraphs in view."""

@@ -290,19 +290,11 @@ class SpaceTimeView(SpaceTimeCanvas):
             current_device = find_acting_device(self._history, selected_row)
             target_position = positions[selected_row]
 
-        for lane_rows in self._list_lanes_beyond(current_device, direction):
+        lanes = self._history.lanes
+        if current_device is not None:
+            lanes = lanes[current_device + 1 :] if direction > 0 else lanes[:current_device]
+        for lane_rows in lanes[::direction]:
             if lane_rows:
                 closest_row = min(lane_rows, key=lambda row: abs(positions[row] - target_position))
                 self._session.select(closest_row)
                 return
-
-    def _list_lanes_beyond(self, device: int | None, direction: int) -> Sequence[Sequence[int]]:
-        """Return the lanes below a device's lane if `direction` is 1, or above it if it is -1.
-
-        The nearest lane comes first, and each lane is a list of event rows. If `device` is None,
-        all lanes are returned, in the order of that direction.
-        """
-        lanes = self._history.lanes
-        if device is not None:
-            lanes = lanes[device + 1 :] if direction > 0 else lanes[:device]
-        return lanes[::direction]

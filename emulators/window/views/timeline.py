@@ -96,8 +96,10 @@ class TimelineRow(QWidget):
         """Let the slider span the known steps, and put its knob on the current one."""
         story = self.session.story
         first_step = 0 if story is None else story.steps[0].number
+        caption_steps = [caption.step for caption in snapshot.captions]
+        last_step = max(snapshot.branch_steps, snapshot.position, *caption_steps)
         with QSignalBlocker(self.slider):
-            self.slider.setRange(first_step, _find_last_known_step(snapshot))
+            self.slider.setRange(first_step, last_step)
             self.slider.setValue(snapshot.position)
         self._slider_includes_end = snapshot.end == self.slider.maximum()
         self.slider.is_complete = self._slider_includes_end or story is not None
@@ -112,12 +114,6 @@ class TimelineRow(QWidget):
             self.label.setText(f"step {min(position, step_count)} of {step_count}")
         else:
             self.label.setText(f"step {position}")
-
-
-def _find_last_known_step(snapshot: Snapshot) -> int:
-    """Return the last step that the current branch has reached, or at which it has a caption."""
-    caption_steps = [caption.step for caption in snapshot.captions]
-    return max(snapshot.branch_steps, snapshot.position, *caption_steps)
 
 
 class Timeline(QSlider):
