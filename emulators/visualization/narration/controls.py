@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from functools import cache, cached_property, partial
 from inspect import isfunction
 from types import CodeType
@@ -37,7 +37,9 @@ class ControlTracker:
     def __init__(self, run: Simulation, hidden_timers: Collection[str] = ()) -> None:
         self._run = run
         self._workload = run.workload()
-        self._get_hidden_code = cache(partial(_find_method_code, qualified_names=hidden_timers))
+        self._get_hidden_code: Callable[[type], set[CodeType]] = cache(
+            partial(_find_method_code, qualified_names=hidden_timers)
+        )
         self._timers: tuple[RunningTimer, ...] = ()
         self._requests: tuple[RequestView, ...] | None = None
         """None if the suggested values may have changed since they were last computed."""

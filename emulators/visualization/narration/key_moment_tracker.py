@@ -140,11 +140,7 @@ class KeyMomentTracker:
         if is_action or kind in _NEW_SITUATION_KINDS:
             self._new_situation_steps.append(step)
         if kind in _NEW_SITUATION_KINDS or self._run.is_user_acting:
-            if self._count_by_topic:
-                self._count_by_topic.clear()
-                self._requests_in_a_row = 0
-            if kind == "request":
-                self._requests_in_a_row += 1
+            self._reopen_topics(is_request=kind == "request")
         if type(device) is not int:
             return
         if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.
@@ -162,6 +158,13 @@ class KeyMomentTracker:
             self._crashed_devices -= {device}
             # What the device has forgotten must not count as the effect of its next messages.
             self._end_turn(device)
+
+    def _reopen_topics(self, is_request: bool) -> None:
+        if self._count_by_topic:
+            self._count_by_topic.clear()
+            self._requests_in_a_row = 0
+        if is_request:
+            self._requests_in_a_row += 1
 
     def set_suspended(self, device: int, is_suspended: bool) -> None:
         """Note whether a device with an open turn has stopped in the middle of it."""

@@ -184,12 +184,7 @@ class ReceiveBatch:
             and receipt.receive_all_frame is self.receipts[-1].receive_all_frame
         )
         if is_first:
-            self.queued_messages = [
-                stored
-                for stored in self._search_collections().values()
-                if stored.queue is not None
-                and vars(stored.message).get("_source") != receipt.row.device
-            ]
+            self.queued_messages = self._find_queued_messages(receipt.row.device)
             if is_from_receive_all:
                 self.checkpoints.append(BatchCheckpoint(self.start, received_count=0))
         elif not self.checkpoints:
@@ -327,3 +322,11 @@ class ReceiveBatch:
         return frozenset(
             index for cause, index in self._index_by_cause.items() if id(cause.message) in stored
         )
+
+    def _find_queued_messages(self, own_index: int | None) -> list[StoredMessage]:
+        """Return the messages in the device's lists and deques, except those it has sent itself."""
+        return [
+            stored
+            for stored in self._search_collections().values()
+            if stored.queue is not None and vars(stored.message).get("_source") != own_index
+        ]

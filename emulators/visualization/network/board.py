@@ -115,21 +115,7 @@ class BoardBuilder:
         `rows` are the events of the run, and `flying` is the number of messages in transit.
         """
         offending_devices = _list_offending_devices(step)
-
-        # The board without actor and messages is rebuilt only if its inputs change.
-        inputs = (
-            step.devices,
-            step.network,
-            step.blocks,
-            step.failure,
-            step.is_end,
-            offending_devices,
-        )
-        if self._static_board is None or inputs != self._static_inputs:
-            self._static_board = self._build_static_board(step, offending_devices)
-            self._static_inputs = inputs
-        board = self._static_board
-
+        board = self._update_static_board(step, offending_devices)
         front = offending_devices
         acting_disc: tuple[Shape, ...] = ()
         if 0 <= step.actor < len(step.devices):
@@ -150,6 +136,21 @@ class BoardBuilder:
             score=draw_score(step.score) if step.score else None,
             lane_board=self._lane_boards.build(step) if self._lane_boards else None,
         )
+
+    def _update_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
+        """Return the board without actor and messages. It is rebuilt only if its inputs change."""
+        inputs = (
+            step.devices,
+            step.network,
+            step.blocks,
+            step.failure,
+            step.is_end,
+            offending_devices,
+        )
+        if self._static_board is None or inputs != self._static_inputs:
+            self._static_board = self._build_static_board(step, offending_devices)
+            self._static_inputs = inputs
+        return self._static_board
 
     def _build_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
         """Draw the parts of a board that depend on neither the acting device nor the messages."""
@@ -173,7 +174,6 @@ class BoardBuilder:
             if detailed_views and not any(annotations):
                 annotations = self._attributes.update(step)
             summaries = draw_summaries(step.devices, annotations)
-        partition = combine_splits(step.network.splits, len(labels))
         return Board(
             stage,
             cards,
@@ -184,9 +184,7 @@ class BoardBuilder:
             tables=self._column_tables.build(step) if has_table else (),
             trees=draw_trees(step.blocks),
             hints=_draw_hints(faces),
-            partition=draw_text(partition.format_name(labels), "bad", bold=True)
-            if partition
-            else None,
+            partition=_draw_partition_name(step, labels),
         )
 
 
@@ -237,6 +235,13 @@ def _draw_hints(faces: Sequence[CardFace]) -> tuple[Tile, ...]:
     if is_medium_network and any(len(face.marks) > 1 for face in faces):
         return (draw_text("click to show everything", "muted"),)
     return ()
+
+
+def _draw_partition_name(step: Step, labels: Sequence[str]) -> Tile | None:
+    partition = combine_splits(step.network.splits, len(labels))
+    if not partition:
+        return None
+    return draw_text(partition.format_name(labels), "bad", bold=True)
 
 
 @lru_cache(maxsize=256)

@@ -152,9 +152,8 @@ class TableSurvey:
                 needs = _measure_annotation(annotation, context, self._expects_growth)
                 column.in_one_line = column.in_one_line.combine(needs.in_one_line)
                 column.in_two_lines = column.in_two_lines.combine(needs.in_two_lines)
-                column.note_widths[device] = max(
-                    needs.note_width, column.note_widths.get(device, 0)
-                )
+                old_note_width = column.note_widths.get(device, 0)
+                column.note_widths[device] = max(needs.note_width, old_note_width)
         return self._snapshot_widths() != old_widths
 
     def _add_statuses(self, row: DeviceRow, step_number: int) -> None:
