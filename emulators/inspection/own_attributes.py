@@ -19,10 +19,6 @@ class OwnAttributes:
     """
 
     def __init__(self, kind: type) -> None:
-        """Find the attributes to hide in instances of the class `kind`.
-
-        These are all that the framework or a library assigns, and the private ones of a lecture.
-        """
         self._hidden: set[str] = set()
         for base in kind.__mro__[:-1]:
             author = author_of(base)

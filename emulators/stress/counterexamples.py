@@ -240,7 +240,8 @@ def _without_decisions(config: RunConfig) -> RunConfig:
 class _Minimizer:
     """Looks for the smallest run that fails as the `original` one does in its `model`.
 
-    The other models to search are those of `runner`.
+    The other models to search are those of `runner`. `should_continue` and `confirms` are passed on
+    to each `Shrinker`.
     """
 
     def __init__(
@@ -251,11 +252,6 @@ class _Minimizer:
         should_continue: ShouldContinue,
         confirms: FailurePredicate | None = None,
     ) -> None:
-        """Prepare to minimize the `original` run, which has failed in `model`.
-
-        `runner` provides the other models to search. `should_continue` is asked before each run. If
-        `confirms` is given, a smaller run counts only if it also passes that test.
-        """
         self._original = original
         self._model = model
         self._runner = runner

@@ -102,11 +102,6 @@ class LongOutageAdversary(TimedAdversary):
         rng: Random,
     ) -> None:
         # These lengths, all in ticks, come first because the base class calls `_build_config`.
-        """Plan a run with one long outage, whose length and start are drawn from `rng`.
-
-        `fault` is "partition", "restart" or "loss". The other arguments are those of
-        `TimedAdversary`.
-        """
         self._time_limit = ticks(time_limit_of(model.config))
         self._planned_length = ticks(rng.choice(_OUTAGE_TIMEOUTS) * calibration.timeout)
         self._max_length = 2 * self._planned_length

@@ -36,7 +36,6 @@ class ReplayableDraws:
     def __init__(
         self, source: DecisionSource, given: Mapping[Hashable, DrawsByKind] | None = None
     ) -> None:
-        """Take new draws from `source`. For a replay, `given` has the earlier draws by owner."""
         self._source = source
         self._is_replay = given is not None
         self._queues: dict[Hashable, dict[Hashable, deque[Any]]] = {}

@@ -112,13 +112,6 @@ class StepAdversary(Observer):
         first: Sequence[AttackStep] = (),
         reached: Callable[[ListComparisons, int], object] | None = None,
     ) -> None:
-        """Draw the style of a run, and prepare its configuration.
-
-        `survey` is the calibration. `seed` decides what the devices draw, and the generator `luck`
-        decides what the adversary does. To resume from a state of an earlier run, pass the steps
-        that lead there as `first`. After each episode, `reached` is called with the state and the
-        number of steps so far.
-        """
         self._model = model
         self._calibration = survey
         self._rng = luck

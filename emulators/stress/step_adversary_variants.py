@@ -181,7 +181,6 @@ class ThrottledStepAdversary(StepAdversary):
     """
 
     def __init__(self, level: ThrottleLevel, *arguments: Any) -> None:
-        """Throttle to `level`, and pass the other `arguments` on to `StepAdversary`."""
         super().__init__(*arguments)
         self._level = level
         self._responses = 0
@@ -244,10 +243,6 @@ class ExtraStepFaults:
     def __init__(
         self, collusion: CollusionStrategy | None = None, races: RaceInjector | None = None
     ) -> None:
-        """Combine the optional extra faults of a run.
-
-        `collusion` directs the Byzantine devices, and `races` switches between threads.
-        """
         self._races = races
         self._byzantine_devices: Sequence[int] = ()
         self.observers: list[StepCollusionInjector] = []

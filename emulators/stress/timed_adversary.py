@@ -126,11 +126,6 @@ class TimedAdversary(Adversary):
         calm: bool = False,
         throttle_level: ThrottleLevel = ThrottleLevel.NONE,
     ) -> None:
-        """Draw the faults, the style and the optional features of the run with this seed.
-
-        `survey` is the calibration. Without `to_the_end`, the run is cut off soon after its faults
-        end. A `calm` run has no faults.
-        """
         self._model = model
         self._calibration = survey
         self._runs_to_the_end = to_the_end

@@ -42,7 +42,6 @@ class TimedCollusionInjector:
         injector: AttackInjector,
         timeout: float,
     ) -> None:
-        """Plan the strategy's opening messages. Delays scale with `timeout`, in seconds."""
         self._strategy = strategy
         self._run = run
         self._injector = injector
