@@ -48,7 +48,7 @@ from emulators.stress.shrink import (
     trial_cost,
 )
 from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
-from emulators.stress.trial import EFFORT_PROPERTY, MAX_CPU_SECONDS, NO_FAILURE_PROPERTY, Defect
+from emulators.stress.trial import EFFORT_PROPERTY, MAX_CPU_SECONDS, NO_FAILURE_PROPERTY
 
 _SHORT_ENOUGH = 25
 """A run with at most this many messages and faults is not worth much further searching."""
@@ -294,7 +294,11 @@ class _Minimizer:
         run's own model if none is smaller. A search is skipped if the best run is short already,
         unless smaller models exist and no search has found a run yet.
         """
-        smaller_models = [model for model in self._runner.models if _is_smaller(model, self._model)]
+        smaller_models = [
+            model
+            for model in self._runner.models
+            if model.rank < self._model.rank and model.config.type == self._model.config.type
+        ]
         smallest_third = smaller_models[: ceil(len(smaller_models) / 3)]
         runs = [best_so_far]
         # The seeds are negative so that these runs differ from those of the original search.
@@ -333,30 +337,25 @@ class _Minimizer:
         The search ends once it has spent `budget` scheduler steps, has met a run that is too
         costly, or has enough candidates.
         """
+        original = self._original.defect
         models = [_with_few_bytes(model) for model in models]
-        if self._original.defect.is_safety:
+        if original.is_safety:
             models = [_with_few_messages(model) for model in models]
         series = Series(models, seed, offset=0, runs=_MAX_SEARCH_RUNS)
         trials = self._runner.iter_trials(series, StressTally(), self._should_continue)
         candidates = []
         for _, model, trial, defect in trials:
-            if defect is not None and self._matches_original(defect):
-                candidates.append(_Candidate(model, trial.config, trial.emulator.sent))
             budget -= trial_cost(trial)
-            is_costly = defect is not None and defect.is_costly
-            if budget < 0 or is_costly or len(candidates) > _MAX_CANDIDATES:
+            if defect is not None:
+                # A violation of safety is the same bug only as another violation of safety.
+                is_as_severe = defect.is_safety or not original.is_safety
+                if defect.signature == original.signature and is_as_severe:
+                    candidates.append(_Candidate(model, trial.config, trial.emulator.sent))
+                if defect.is_costly:
+                    break
+            if budget < 0 or len(candidates) > _MAX_CANDIDATES:
                 break
         return candidates
-
-    def _matches_original(self, defect: Defect) -> bool:
-        """Return whether a defect is the same bug as the original defect.
-
-        If the original defect violates safety, the new defect must violate safety too.
-        """
-        original = self._original.defect
-        if original.is_safety and not defect.is_safety:
-            return False
-        return defect.signature == original.signature
 
 
 class _Candidate(NamedTuple):
@@ -371,11 +370,6 @@ def _difficulty(run: FailingRun) -> tuple[int, ...]:
     """Return a sort key that is lower for runs that are easier to read."""
     is_too_long_to_step = run.size.messages > MAX_READABLE_MESSAGES
     return (is_too_long_to_step, run.size.weight, run.size.devices)
-
-
-def _is_smaller(model: FailureModel, other: FailureModel) -> bool:
-    """Return whether `model` has the same type of network as `other`, and shorter runs."""
-    return model.rank < other.rank and model.config.type == other.config.type
 
 
 def _with_few_messages(model: FailureModel) -> FailureModel:

@@ -32,7 +32,6 @@ from emulators.runs.config import RunConfig
 from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack, MessageName
-from emulators.scenarios.network import Network
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.causes import (
@@ -65,6 +64,20 @@ FailurePredicate = Callable[[RunConfig], bool]
 """An additional test that a variant must pass to count as failing, such as a suite's own check."""
 _Reduction = Callable[[list[Any]], Iterator[list[Any]]]
 """Proposes smaller variants of a list of moves or causes."""
+_LOOSE_PASSES: list[_Reduction] = [
+    keep_causal_past,
+    drop_switches,
+    drop_heartbeats,
+    drop_waits,
+    drop_message_groups,
+    shorter_variants,
+    keep_causal_past,
+    drop_single_faults,
+    shorter_variants,
+]
+"""The passes over a list of moves, those that remove the most per variant first."""
+_EXACT_PASSES = [*_LOOSE_PASSES, regrouped_variants]
+"""If moves are replayed exactly, a last pass regroups them by device, which is easier to read."""
 
 
 class FailingRun(NamedTuple):
@@ -312,15 +325,20 @@ class Shrinker:
     def _remove_moves(self, config: RunConfig) -> _Reproduction | None:
         """Rewrite a run as moves and minimize them. Return None if it then no longer fails.
 
-        A move is one step of a device. The first pass is loose: it replaces missing messages with
-        similar ones, so that large removals succeed more often. The second pass replays the moves
-        exactly.
+        The first passes are loose: they replace missing messages with similar ones, so that large
+        removals succeed more often. The later passes replay the moves exactly.
         """
         original = self._try_config(config, record_moves=True)
         if original is None:
             return None
         model = _allow_faults_of(self._model, original.run.size)
-        setup_draws = _setup_draws(original.draws)
+        # The draws of constructors and those of no owner belong to no move. A constructor's key is
+        # a plain tuple. A `MessageName` is a tuple too, hence the exact type.
+        setup_draws: dict[Hashable, DrawsByKind] = {
+            owner: draws
+            for owner, draws in original.draws.items()
+            if owner is None or type(owner) is tuple
+        }
         longest_wait = 2 * max((move.wait for move in original.moves), default=0)
         step_config = _with_own_clocks(config)
         best: _Reproduction | None = None
@@ -342,13 +360,13 @@ class Shrinker:
                 best = result
             return result.size_in_moves, [_PLACEHOLDER_MOVE, *result.moves]
 
-        for loose in (True, False):
+        for loose, passes in ((True, _LOOSE_PASSES), (False, _EXACT_PASSES)):
             if not self._may_continue():
                 continue
             moves_so_far = original.moves if best is None else best.moves
             start = replay([_PLACEHOLDER_MOVE, *moves_so_far], loose=loose)
             if start is not None:
-                reductions = map(self._within_budget, _move_reductions(loose))
+                reductions = map(self._within_budget, passes)
                 minimize(start, partial(replay, loose=loose), reductions, self._effort)
         return best
 
@@ -411,9 +429,9 @@ def _build_trial(
     config: RunConfig,
     program: ProgramCode,
     draws: ReplayableDraws,
-    recorder: MoveRecorder | None = None,
-    player: MovePlayer | None = None,
-    max_bytes: int | None = None,
+    recorder: MoveRecorder | None,
+    player: MovePlayer | None,
+    max_bytes: int | None,
 ) -> Trial:
     """Return a trial that is ready to run, connected to its draws, recorder and player."""
     observers = [observer for observer in (player, recorder) if observer is not None]
@@ -469,31 +487,12 @@ def _has_no_rounds(config: RunConfig) -> bool:
     return config.type == "async"
 
 
-def _move_reductions(loose: bool) -> list[_Reduction]:
-    """Return the passes over a list of moves, those that remove the most per variant first.
-
-    A move is one step of a device. `loose` says that the moves will be replayed only approximately.
-    With an exact replay, a last pass also regroups them by device, which makes the run easier to
-    read.
-    """
-    reductions: list[_Reduction] = [
-        keep_causal_past,
-        drop_switches,
-        drop_heartbeats,
-        drop_waits,
-        drop_message_groups,
-        shorter_variants,
-        keep_causal_past,
-        drop_single_faults,
-        shorter_variants,
-    ]
-    if not loose:
-        reductions.append(regrouped_variants)
-    return reductions
-
-
 def _with_own_clocks(config: RunConfig) -> RunConfig:
     """Return a configuration in which nothing happens except the steps that it will be given."""
+    network = config.network
+    if network is not None:  # The moves already have the effects of its faults.
+        reliable = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())
+        network = replace(reliable, explicit_keys=network.explicit_keys)
     return replace(
         config,
         type="async",
@@ -503,19 +502,8 @@ def _with_own_clocks(config: RunConfig) -> RunConfig:
         attack=Attack(steps=()),
         max_time=UNLIMITED_TIME,
         max_rounds=None,
-        network=_without_faults(config.network),
+        network=network,
     )
-
-
-def _without_faults(network: Network | None) -> Network | None:
-    """Return the network without its losses, duplicates, crashes, partitions and pauses.
-
-    A run that is replayed as moves has their effects in those moves already.
-    """
-    if network is None:
-        return None
-    reliable = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())
-    return replace(reliable, explicit_keys=network.explicit_keys)
 
 
 def _allow_faults_of(model: FailureModel, size: RunSize) -> FailureModel:
@@ -524,11 +512,3 @@ def _allow_faults_of(model: FailureModel, size: RunSize) -> FailureModel:
     if size.faults["partition"]:
         faults |= {"loss"}  # as moves, a partition is just messages that never arrive
     return replace(model, faults=faults, most_crashes=max(model.most_crashes, size.faults["crash"]))
-
-
-def _setup_draws(draws: Mapping[Hashable, DrawsByKind]) -> dict[Hashable, DrawsByKind]:
-    """Return the draws that belong to no move: those of constructors, and those of no owner."""
-    # A constructor's key is a plain tuple. A `MessageName` is a tuple too, hence the exact type.
-    return {
-        owner: values for owner, values in draws.items() if owner is None or type(owner) is tuple
-    }
