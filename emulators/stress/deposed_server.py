@@ -203,9 +203,11 @@ class DeposedServerAdversary(TimedAdversary):
             self._answers_to_skip -= 1
 
         is_answer = (sender, destination) == (self._server, self._client)
-        if is_answer and self._client_state is _ClientState.STALLED:
-            self._withhold_answer(event)
-        elif self._is_with_server(sender) != self._is_with_server(destination):
+        is_withheld = is_answer and self._client_state is _ClientState.STALLED
+        if is_withheld and self._can_hold_answers:
+            self.hold(event, self._model.longest_delay)
+            self._withheld_answers.append(event)
+        elif is_withheld or self._is_with_server(sender) != self._is_with_server(destination):
             self._block_message(event)
 
     # -- the stages of the attack
@@ -288,14 +290,6 @@ class DeposedServerAdversary(TimedAdversary):
         longest = self._model.longest_delay
         failover = _MIN_FAILOVER_TIMEOUTS * self._calibration.timeout
         return "delay" in self._model.faults and (longest is None or longest >= failover)
-
-    def _withhold_answer(self, event: RawEvent) -> None:
-        """Keep an answer from the stalled client: hold it back if possible, or else block it."""
-        if self._can_hold_answers:
-            self.hold(event, self._model.longest_delay)
-            self._withheld_answers.append(event)
-        else:
-            self._block_message(event)
 
     def _block_message(self, event: RawEvent) -> None:
         """Lose or delay a message, unless the partition takes care of it."""

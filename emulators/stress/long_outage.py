@@ -113,21 +113,20 @@ class LongOutageAdversary(TimedAdversary):
 
         self._outage_fault = fault
         self._outage_rng = rng
-        self._earliest_start = self._draw_earliest_start()
+
+        # The outage begins while the devices still have work.
+        busy_seconds = min(self._fault_seconds, calibration.duration)
+        if model.faults_until:
+            busy_seconds = min(busy_seconds, model.faults_until)
+        # Squaring favors early times, and some outages may begin with the very first messages.
+        start = ticks(busy_seconds * rng.random() ** 2)
+        self._earliest_start = start if rng.random() < _LATER_START_SHARE else 0
         self._sends_to_skip = rng.randrange(min(_START_SEND_CHOICES, calibration.messages))
+
         self._dead_links: set[tuple[int, int]] = set()  # empty until the outage begins
         self._start_time = 0
         self._start_step = 0
         self._retry_times: dict[Hashable, list[int]] = defaultdict(list)  # by sender and class
-
-    def _draw_earliest_start(self) -> int:
-        """Draw the earliest time for the outage to begin, while the devices still have work."""
-        busy_seconds = min(self._fault_seconds, self._calibration.duration)
-        if self._model.faults_until:
-            busy_seconds = min(busy_seconds, self._model.faults_until)
-        # Squaring favors early times, and some outages may begin with the very first messages.
-        start = ticks(busy_seconds * self._outage_rng.random() ** 2)
-        return start if self._outage_rng.random() < _LATER_START_SHARE else 0
 
     def _build_config(self, seed: int) -> RunConfig:
         """Return a configuration whose limits allow for the longest outage and its recovery.

@@ -173,17 +173,13 @@ class StepAdversary(Observer):
         if self._is_resumed:
             yield from self._replay_prefix()
         else:
-            yield from self._start_devices()
+            for device in self._devices:  # Each runs until it has to wait.
+                step = AttackStep("wake", device)
+                self.steps_taken.append(step)
+                yield step
         has_active_victim = any(self._acts_on_its_own(victim) for victim in self._victims)
         self._are_victims_passive = bool(self._clients) and not has_active_victim
         yield from self._run_episodes()
-
-    def _start_devices(self) -> StepIterator:
-        """Give each device a first step, in which it runs until it has to wait."""
-        for device in self._devices:
-            step = AttackStep("wake", device)
-            self.steps_taken.append(step)
-            yield step
 
     def _replay_prefix(self) -> StepIterator:
         """Repeat the steps of an earlier run, and record how they change the victims' lists.
@@ -268,9 +264,15 @@ class StepAdversary(Observer):
         self._choose_favored(running_victims)
         self._peers = self._order_peers(running_victims, previous)
         self._last_favored_at[self._favored] = len(self.steps_taken)
-        peer_count = self._draw_peer_count()
+
+        # Mostly, just enough peers join the favored device to make a majority with it.
+        is_bare_majority = self._rng.random() < _BARE_MAJORITY_RATE
+        peer_count = len(self._victims) // 2 if is_bare_majority else len(self._peers)
+        if peer_count > 0 and self._rng.random() < self._style.minority_rate:
+            peer_count -= 1
         self._initial_group = {self._favored, *self._peers[:peer_count]}
         self._group = self._initial_group.copy()
+
         self._plan = self._draw_plan()
         self._turning_points = 0
         self._is_incoming_cut = False
@@ -279,9 +281,9 @@ class StepAdversary(Observer):
     def _choose_favored(self, running_victims: list[int]) -> None:
         """Choose the favored device, which gets the timeouts and requests of the next episode.
 
-        It is usually one of the style's candidates, other than the current favored device. A victim
-        that has lost items of a list, such as entries of its log, is preferred, but not in two
-        episodes in a row.
+        It is usually one of the style's candidates, other than the current favored device. A
+        resumed run prefers a victim that has lost items of a list, such as entries of its log, but
+        not in two episodes in a row.
         """
         rng = self._rng
         able_to_act = [
@@ -291,7 +293,11 @@ class StepAdversary(Observer):
         ]
         eligible = able_to_act or running_victims
         successors = [device for device in eligible if device != self._favored]
-        with_lost_items = [device for device in successors if self._has_lost_items(device)]
+        with_lost_items = [
+            device
+            for device in successors
+            if self._is_resumed and self._list_history.has_lost_items(self._run.device_at(device))
+        ]
 
         may_prefer_lost_items = bool(with_lost_items) and not self._favored_had_lost_items
         if may_prefer_lost_items and rng.random() < _PREFER_LOST_ITEMS_RATE:
@@ -326,14 +332,6 @@ class StepAdversary(Observer):
             peers.remove(previous_favored)
             peers.append(previous_favored)
         return peers
-
-    def _draw_peer_count(self) -> int:
-        """Draw how many peers join the favored device: mostly just enough for a majority."""
-        bare_majority = len(self._victims) // 2  # without the favored device itself
-        count = bare_majority if self._rng.random() < _BARE_MAJORITY_RATE else len(self._peers)
-        if count > 0 and self._rng.random() < self._style.minority_rate:
-            count -= 1
-        return count
 
     def _draw_plan(self) -> EpisodePlan:
         """Draw the plan of an episode.
@@ -565,13 +563,6 @@ class StepAdversary(Observer):
 
     def _is_running(self, device: int) -> bool:
         return not self._run.ports[device].ended
-
-    def _has_lost_items(self, device: int) -> bool:
-        """Return whether one of a device's lists, such as its log, has been longer than it is now.
-
-        The answer is always False unless the run has resumed from a state of an earlier one.
-        """
-        return self._is_resumed and self._list_history.has_lost_items(self._run.device_at(device))
 
     def _in_transit_to(self, device: int) -> list[RawEnvelope]:
         """Return the messages that are on their way to a device. The list is not a copy."""

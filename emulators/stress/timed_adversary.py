@@ -295,11 +295,10 @@ class TimedAdversary(Adversary):
             adversary.join_run(self.run, self._injector, lambda: self._may_start_fault)
         if self._style.stale_message_rate:
             self.after(_LAST_REPEAT_SHARE * self._fault_seconds, self._repeat_to_silent_devices)
-        if self._style.outage_faults:
-            self._plan_first_outages()
+        if not self._style.outage_faults:
+            return
 
-    def _plan_first_outages(self) -> None:
-        """Sometimes take a victim out from the very start, and often begin random outages."""
+        # Sometimes a victim is out from the very start, and often random outages begin.
         rng = self._rng
         if rng.random() < _INITIAL_OUTAGE_RATE and self._faults_start == 0:
             victim = rng.choice(self._model.victims)
@@ -387,7 +386,8 @@ class TimedAdversary(Adversary):
         If the run is not at rest but the detector's budget for faults is spent, only the faults
         end. Nothing ends while some property is still waiting for something.
         """
-        if detector.is_at_rest and not self._is_outage_pending():
+        is_outage_pending = self.run.lifecycle.pending_restarts or self._injector.open_faults("cut")
+        if detector.is_at_rest and not is_outage_pending:
             if detector.all_properties_hold(self.run):
                 self.has_come_to_rest = True
                 self._injector.end_at(now)
@@ -395,9 +395,6 @@ class TimedAdversary(Adversary):
         are_faults_exhausted = detector.is_budget_spent and self._may_start_fault
         if are_faults_exhausted and detector.all_properties_hold(self.run):
             self._end_faults(now)
-
-    def _is_outage_pending(self) -> bool:
-        return bool(self.run.lifecycle.pending_restarts or self._injector.open_faults("cut"))
 
     def _end_faults(self, now: int) -> None:
         """End the fault period ahead of time, unless the run has Byzantine devices."""
@@ -468,17 +465,14 @@ class TimedAdversary(Adversary):
         """Duplicate, delay or drop the message being sent. `severity` scales a delay."""
         max_losses = self._model.most_losses
         if fault == "duplicate":
-            if not self._is_sending_repetition():  # a repetition is a duplicate already
+            # A repetition is a duplicate already.
+            if self._idle_detector is None or not self._idle_detector.is_repetition:
                 self.repeat(event)
         elif fault == "delay":
             self._delay_message(event, severity)
         elif max_losses is None or self._losses < max_losses:  # the fault is "loss"
             self._losses += 1
             self.lose(event)
-
-    def _is_sending_repetition(self) -> bool:
-        """Return whether the message being sent is known to equal a recent one on its channel."""
-        return self._idle_detector is not None and self._idle_detector.is_repetition
 
     def _delay_message(self, event: RawEvent, severity: float) -> None:
         """Hold a message back, from one latency at `severity` 0 to the longest delay at 1."""

@@ -86,23 +86,19 @@ class TimedStyle(NamedTuple):
         outage_gap_seconds = time_scale * rng.choice((0, 0.2, 0.7))
         outages_per_expected_messages = rng.choice((0, 1, 1, 3))
 
-        style = cls(
+        return cls(
             message_faults=message_faults,
             outage_faults=outage_faults if model.victims else [],
             message_fault_rates=message_fault_rates,
-            targeting_rate=targeting_rate,
+            targeting_rate=targeting_rate if message_faults else 0,
             targeted_by=targeted_by,
             rare_after=ticks(rare_after_seconds),
             trigger_rate=trigger_rate,
-            stale_message_rate=stale_message_rate,
+            # A stale message is a late duplicate.
+            stale_message_rate=stale_message_rate if "duplicate" in faults else 0,
             outage_gap=outage_gap_seconds,
             outage_rate_per_send=outages_per_expected_messages / expected_messages,
         )
-        if not message_faults:
-            style = style._replace(targeting_rate=0)
-        if "duplicate" not in faults:  # A stale message is a late duplicate.
-            style = style._replace(stale_message_rate=0)
-        return style
 
     def with_fewer_faults(self) -> TimedStyle:
         """Return the style with lower rates, for a run in which the adversary is throttled."""
