@@ -298,7 +298,10 @@ class CollusionStrategy:
         """
         true_value: Scalar = part.value
         if field not in self._values_by_field:
-            self._values_by_field[field] = self._shuffle_candidates(part)
+            shuffled = self.rng.sample(part.candidates, len(part.candidates))
+            if self.rng.random() < _TRUTH_FIRST_RATE:
+                shuffled.sort(key=lambda value: value != true_value)
+            self._values_by_field[field] = shuffled
         values = self._values_by_field[field]
         if not self._has_fixed_values:
             # Prefer the order that was drawn for the field. The part may have other candidates too.
@@ -307,13 +310,6 @@ class CollusionStrategy:
             false_values = [value for value in by_preference if value != true_value]
             values = [true_value, *false_values]
         return values[version] if values[version] in part.candidates else true_value
-
-    def _shuffle_candidates(self, part: _TargetPart) -> list[Scalar]:
-        """Return the values that a part may take in random order, often with the true one first."""
-        shuffled = self.rng.sample(part.candidates, len(part.candidates))
-        if self.rng.random() < _TRUTH_FIRST_RATE:
-            shuffled.sort(key=lambda value: value != part.value)
-        return shuffled
 
     # -- messages out of turn
 

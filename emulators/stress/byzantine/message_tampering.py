@@ -39,9 +39,7 @@ class ObservedValues(dict[FieldKey, list[Scalar]]):
 
     def learn(self, envelope: RawEnvelope) -> None:
         """Add the scalar values of a message, up to a limit for each field."""
-        message_class = envelope[CLASS]
-        fields = envelope[FIELDS]
-        for key, _, value in iter_keyed_parts(message_class.__name__, fields):
+        for key, _, value in iter_keyed_parts(envelope[CLASS].__name__, envelope[FIELDS]):
             if type(value) in SCALAR_TYPES:
                 seen_values = self.get(key, [])
                 if len(seen_values) < _MAX_VALUES_PER_FIELD and value not in seen_values:
@@ -152,7 +150,11 @@ class MessageTamperer:
         changeable = self._find_changeable_parts(name.kind, fields)
         if not changeable:
             return
-        key = self._choose_target_field(name.kind, list(changeable))
+        # A class of messages has the same field changed throughout a run. The choice is stored as a
+        # relative position, because the changeable fields can vary.
+        if name.kind not in self._target_positions:
+            self._target_positions[name.kind] = self._rng.random()
+        key = list(changeable)[int(self._target_positions[name.kind] * len(changeable))]
         occurrences = changeable[key]
         # The divisions extract several choices from one salt, so that equal salts give equal lies.
         changes_all_occurrences = salt % 3 == 0  # for one salt in three
@@ -183,12 +185,3 @@ class MessageTamperer:
             if is_changeable:
                 parts.setdefault(key, []).append((path, value))
         return parts
-
-    def _choose_target_field(self, kind: str, keys: list[FieldKey]) -> FieldKey:
-        """Choose the field to change in a class of messages, the same one throughout a run.
-
-        The choice is stored as a relative position, because the changeable fields can vary.
-        """
-        if kind not in self._target_positions:
-            self._target_positions[kind] = self._rng.random()
-        return keys[int(self._target_positions[kind] * len(keys))]
