@@ -11,7 +11,6 @@ from dataclasses import replace
 
 from emulators.stress.series import Series, SeriesResult
 from emulators.stress.series_runner import SeriesRunner
-from emulators.workers.file_bundle import BundlePaths
 from emulators.workers.worker import current_worker
 
 _runner: SeriesRunner | None = None
@@ -32,29 +31,18 @@ def run_series_in_worker(series: Series) -> SeriesResult:
     if _runner is None:
         _runner = SeriesRunner(local_series.models)
     result = _runner.run_series(local_series, worker.checkpoint)
-    return _restore_paths(result, local_series, series, paths)
 
-
-def _restore_paths(
-    result: SeriesResult, local_series: Series, original_series: Series, paths: BundlePaths
-) -> SeriesResult:
-    """Return the result of `local_series` with the paths and check names of `original_series`.
-
-    `local_series` is the same series, but refers to this worker's copies of the files.
-    """
     original_name = paths.original_check_name
-    tally = replace(
-        result.tally,
-        judged=Counter({original_name(name): runs for name, runs in result.tally.judged.items()}),
-        unjudged={original_name(name): reason for name, reason in result.tally.unjudged.items()},
-        undecided={original_name(name) for name in result.tally.undecided},
-    )
+    tally = result.tally
+    tally.judged = Counter({original_name(name): runs for name, runs in tally.judged.items()})
+    tally.unjudged = {original_name(name): reason for name, reason in tally.unjudged.items()}
+    tally.undecided = {original_name(name) for name in tally.undecided}
     failure = result.failure
     if failure is not None:
-        model = original_series.models[local_series.models.index(failure.model)]
+        model = series.models[local_series.models.index(failure.model)]
         config = replace(
             failure.config, exercises=model.config.exercises, checks=model.config.checks
         )
         signature = tuple(original_name(part) for part in failure.signature)
         failure = failure._replace(model=model, config=config, signature=signature)
-    return result._replace(tally=tally, failure=failure)
+    return SeriesResult(tally, failure)

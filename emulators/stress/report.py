@@ -94,8 +94,15 @@ def severity_of(answer: StressOutcome) -> str:
 
 def format_summary(answer: StressOutcome) -> str:
     """Return the outcome of a search in one line."""
-    if answer.found is not None:
-        return _summarize_failure(answer.found, answer.find)
+    failure = answer.found
+    if failure is not None:
+        if answer.find is None:
+            return (
+                f"{format_unshrunk_failure(failure)}, but not when that run is repeated: "
+                "the program is not deterministic."
+            )
+        runs = plural(failure.run_number, "run")
+        return summarize_counterexample(answer.find, f"Broken after {runs}")
     lost_worker = answer.lost_worker
     if lost_worker is not None:
         if lost_worker.location is not None:
@@ -115,17 +122,6 @@ def format_summary(answer: StressOutcome) -> str:
     if idle_names := _idle_properties(answer):
         summary += f" {describe_nothing_to_check(count_properties(len(idle_names)))}."
     return summary
-
-
-def _summarize_failure(failure: FoundFailure, counterexample: StressCounterexample | None) -> str:
-    """Summarize a failed search. It has no `counterexample` if the run did not fail again."""
-    if counterexample is None:
-        return (
-            f"{format_unshrunk_failure(failure)}, but not when that run is repeated: "
-            "the program is not deterministic."
-        )
-    runs = plural(failure.run_number, "run")
-    return summarize_counterexample(counterexample, f"Broken after {runs}")
 
 
 def _explain_unknown(outcome: StressOutcome) -> str:
@@ -289,7 +285,14 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
     if corner_cases := sorted(tally.corners.keys() - {NO_MIX}):
         yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corner_cases)
     yield from _describe_property_coverage(answer)
-    if untried := _list_untried(answer):
+
+    models = answer.models
+    untried_faults = models[0].faults.difference(list_tried_faults(answer))
+    untried = [name for name in MODEL_FAULTS if name in untried_faults]
+    if sizes := {model.config.devices for model in models} - tally.sizes:
+        untried.append(f"{format_range(sizes)} devices")
+    untried += sorted(models[0].corners.keys() - tally.corners.keys())
+    if untried:
         yield f"Not tried in any run: {', '.join(untried)}"
     if bounds := "; ".join(_describe_bounds(largest_model)):
         yield f"Allowed, with {largest_model.config.devices} devices: {bounds}"
@@ -313,16 +316,6 @@ def list_tried_faults(outcome: StressOutcome) -> list[str]:
     if tally.own_clocks:  # any message of such a run may be late
         happened.add("delay")
     return [name for name in MODEL_FAULTS if name in happened & outcome.models[0].faults]
-
-
-def _list_untried(outcome: StressOutcome) -> list[str]:
-    """Return the faults, numbers of devices and corner cases that were allowed but never drawn."""
-    models = outcome.models
-    tried_faults = list_tried_faults(outcome)
-    untried = [name for name in MODEL_FAULTS if name in models[0].faults - set(tried_faults)]
-    if sizes := {model.config.devices for model in models} - outcome.tally.sizes:
-        untried.append(f"{format_range(sizes)} devices")
-    return untried + sorted(models[0].corners.keys() - outcome.tally.corners.keys())
 
 
 def _describe_extremes(extremes: Extremes) -> Iterator[str]:

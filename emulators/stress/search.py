@@ -76,10 +76,6 @@ def stress(
     return outcome
 
 
-def _ends_search(result: SeriesResult) -> bool:
-    return result.failure is not None or bool(result.tally.todos)
-
-
 def _create_pool(model: FailureModel, jobs: int, cluster: str) -> Pool:
     """Return the pool for a search. Runs that write to the same files get a single process."""
     assumptions = model.config.declared_algorithm.assumes
@@ -247,7 +243,7 @@ class _Search:
         """
         if series.offset >= self._decisive_offset:
             return
-        if isinstance(result, Exception) or _ends_search(result):
+        if isinstance(result, Exception) or result.failure is not None or result.tally.todos:
             self._decisive_result = result
             self._decisive_offset = series.offset
             self._pool.stop(

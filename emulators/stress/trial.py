@@ -164,7 +164,14 @@ class Trial:
         if self.emulator.todos:
             return None
         if self._overrun is not None:
-            return self._find_defect_during_run() or _effort_defect(self._overrun)
+            violation = Violation(
+                EFFORT_PROPERTY,
+                sentence="A run reaches its end or its limit within reasonable time and memory.",
+                reason=self._overrun,
+                hint="fewer devices or lower limits make a run shorter",
+            )
+            too_costly = Defect((EFFORT_PROPERTY,), violation, is_safety=False)
+            return self._find_defect_during_run() or too_costly
         # A defect during the run is the likely cause of whatever is wrong at its end.
         return self._find_defect_during_run() or self._find_defect_at_end()
 
@@ -256,16 +263,6 @@ def _needs_complete_run(checker: Property) -> bool:
     """Return whether a property can be checked only in a timed run that reaches its end."""
     checks_the_end = overrides_end(checker) and not checker.prefix_closed
     return checks_the_end or _needs_shared_clock(checker) or not checker.final
-
-
-def _effort_defect(reason: str) -> Defect:
-    violation = Violation(
-        EFFORT_PROPERTY,
-        sentence="A run reaches its end or its limit within reasonable time and memory.",
-        reason=reason,
-        hint="fewer devices or lower limits make a run shorter",
-    )
-    return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
 
 
 def _defect_from_failure(failure: Failure) -> Defect:
