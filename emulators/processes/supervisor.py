@@ -21,6 +21,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from functools import partial
 from operator import attrgetter
 from typing import Any, NamedTuple
 
@@ -222,7 +223,7 @@ class Supervisor:
             # A process reports its address once it has loaded the exercise, or else why it cannot.
             return bool(child.address or child.refusal)
 
-        self._wait_for_all(has_answered, "loading the exercise")
+        self._wait_for_start(has_answered, "loading the exercise")
         for child in self.children.values():
             if child.refusal:
                 raise UsageError(child.refusal)
@@ -235,7 +236,7 @@ class Supervisor:
         if not self.failures:
             for child in self.children.values():
                 self._connect(child)
-            self._wait_for_all(lambda child: child.built, "building its device")
+            self._wait_for_start(lambda child: child.built, "building its device")
         if self.failures:
             return
         self._start_time = device_time()
@@ -252,9 +253,8 @@ class Supervisor:
         self.children[index] = child
         child.stable_storage = stable_storage
         job = self._make_job(index)
-        if incarnation > 0:
-            job.incarnation = incarnation
-            job.stable_storage = stable_storage
+        job.incarnation = incarnation
+        job.stable_storage = stable_storage
         child.orders.write(job)
 
     def _connect(self, child: ChildProcess) -> None:
@@ -293,14 +293,21 @@ class Supervisor:
         for child in self.children.values():
             child.orders.write(order)
 
-    def _wait_for_all(self, is_done: Callable[[ChildProcess], bool], activity: str) -> None:
-        """Handle reports until all processes have finished a step of their start, or have exited.
-
-        Processes that take too long are killed. `activity` names the step in their failure report.
-        """
+    def _wait_for_start(self, is_done: Callable[[ChildProcess], bool], activity: str) -> None:
+        """Wait for a step of the processes' start, which `activity` names in a failure report."""
         # Many processes at once start more slowly, so the timeout grows with their number.
         batches = math.ceil(len(self.children) / _PROCESSES_PER_START_TIMEOUT)
         timeout = _START_TIMEOUT * batches
+        reason = f"{activity} took more than {timeout:g} seconds"
+        self._wait_for_all(is_done, timeout, partial(self._report_loss, reason=reason))
+
+    def _wait_for_all(
+        self,
+        is_done: Callable[[ChildProcess], bool],
+        timeout: float,
+        report_killed: Callable[[ChildProcess], None],
+    ) -> None:
+        """Handle reports until each process is done or has exited. Kill those that are too slow."""
         deadline = running_time() + timeout
         while True:
             pending = [child for child in self._living_children() if not is_done(child)]
@@ -309,7 +316,7 @@ class Supervisor:
             if running_time() > deadline:
                 for child in pending:
                     child.kill()
-                    self._report_loss(child, f"{activity} took more than {timeout:g} seconds")
+                    report_killed(child)
                 deadline = math.inf  # now wait only for them to exit
             self._handle_next_report(deadline - running_time())
 
@@ -527,7 +534,11 @@ class Supervisor:
         """Print or store what a process reports for the user: output, failures, logs and notes."""
         match report:
             case pipes.OutputReport():
-                _write_device_output(report.text, report.is_error)
+                stream = sys.stderr if report.is_error else sys.stdout
+                other_stream = sys.stdout if report.is_error else sys.stderr
+                other_stream.flush()  # so that the two appear in the right order
+                stream.write(report.text)
+                stream.flush()
             case pipes.FailedReport():
                 self.failures.append(report.failure)
             case pipes.TodoReport():
@@ -595,21 +606,9 @@ class Supervisor:
             if not child.built:  # it has nothing to report yet
                 child.kill()
         self._order_all(pipes.StopOrder(reason))
-        self._wait_until_stopped()
-
-    def _wait_until_stopped(self) -> None:
-        """Handle reports until each process has stopped or exited. Kill those that are too slow."""
-        deadline = running_time() + _STOP_TIMEOUT
-        while True:
-            pending = [child for child in self._living_children() if child.stop_report is None]
-            if not pending:
-                return
-            if running_time() > deadline:
-                for child in pending:
-                    child.kill()
-                    self._report_unstoppable(child)
-                deadline = math.inf  # now wait only for them to exit
-            self._handle_next_report(deadline - running_time())
+        self._wait_for_all(
+            lambda child: child.stop_report is not None, _STOP_TIMEOUT, self._report_unstoppable
+        )
 
     def _report_unstoppable(self, child: ChildProcess) -> None:
         self.failures.append(
@@ -655,18 +654,6 @@ class Supervisor:
             child.close()
         if self.socket_folder is not None:
             shutil.rmtree(self.socket_folder, ignore_errors=True)
-
-
-def _write_device_output(text: str, is_error: bool) -> None:
-    # Flush the other stream first, so that the two appear in the right order.
-    if is_error:
-        sys.stdout.flush()
-        stream = sys.stderr
-    else:
-        sys.stderr.flush()
-        stream = sys.stdout
-    stream.write(text)
-    stream.flush()
 
 
 def _print_fault(kind: str, index: int) -> None:
