@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import sys
 from collections import Counter, OrderedDict, defaultdict, deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from enum import Enum, Flag
 from types import FunctionType, ModuleType
 from typing import Any
@@ -19,6 +19,7 @@ import msgspec
 from msgspec.msgpack import Ext
 
 from emulators.base.errors import StudentError
+from emulators.base.traversal import find_reachable
 from emulators.Device import Device
 from emulators.events.copies import all_immutable
 from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, set_attributes, slots_of
@@ -99,8 +100,7 @@ class ClassRegistry:
         return cls
 
     def _scan_modules(self) -> None:
-        exercise_modules = list(self._get_modules())
-        for module in exercise_modules + _find_lecture_modules(exercise_modules):
+        for module in find_reachable(self._get_modules(), _imported_lecture_modules):
             self._register_classes(vars(module).values(), module.__name__)
 
     def _register_classes(self, values: Iterable[Any], module_name: str) -> None:
@@ -117,24 +117,14 @@ class ClassRegistry:
             self._register_classes(vars(cls).values(), module_name)
 
 
-def _find_lecture_modules(exercise_modules: list[ModuleType]) -> list[ModuleType]:
-    """Return the lecture modules that the exercise imports from, directly or indirectly."""
-    lecture_modules: list[ModuleType] = []
-    pending = deque(exercise_modules)
-    while pending:
-        module = pending.popleft()
-        for value in list(vars(module).values()):
-            # An import leaves either a module in the namespace, or something that one defines.
-            source = value
-            if isinstance(value, (type, FunctionType)):
-                source = sys.modules.get(value.__module__)
-            is_lecture = isinstance(source, ModuleType) and source.__name__.startswith("lectures.")
-            if not is_lecture:
-                continue
-            if source not in exercise_modules and source not in lecture_modules:
-                lecture_modules.append(source)
-                pending.append(source)
-    return lecture_modules
+def _imported_lecture_modules(module: ModuleType) -> Iterator[ModuleType]:
+    for value in list(vars(module).values()):
+        # An import leaves either a module in the namespace, or something that one defines.
+        source = value
+        if isinstance(value, (type, FunctionType)):
+            source = sys.modules.get(value.__module__)
+        if isinstance(source, ModuleType) and source.__name__.startswith("lectures."):
+            yield source
 
 
 def _is_sendable(cls: type, module_name: str) -> bool:
@@ -348,13 +338,9 @@ class Codec:
         # A dictionary of attributes follows the items only if the instance has any.
         class_name, items, *optional_attributes = self._read_list(data)
         cls = self._classes.class_named(class_name)
-        mismatch = f"{class_name} is a different tuple"
-        if not issubclass(cls, tuple):
-            raise MalformedMessage(mismatch)
         # Only a named tuple has `_fields`. Any other subclass can have any length.
-        expected_length = len(getattr(cls, "_fields", items))
-        if len(items) != expected_length:
-            raise MalformedMessage(mismatch)
+        if not issubclass(cls, tuple) or len(items) != len(getattr(cls, "_fields", items)):
+            raise MalformedMessage(f"{class_name} is a different tuple")
         instance = tuple.__new__(cls, items)
         attributes = optional_attributes[0] if optional_attributes else {}
         _restore_attributes(instance, attributes)
