@@ -233,7 +233,11 @@ class GlobalHistory:
             incarnations.append(incarnation)
         self.incarnations = sorted(incarnations, key=attrgetter("number", "start_time", "device"))
         self._fill_in_latencies()
-        self.entries = self._merge_entries()
+
+        entries = [entry for incarnation in self.incarnations for entry in incarnation.entries]
+        entries.extend(self._make_crash_and_restart_entries())
+        entries.sort(key=attrgetter("time", "device", "incarnation", "position"))
+        self.entries = list(_without_repeated_todos(entries))
         last_time = max(
             number_of_devices,  # when the first device starts
             self.entries[-1].time if self.entries else 0,
@@ -268,14 +272,6 @@ class GlobalHistory:
                 if entry.line is None and entry.message_id is not None:
                     arrival_time = arrival_times.get(entry.message_id)
                     entry.decision = NEVER if arrival_time is None else arrival_time - entry.time
-
-    # -- the order
-
-    def _merge_entries(self) -> list[HistoryEntry]:
-        entries = [entry for incarnation in self.incarnations for entry in incarnation.entries]
-        entries.extend(self._make_crash_and_restart_entries())
-        entries.sort(key=attrgetter("time", "device", "incarnation", "position"))
-        return list(_without_repeated_todos(entries))
 
     def _make_crash_and_restart_entries(self) -> Iterator[HistoryEntry]:
         """Yield the crashes and restarts, which the devices could not record themselves.
@@ -452,10 +448,8 @@ def _fill_entry(
         entry.decision = int.from_bytes(value, "big")
     elif kind == RecordKind.UNDECIDED:
         entry.decision = NEVER  # unless a later record gives the length of the wait
-        decision_number = value
-        open_decisions[decision_number] = entry
-    elif kind == RecordKind.FLIGHT:  # the latency of a message, which is filled in later
-        message_number = value
-        entry.message_id = (entry.device, message_number)
+        open_decisions[value] = entry
+    elif kind == RecordKind.FLIGHT:  # the latency of message number `value`, filled in later
+        entry.message_id = (entry.device, value)
     else:
         raise ValueError(f"unknown kind of record: {kind!r}")

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable
+from dataclasses import dataclass
 from heapq import heappop
 from typing import Protocol
 
@@ -37,17 +38,16 @@ class DecisionLog(Protocol):
         """Log that a wait has lasted `value` ticks. `number` is from `log_open_decision`."""
 
 
+@dataclass(slots=True, eq=False)
 class _Pause:
     """A task's wait for a timeout or a message, whichever comes first."""
 
-    __slots__ = ("decision_number", "end_time", "start_time", "task", "timer")
-
-    def __init__(self, task: Task, start_time: int, decision_number: int) -> None:
-        self.task = task
-        self.start_time = start_time
-        self.decision_number = decision_number  # identifies the wait in the decision log
-        self.end_time = NEVER
-        self.timer: TimerHandle | None = None
+    task: Task
+    start_time: int
+    decision_number: int
+    """Identifies the wait in the decision log."""
+    end_time: int = NEVER
+    timer: TimerHandle | None = None
 
 
 class RealTimeScheduler(Scheduler):
@@ -128,14 +128,11 @@ class RealTimeScheduler(Scheduler):
         while time in self._used_times:
             time += self._number_of_devices
         if len(self._used_times) > self._prune_threshold:
-            self._forget_past_times()
+            # Forget the times that have passed, so that the set does not grow forever.
+            self._used_times = {used for used in self._used_times if used > self.now}
+            self._prune_threshold = max(_MIN_PRUNE_THRESHOLD, 2 * len(self._used_times))
         self._used_times.add(time)
         return time
-
-    def _forget_past_times(self) -> None:
-        """Drop the reserved times that have passed, so that the set does not grow forever."""
-        self._used_times = {time for time in self._used_times if time > self.now}
-        self._prune_threshold = max(_MIN_PRUNE_THRESHOLD, 2 * len(self._used_times))
 
     def arrival_time(self, sent: int, delay: int) -> int:
         """Choose the arrival time of a message that was sent at the time `sent`.

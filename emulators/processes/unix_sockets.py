@@ -299,9 +299,8 @@ class SocketTransport:
         except (BlockingIOError, InterruptedError):
             return
         except OSError:
-            self._close_incoming(channel)
-            return
-        if not data:  # the sender has closed the connection
+            data = b""
+        if not data:  # the connection is broken, or the sender has closed it
             self._close_incoming(channel)
             return
         try:
