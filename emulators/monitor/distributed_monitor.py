@@ -389,8 +389,7 @@ def _check_addresses(index: int, addresses: Sequence[str], allow_remote: bool) -
         raise MonitorError("two processes have the same address")
     if allow_remote:
         return
-    for address in addresses:
-        host, _ = parse_address(address)
+    for address, (host, _) in zip(addresses, endpoints, strict=True):
         if not is_loopback(host):
             raise MonitorError(
                 f"{address} is not on this computer: give secret_key and public_keys, or "

@@ -204,7 +204,9 @@ class TokenRecovery:
         """Continue the poll that is running, or start one if the token seems to be lost."""
         protocol = self._protocol
         if self._replies is not None:  # our poll is running
-            self._continue_poll(now)
+            if now >= self.deadline():
+                self._send_request(now)
+            self._try_to_decide(now)
             return
         has_valid_token = protocol.holds and not self.is_pending
         if not protocol.ready or has_valid_token or now < self._poll_start_time(now):
@@ -240,12 +242,6 @@ class TokenRecovery:
     def _send_request(self, now: float) -> None:
         self._request_sent_at = now
         self._protocol.publish(RecoveryRequest(self._protocol.index, self.promised_ballot))
-
-    def _continue_poll(self, now: float) -> None:
-        """Repeat the request of our poll if that is due, and decide the poll if possible."""
-        if now >= self._request_sent_at + self._protocol.timing.retransmit:
-            self._send_request(now)
-        self._try_to_decide(now)
 
     def on_recovery_reply(self, answer: RecoveryReply, now: float) -> None:
         """Handle another process's reply to our poll. A reply to an earlier poll is ignored.
@@ -304,29 +300,23 @@ class TokenRecovery:
         been found, if only silent processes have not replied, or if the detection time is over.
         """
         assert self._replies is not None
-        voters = self._find_voters(self._replies)
+        # The voters are the other processes that are not dead, if this one knows them as members,
+        # if they have replied, or if a reply lists them.
+        peers = self._protocol.peers
+        candidates = {*peers.members(), *self._replies}
+        for reply in self._replies.values():
+            candidates.update(reply.members)
+        candidates.discard(self._protocol.index)
+        voters = {index for index in candidates if not peers[index].is_dead}
+
         responders = voters & set(self._replies)
         if responders == voters:
             return True
         has_majority = 2 * (len(responders) + 1) > len(voters) + 1  # this process counts too
         if not has_majority:
             return False
-        still_expected = (voters - responders) & set(self._protocol.peers.alive(now))
+        still_expected = (voters - responders) & set(peers.alive(now))
         return token_is_found or not still_expected or now >= self._majority_suffices_at
-
-    def _find_voters(self, replies: dict[int, RecoveryReply]) -> set[int]:
-        """Return the indices of the other processes whose replies count in our poll.
-
-        The voters are the members that this process knows, the senders of the replies, and the
-        members that those replies list. Dead processes are left out.
-        """
-        peers = self._protocol.peers
-        candidates = set(peers.members())
-        for sender, reply in replies.items():
-            candidates.add(sender)
-            candidates.update(reply.members)
-        candidates.discard(self._protocol.index)
-        return {index for index in candidates if not peers[index].is_dead}
 
     def _regenerate_token(self, body: TokenState, now: float) -> None:
         """Create a new token from `body`, the newest known state of the lost one."""

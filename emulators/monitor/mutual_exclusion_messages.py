@@ -399,11 +399,6 @@ def _read_control(reader: _FrameReader) -> ControlFrame:
     except ValueError:
         raise MalformedFrame(f"unknown frame kind {code}") from None
     sender = reader.read_index("the sender")
-    return _read_control_fields(reader, kind, sender)
-
-
-def _read_control_fields(reader: _FrameReader, kind: _ControlKind, sender: int) -> ControlFrame:
-    """Read the fields that follow the sender in a control frame, and return the frame."""
     match kind:
         case _ControlKind.HELLO:
             return HelloFrame(sender, incarnation=reader.read_long())

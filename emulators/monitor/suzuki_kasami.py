@@ -234,14 +234,14 @@ class Protocol:
         self.advance(now)
 
     def _dispatch(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:
-        """Call the handler for the type of a frame."""
         match frame:
-            case RequestFrame():
-                self._on_request(frame)
+            case RequestFrame():  # `advance` serves it
+                self.rn[frame.sender] = max(self.rn[frame.sender], frame.number)
             case TokenFrame():
                 self._on_token(frame, now, sender)
             case HelloFrame():
-                self._on_hello(frame, now)
+                self._record_member(frame.sender, frame.incarnation, now)
+                self.publish(self._make_heartbeat(), frame.sender)
             case HeartbeatFrame():
                 self._on_heartbeat(frame, now)
             case TokenCopy():
@@ -249,7 +249,7 @@ class Protocol:
             case CopyAck():
                 self._on_copy_ack(frame)
             case CopyRequest():
-                self._on_copy_request(frame)
+                self.publish(TokenCopy(self.index, self._claims_token, self.newest), frame.sender)
             case GoodbyeFrame():
                 self._on_goodbye(frame, now)
             case RecoveryRequest():
@@ -390,10 +390,6 @@ class Protocol:
         self._request_sent_at = now
         request = RequestFrame(self.index, self.rn[self.index])
         self.emit(Send(encode_request(request)))
-
-    def _on_request(self, request: RequestFrame) -> None:
-        """Record another process's request for the token. `advance` serves it."""
-        self.rn[request.sender] = max(self.rn[request.sender], request.number)
 
     def _on_token(self, token: TokenFrame, now: float, sender: int | None) -> None:
         """Keep a copy of a token unless it is stale, and take it if it is for this process.
@@ -551,6 +547,10 @@ class Protocol:
         if not self.ready and not has_received_token:
             self.holds = False
 
+    @property
+    def _claims_token(self) -> bool:
+        return self.holds and self.ready  # until then, the initial token may have to be given up
+
     def _uses_this_library(self, index: int | None) -> bool:
         """Return whether process `index` is known to use this library (False for None)."""
         return index is not None and self.peers[index].uses_this_library
@@ -583,22 +583,12 @@ class Protocol:
                 self._unconfirmed_token = None
         self._report_replicated_changes()
 
-    def _on_copy_request(self, request: CopyRequest) -> None:
-        """Send the newest known state of the token to a process that has fallen behind."""
-        holds = self.holds and self.ready  # until then, the initial token may have to be given up
-        self.publish(TokenCopy(self.index, holds, self.newest), request.sender)
-
     def _report_replicated_changes(self) -> None:
         """Emit a `DoneAction` for each change that a majority of the processes has stored."""
         for ticket in self._commits.pop_replicated(self.peers.members()):
             self.emit(DoneAction(ticket))
 
     # -- membership
-
-    def _on_hello(self, hello: HelloFrame, now: float) -> None:
-        """Answer a process that has just started with a heartbeat."""
-        self._record_member(hello.sender, hello.incarnation, now)
-        self.publish(self._make_heartbeat(), hello.sender)
 
     def _on_heartbeat(self, heartbeat: HeartbeatFrame, now: float) -> None:
         """Record that a process is alive, and compare what it knows of the token with our view."""
@@ -629,8 +619,7 @@ class Protocol:
         has_restarted = self.peers.update_incarnation(index, incarnation)
         if has_restarted:
             self._process_ended(index, now)  # that is, its previous incarnation
-        holds = self.holds and self.ready  # until then, the initial token may have to be given up
-        if is_new and holds:
+        if is_new and self._claims_token:
             self.publish(TokenCopy(self.index, holds=True, body=self.newest), index)
 
     def _process_ended(self, index: int, now: float) -> None:
@@ -646,7 +635,7 @@ class Protocol:
 
     def _make_heartbeat(self) -> HeartbeatFrame:
         """Return a heartbeat that says what this process knows of the token."""
-        holds = self.holds and self.ready  # until then, the initial token may have to be given up
+        holds = self._claims_token
         knows_token = holds or self.recovery.knows_token
         return HeartbeatFrame(self.index, self._incarnation, self.newest.age, holds, knows_token)
 

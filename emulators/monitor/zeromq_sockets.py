@@ -245,7 +245,11 @@ class MonitorSockets:
 
     def poll(self, timeout: float) -> list[FrameArrived | ProcessDied]:
         """Wait at most `timeout` seconds, and return the frames and deaths since the last call."""
-        ready = self._wait_for_sockets(timeout)
+        if any(link.needs_probing for link in self._links):
+            timeout = min(timeout, _PROBE_INTERVAL)
+        timeout_ms = max(0.0, timeout) * 1000
+        ready = dict(self._poller.poll(timeout_ms))
+
         if self._wakeup_receiver.fileno() in ready:
             self._wakeup_receiver.recv(_MAX_WAKEUP_BYTES)  # discard what `wake` has sent
         if self._zap_socket in ready:
@@ -262,13 +266,6 @@ class MonitorSockets:
                 events.extend(self._receive_frames(link))  # its last frames precede its death
                 events.append(ProcessDied(link.index))
         return events
-
-    def _wait_for_sockets(self, timeout: float) -> dict[Any, int]:
-        """Wait at most `timeout` seconds, less while probing, and return the readable sockets."""
-        if any(link.needs_probing for link in self._links):
-            timeout = min(timeout, _PROBE_INTERVAL)
-        timeout_ms = max(0.0, timeout) * 1000
-        return dict(self._poller.poll(timeout_ms))
 
     def _drain(self, receiver: Any) -> Iterator[list[bytes]]:
         """Yield the multipart messages that are waiting on a socket, without blocking."""
@@ -311,7 +308,10 @@ class MonitorSockets:
             link.probe_deadline = now + _PROBE_TIMEOUT
             error_code = link.probe.connect_ex((link.host, link.port))
         if error_code not in _CONNECTION_REFUSED:  # a refusal can come at once, or later
-            if self._is_still_connecting(link.probe) and now < link.probe_deadline:
+            poller = self._zmq.Poller()
+            poller.register(link.probe, self._zmq.POLLOUT | self._zmq.POLLERR)
+            is_still_connecting = not poller.poll(0)
+            if is_still_connecting and now < link.probe_deadline:
                 return False
             error_code = link.probe.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
         link.close_probe()
@@ -319,12 +319,6 @@ class MonitorSockets:
         is_dead = error_code in _CONNECTION_REFUSED
         link.needs_probing = not is_dead
         return is_dead
-
-    def _is_still_connecting(self, probe: socket.socket) -> bool:
-        """Return whether a non-blocking connection attempt has neither succeeded nor failed yet."""
-        poller = self._zmq.Poller()
-        poller.register(probe, self._zmq.POLLOUT | self._zmq.POLLERR)
-        return not poller.poll(0)
 
     # -- authentication
 
