@@ -16,6 +16,7 @@ from functools import lru_cache, partial
 from typing import Any
 
 from emulators.base.file_cache import cached_while_files_unchanged
+from emulators.base.traversal import find_reachable
 from emulators.inspection.source import read_source, syntax_tree_or_empty
 
 _ACCESSORS = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
@@ -155,8 +156,14 @@ def source_uses_calls(source: bytes) -> bool:
         is_accessor = callee.attr in _DISTINCTIVE_ACCESSORS and not _is_self(callee.value)
         if is_accessor and callee.attr not in all_methods:
             return True
-    for definition in classes.values():
-        class_methods = _methods_with_inherited(definition, classes, methods)
+
+    def bases_in_file(name: str) -> list[str]:
+        bases = classes[name].bases
+        return [base.id for base in bases if isinstance(base, ast.Name) and base.id in classes]
+
+    for name, definition in classes.items():
+        lineage = find_reachable([name], bases_in_file)
+        class_methods = frozenset().union(*(methods[base] for base in lineage))
         for callee in _calls_without_arguments(definition):
             is_accessor = callee.attr in _ACCESSORS and _is_self(callee.value)
             if is_accessor and callee.attr not in class_methods:
@@ -180,23 +187,6 @@ def _plain_method_names(node: ast.ClassDef) -> frozenset[str]:
     """Return the names of a class's undecorated methods, which excludes its properties."""
     functions = (member for member in node.body if isinstance(member, ast.FunctionDef))
     return frozenset(member.name for member in functions if not member.decorator_list)
-
-
-def _methods_with_inherited(
-    node: ast.ClassDef, classes: dict[str, ast.ClassDef], methods: dict[str, frozenset[str]]
-) -> frozenset[str]:
-    """Return the names of the methods of a class and of its bases in the same file.
-
-    `classes` and `methods` hold the definition and the method names of each class in that file.
-    """
-    lineage: set[str] = set()
-    pending = [node.name]
-    while pending:
-        name = pending.pop()
-        if name in classes and name not in lineage:
-            lineage.add(name)
-            pending.extend(base.id for base in classes[name].bases if isinstance(base, ast.Name))
-    return frozenset().union(*(methods[name] for name in lineage))
 
 
 def index_for(kind: type, index: int) -> int:

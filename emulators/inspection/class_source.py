@@ -25,6 +25,13 @@ def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     return _top_level_classes(cached_syntax_tree(read_source(file)))
 
 
+def _classes_or_empty(file: Path) -> dict[str, ast.ClassDef]:
+    try:
+        return classes_in(file)
+    except (OSError, SyntaxError):
+        return {}
+
+
 def _top_level_classes(tree: ast.Module) -> dict[str, ast.ClassDef]:
     return {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
 
@@ -136,10 +143,7 @@ def _names_in(code: ast.AST) -> tuple[str, ...]:
 
 def defines_class(file: Path, name: str) -> bool:
     """Return whether a file defines this class itself, rather than importing it."""
-    try:
-        return name in classes_in(file)
-    except (OSError, SyntaxError):
-        return False
+    return name in _classes_or_empty(file)
 
 
 def used_classes(file: Path, name: str) -> set[str]:
@@ -147,10 +151,7 @@ def used_classes(file: Path, name: str) -> set[str]:
 
     It may name them in a method, or in a class attribute, as in ``node = LeaderNode``.
     """
-    try:
-        classes = classes_in(file)
-    except (OSError, SyntaxError):
-        return set()
+    classes = _classes_or_empty(file)
     used: set[str] = set()
     pending = [name]
     while pending:
@@ -174,11 +175,8 @@ def is_runnable_class(file: Path, name: str) -> bool:
     also may if it extends an imported class other than the framework's bare devices. A mixin that
     only collects methods for other classes is not runnable.
     """
-    try:
-        classes = classes_in(file)
-        reachable = dict(reachable_definitions(classes, name))
-    except (OSError, SyntaxError):
-        return False
+    classes = _classes_or_empty(file)
+    reachable = dict(reachable_definitions(classes, name))
     bare_devices = {"Device", "WorkerDevice"}
     lineage = set(name_with_bases(file, name).split())
     imported_bases = lineage - set(classes) - bare_devices
@@ -234,9 +232,6 @@ def _top_level_definitions(tree: ast.Module) -> dict[str, ast.stmt]:
 
 def name_with_bases(file: Path, name: str) -> str:
     """Return the name of a class and those of its direct and indirect bases, joined by spaces."""
-    try:
-        classes = classes_in(file)
-    except (OSError, SyntaxError):
-        return name
+    classes = _classes_or_empty(file)
     names = find_reachable([name], lambda cls: _base_names(classes[cls]) if cls in classes else ())
     return " ".join(names)

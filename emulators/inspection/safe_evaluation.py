@@ -229,10 +229,7 @@ def _check_operands(*operands: Any) -> None:
     """
     values = list(operands)  # the operands, followed by all that they turn out to contain
     seen = set()
-    checked_count = 0
-    while checked_count < len(values):
-        value = values[checked_count]
-        checked_count += 1
+    for value in values:  # The list grows during the loop.
         cls: Any = type(value)
         if cls in IMMUTABLE_TYPES or id(value) in seen:
             continue

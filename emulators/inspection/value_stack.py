@@ -16,10 +16,11 @@ import sysconfig
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cache
-from types import CodeType, FrameType, GeneratorType
+from types import FrameType, GeneratorType
 from typing import Any
 
 from emulators.inspection.code_analysis import NotComparable, analysis_of
+from emulators.inspection.frames import walk_stack
 from emulators.kernel.coroutines import GreenletBackend, Killed
 
 _WORD_SIZE = ctypes.sizeof(ctypes.c_void_p)
@@ -76,20 +77,17 @@ def _read_word(address: int) -> int:
     return ctypes.c_size_t.from_address(address).value
 
 
-def _count_variable_slots(code: CodeType) -> int:
-    """Return how many slots a frame has for variables, including those of closures."""
-    # A variable that is both a local and a cell has only one slot.
-    extra_cells = [name for name in code.co_cellvars if name not in code.co_varnames]
-    return code.co_nlocals + len(extra_cells) + len(code.co_freevars)
-
-
 def _stack_address(frame: FrameType) -> int:
     """Return the memory address of the lowest value on the stack of a frame."""
     locals_offset = _LOCALS_OFFSETS.get(python_version())
     if locals_offset is None:  # Python 3.10
         return _read_word(id(frame) + _STACK_POINTER_OFFSET_3_10)
     interpreter_frame = _read_word(id(frame) + _INTERPRETER_FRAME_OFFSET)
-    return interpreter_frame + locals_offset + _count_variable_slots(frame.f_code) * _WORD_SIZE
+    code = frame.f_code
+    # A variable that is both a local and a cell has only one slot.
+    extra_cells = [name for name in code.co_cellvars if name not in code.co_varnames]
+    variable_slots = code.co_nlocals + len(extra_cells) + len(code.co_freevars)
+    return interpreter_frame + locals_offset + variable_slots * _WORD_SIZE
 
 
 def _read_stack_words(frame: FrameType, count: int) -> list[int]:
@@ -146,13 +144,10 @@ def _finds_iterators(sample: Callable[..., None], loop_count: int) -> bool:
     coroutine = backend.spawn(run_sample)
     coroutine.resume()
     try:
-        frame = coroutine.frame()
-        while frame is not None and frame.f_code is not sample.__code__:
-            frame = frame.f_back
-        if frame is None:
-            return False
-        expected_addresses = [id(outer), id(inner)][:loop_count]
-        return _addresses_on_stack(frame) == expected_addresses
+        for frame in walk_stack(coroutine.frame()):
+            if frame.f_code is sample.__code__:
+                return _addresses_on_stack(frame) == [id(outer), id(inner)][:loop_count]
+        return False
     finally:
         coroutine.kill()
 
