@@ -167,22 +167,12 @@ class CodeAnalysis:
     @cached_property
     def _live_after(self) -> list[frozenset[str]]:
         """For each instruction, the variables that may be read after it."""
-        accesses = self._variable_accesses()
-        if accesses is None:
+        accesses = [_find_variable_access(instruction) for instruction in self.instructions]
+        known_accesses = [access for access in accesses if access is not None]
+        may_read_all = not _NAMES_THAT_READ_ALL_LOCALS.isdisjoint(self.code.co_names)
+        if may_read_all or None in accesses:
             return [frozenset(self.variable_names)] * len(self.instructions)
-        return self._solve_liveness(accesses)
-
-    def _variable_accesses(self) -> list[_VariableAccess] | None:
-        """Return what each instruction reads and writes, or None if that cannot be known."""
-        if not _NAMES_THAT_READ_ALL_LOCALS.isdisjoint(self.code.co_names):
-            return None
-        accesses = []
-        for instruction in self.instructions:
-            access = _find_variable_access(instruction)
-            if access is None:
-                return None
-            accesses.append(access)
-        return accesses
+        return self._solve_liveness(known_accesses)
 
     def _solve_liveness(self, accesses: list[_VariableAccess]) -> list[frozenset[str]]:
         """Return the variables that are live after each instruction.
@@ -368,17 +358,14 @@ class CodeAnalysis:
                 continue
             for predecessor in self._predecessors[index]:
                 instruction = self.instructions[predecessor]
-                if depth <= depth_below_arguments and _produces_value(instruction):
+                is_jump = instruction.opcode in _JUMP_OPCODES
+                produces_value = not is_jump and instruction.opname not in _NO_RESULT
+                if depth <= depth_below_arguments and produces_value:
                     names.add(_loaded_name(instruction))
                 elif predecessor not in visited:
                     visited.add(predecessor)
                     pending.append(predecessor)
         return names.pop() if len(names) == 1 else _UNNAMED
-
-
-def _produces_value(instruction: dis.Instruction) -> bool:
-    """Return whether an instruction may leave a new value on top of the stack."""
-    return instruction.opcode not in _JUMP_OPCODES and instruction.opname not in _NO_RESULT
 
 
 def _loaded_name(instruction: dis.Instruction) -> str:

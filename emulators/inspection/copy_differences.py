@@ -116,7 +116,8 @@ class _CopyComparer(Comparer):
 
     def is_same_function(self, first: FunctionType, second: FunctionType) -> bool:
         """Return whether two functions have the same source, and use only variables they name."""
-        if first.__module__ == self._script and _has_dynamic_lookup(first.__code__):
+        names = (name for code in walk_code(first.__code__) for name in code.co_names)
+        if first.__module__ == self._script and not _DYNAMIC_LOOKUPS.isdisjoint(names):
             return False
         is_from_notebook = IPYTHON_HISTORY in first.__globals__
         return _is_same_code(first.__code__, second.__code__, is_from_notebook)
@@ -225,11 +226,6 @@ def _is_bookkeeping(name: str, value: object) -> bool:
     is_dunder = name.startswith("__") and name.endswith("__")
     is_special = is_dunder or name.startswith((_PYTEST_PREFIX, "_abc_"))
     return is_special and not isinstance(value, FunctionType)
-
-
-def _has_dynamic_lookup(code: CodeType) -> bool:
-    """Return whether some code may reach objects that it does not name, as with `eval`."""
-    return any(_DYNAMIC_LOOKUPS.intersection(nested.co_names) for nested in walk_code(code))
 
 
 def _list_loaded_globals(code: CodeType) -> Iterator[str]:

@@ -57,7 +57,11 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     symbols, tree = _analyze_file(path)
     factories = _factory_class_names(symbols)
     importers = (*importers, os.path.abspath(path))
-    lecture_imports = [node for node in tree.body if _imports_from_lecture(node)]
+    lecture_imports = [
+        node
+        for node in tree.body
+        if isinstance(node, ast.ImportFrom) and (node.module or "").startswith(_LECTURES_PREFIX)
+    ]
     other_statements = [node for node in tree.body if node not in lecture_imports]
     imported = list(_imported_devices(other_statements, symbols, importers))
     from_lectures = _imported_devices(lecture_imports, symbols, importers)
@@ -80,10 +84,10 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     return list(dict.fromkeys(from_per_run_modules + defined + from_other_files))
 
 
-def _per_run_devices(imports: list[ast.stmt], importers: tuple[str, ...]) -> Iterator[str]:
+def _per_run_devices(imports: list[ast.ImportFrom], importers: tuple[str, ...]) -> Iterator[str]:
     """Yield the device classes that are imported from per-run modules, in those modules' order."""
     for node in imports:
-        if isinstance(node, ast.ImportFrom) and any(per_run_files(node.module or "")):
+        if any(per_run_files(node.module or "")):
             local_names = {alias.name: alias.asname or alias.name for alias in node.names}
             for device in _devices_in_module(node.module or "", importers):
                 is_imported = device in local_names or "*" in local_names
@@ -100,14 +104,6 @@ def _analyze_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
 def _analyze_source(source: bytes, name: str) -> tuple[symtable.SymbolTable, ast.Module]:
     """Return the symbol table and the outline of a source. `name` is its file name, for errors."""
     symbols = symbol_table_of(source, name)
-    return symbols, _parse_outline(source, name, symbols)
-
-
-def _parse_outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Module:
-    """Parse only the imports and class headers of a file, or all of it if that fails.
-
-    It fails if a line that looks like an import is really prose inside a multi-line string.
-    """
     lines = source.splitlines()
     class_lines = {
         table.get_lineno() for table in symbols.get_children() if table.get_type() == "class"
@@ -122,9 +118,9 @@ def _parse_outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> a
         elif _IMPORT_LINE.match(line):
             outline.append(_statement_at(lines, number))
     try:
-        return parse_source(b"\n".join(outline))
-    except SyntaxError:
-        return parse_source(source, name)
+        return symbols, parse_source(b"\n".join(outline))
+    except SyntaxError:  # A line that looks like an import is prose inside a multi-line string.
+        return symbols, parse_source(source, name)
 
 
 def _statement_at(lines: list[bytes], line_number: int) -> bytes:
@@ -160,12 +156,8 @@ def _is_device_factory(table: symtable.SymbolTable) -> bool:
     )
 
 
-def _imports_from_lecture(node: ast.stmt) -> bool:
-    return isinstance(node, ast.ImportFrom) and (node.module or "").startswith(_LECTURES_PREFIX)
-
-
 def _imported_devices(
-    statements: list[ast.stmt], symbols: symtable.SymbolTable, importers: tuple[str, ...]
+    statements: Iterable[ast.stmt], symbols: symtable.SymbolTable, importers: tuple[str, ...]
 ) -> Iterator[str]:
     """Yield the device classes that some imports provide, as the importing file names them.
 

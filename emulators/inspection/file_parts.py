@@ -138,7 +138,8 @@ class FileParts:
         for member in self.members(name):  # those of an earlier class with this name are gone
             del self.bindings[member]
         is_first_definition = name not in self.classes
-        if is_first_definition and self._extends_template_class(definition):
+        extends_namesake = name in map(self._resolve, definition.bases)  # as `template.Client`
+        if is_first_definition and self.imports_template and extends_namesake:
             self.classes_extending_template.add(name)
         else:
             self._bind(name, Binding(definition))
@@ -146,10 +147,6 @@ class FileParts:
         for statement in _executed_statements(definition.body):
             for member in _bound_names(statement):
                 self._bind(f"{name}.{member}", Binding(statement))
-
-    def _extends_template_class(self, definition: ast.ClassDef) -> bool:
-        """Return whether a class extends its namesake, as ``class Client(template.Client)``."""
-        return self.imports_template and definition.name in map(self._resolve, definition.bases)
 
     def _add_patches(self, outer: ast.stmt) -> None:
         """Record the assignments anywhere within `outer` that change a part from outside."""

@@ -207,7 +207,6 @@ def is_noop_or_print(statement: ast.AST) -> bool:
     match statement:
         case ast.Expr(ast.Call(ast.Name("print"))):
             return True
-    if isinstance(statement, ast.Return):
-        value = statement.value
-        return value is None or (isinstance(value, ast.Constant) and value.value is None)
-    return is_docstring(statement) or isinstance(statement, ast.Pass)
+        case ast.Pass() | ast.Return(None | ast.Constant(None)):
+            return True
+    return is_docstring(statement)

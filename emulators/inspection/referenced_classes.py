@@ -24,7 +24,9 @@ def classes_used_by(value: object) -> Iterator[type]:
     The search follows the user's own functions and collections. Merely reading a constant of a
     class does not count as using the class, but using a member of an enum does.
     """
-    pending = deque([value, *variables_of(value).values(), *_members_of_class(type(value))])
+    pending = deque([value, *variables_of(value).values()])
+    for base in type(value).__mro__[:-1]:
+        pending.extend(vars(base).values())
     seen: dict[int, object] = {}  # keeps the objects alive, so that their ids stay unique
     while pending:
         candidate = pending.popleft()
@@ -54,10 +56,6 @@ def is_user_function(function: FunctionType) -> bool:
     if IPYTHON_HISTORY in function.__globals__:
         return True
     return not is_library_file(file) and not is_framework_file(file)
-
-
-def _members_of_class(cls: type) -> list[object]:
-    return [member for base in cls.__mro__[:-1] for member in vars(base).values()]
 
 
 def _referents(value: Any) -> list[object]:

@@ -14,12 +14,12 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum
 from pathlib import Path, PurePath
-from traceback import walk_stack
 from types import FunctionType
 from typing import Any, NamedTuple
 
 from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
 from emulators.bootstrap.file_locations import IMPORT_PATHS_GLOBAL
+from emulators.inspection.frames import walk_stack
 from emulators.inspection.imported_files import modules_imported_by
 from emulators.inspection.name_usage import (
     DefinitionNode,
@@ -121,18 +121,17 @@ class _Extractor:
     def _collect(self, classes: Sequence[type]) -> None:
         """Find everything that the classes need. Raises `DefinitionNotFound`."""
         for node in self._statements:
-            if isinstance(node, ast.ImportFrom) and _is_future_or_star_import(node):
+            if not isinstance(node, ast.ImportFrom):
+                continue
+            if node.module == "__future__" or node.names[0].name == "*":
                 self._prologue.append(ast.unparse(node))
                 self._star_modules.add(node.module or "")
         for cls in classes:
             if not isinstance(self._defining_statement(cls.__name__), ast.ClassDef):
                 raise DefinitionNotFound(cls.__name__)
             self._slice.add_names([cls.__name__])
-        if self._in_full:
-            self._add_mutations()
-
-    def _add_mutations(self) -> None:
-        """Add the statements that may change an object of the slice, until none are left."""
+        if not self._in_full:
+            return
         while mutations := [node for node in self._statements if self._may_mutate_slice(node)]:
             for node in mutations:
                 if not self._is_in_slice(node):  # It may be inside a loop that was just added.
@@ -150,14 +149,11 @@ class _Extractor:
         if node.decorator_list:
             return True
         bases = node.bases if isinstance(node, ast.ClassDef) else []
-        return any(self._has_subclass_hook(base) for base in bases)
+        base_classes = (self._values.get(ast.unparse(base)) for base in bases)
+        return any("__init_subclass__" in getattr(cls, "__dict__", ()) for cls in base_classes)
 
     def _is_in_slice(self, node: ast.stmt) -> bool:
         return any(inner is node for outer in self._slice.statements for inner in ast.walk(outer))
-
-    def _has_subclass_hook(self, base: ast.expr) -> bool:
-        base_class = self._values.get(ast.unparse(base))
-        return "__init_subclass__" in getattr(base_class, "__dict__", ())
 
     def _provide_name(self, name: str) -> list[ast.stmt]:
         """Decide how the extracted source gets a name, and return the script's statements to copy.
@@ -316,7 +312,7 @@ def _visible_values(
     `enclosing_scopes`, the classes themselves, and the closures of their methods.
     """
     values = dict(module_globals)
-    innermost_first = [frame for frame, _ in walk_stack(sys._getframe())]
+    innermost_first = list(walk_stack(sys._getframe()))
     for frame in reversed(innermost_first):
         if frame.f_globals is module_globals and frame.f_code.co_name in enclosing_scopes:
             values.update(frame.f_locals)
@@ -398,10 +394,6 @@ def _find_defined_names(node: ast.stmt) -> set[str]:
 def _list_read_names(node: ast.stmt) -> list[str]:
     """Return the names that a statement reads, sorted so that the extracted source is stable."""
     return sorted(find_read_names(node))
-
-
-def _is_future_or_star_import(node: ast.ImportFrom) -> bool:
-    return node.module == "__future__" or node.names[0].name == "*"
 
 
 def _line_range(node: ast.stmt) -> range:
