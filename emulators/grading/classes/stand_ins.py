@@ -6,15 +6,12 @@ missing algorithm, so its behavior decides, and never its name.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, Protocol, TypeVar
+from collections.abc import Callable, Mapping, Sequence
+from typing import NamedTuple, TypeVar
 
 from emulators.grading.current_case import CurrentCase
+from emulators.grading.student_program import StudentProgram
 from emulators.inspection.class_source import is_runnable_class, used_classes
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 _MAX_TRIED_CLASSES = 8
 ClassTrial = Callable[[str, str], float]
@@ -23,27 +20,7 @@ _Shares = Mapping[str, Mapping[str, float]]
 """The results of such trials, as ``shares[algorithm][class_name]``."""
 
 
-class ClassProvider(Protocol):
-    """The part of a `Submission` that describes the device classes in its file."""
-
-    @property
-    def file(self) -> Path:
-        """The exercise file."""
-
-    def list_classes(self) -> list[str]:
-        """Return the names of all device classes in the file."""
-
-    def list_student_classes(self) -> list[str]:
-        """Return the device classes that the student has written and named."""
-
-    def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
-        """Return the `published` algorithms for which the file has no finished class."""
-
-    def with_stand_ins(self, stand_ins: Mapping[str, str], ungraded: Sequence[str]) -> Self:
-        """Return a copy with `stand_ins` for algorithms, and the classes that stay `ungraded`."""
-
-
-_Submission = TypeVar("_Submission", bound=ClassProvider)
+_Submission = TypeVar("_Submission", bound=StudentProgram)
 
 
 class _Assignment(NamedTuple):
@@ -70,10 +47,18 @@ def assign_stand_ins(
         return submission
 
     student_classes = [name for name in submission.list_student_classes() if name not in algorithms]
-    shares = _try_classes(submission, student_classes, missing_algorithms, trial)
+    runnable = [name for name in student_classes if is_runnable_class(submission.file, name)]
+    shares = {}
+    for algorithm in missing_algorithms:
+        shares[algorithm] = {name: trial(algorithm, name) for name in runnable[:_MAX_TRIED_CLASSES]}
     stand_ins = _find_best_assignment(missing_algorithms, shares).class_by_algorithm
 
-    spare_classes = _list_spare_classes(submission, student_classes, stand_ins)
+    # A class is spare if it is not a stand-in, and no other class extends or uses it.
+    classes_in_use = set(stand_ins.values())
+    for device_class in submission.list_classes():
+        classes_in_use |= used_classes(submission.file, device_class)
+    spare_classes = [name for name in student_classes if name not in classes_in_use]
+
     unmatched_algorithms = set(missing_algorithms) - stand_ins.keys()
     first_task = next((case.algorithm for case in task_cases if not case.bonus), "")
     if first_task in unmatched_algorithms and len(spare_classes) == 1:
@@ -81,18 +66,6 @@ def assign_stand_ins(
         unmatched_algorithms.remove(first_task)
     # Spare classes are worth mentioning only while an algorithm has none.
     return submission.with_stand_ins(stand_ins, spare_classes if unmatched_algorithms else ())
-
-
-def _try_classes(
-    submission: ClassProvider, classes: Sequence[str], algorithms: Sequence[str], trial: ClassTrial
-) -> _Shares:
-    """Try the first few classes that can be run on each of the algorithms."""
-    runnable_classes = [name for name in classes if is_runnable_class(submission.file, name)]
-    candidates = runnable_classes[:_MAX_TRIED_CLASSES]
-    shares = {}
-    for algorithm in algorithms:
-        shares[algorithm] = {name: trial(algorithm, name) for name in candidates}
-    return shares
 
 
 def _find_best_assignment(
@@ -114,13 +87,3 @@ def _find_best_assignment(
     # The algorithm may also go without a class.
     assignments.append(_find_best_assignment(remaining_algorithms, shares, busy_classes))
     return max(assignments, key=lambda assignment: assignment.total_share)
-
-
-def _list_spare_classes(
-    submission: ClassProvider, classes: Sequence[str], stand_ins: Mapping[str, str]
-) -> list[str]:
-    """Return the `classes` that are not stand-ins, and that no other class extends or uses."""
-    classes_in_use = set(stand_ins.values())
-    for device_class in submission.list_classes():
-        classes_in_use |= used_classes(submission.file, device_class)
-    return [name for name in classes if name not in classes_in_use]
