@@ -20,9 +20,9 @@ from emulators.course.templates.unchanged import (
     has_unfinished_parts,
     is_unchanged_class,
 )
-from emulators.grading.classes.matching import match_best_classes, select_student_classes
 from emulators.grading.execution.unfinished_parts import build_missing_class_error, find_template
 from emulators.grading.outcome import CouldNotRun, NotYetImplemented
+from emulators.inspection.class_source import defines_class
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.run import validate_config
@@ -114,10 +114,21 @@ class StudentProgram:
             raise CouldNotRun(f"{self.file.name} cannot be read: {error.strerror}") from None
 
     def list_student_classes(self) -> list[str]:
-        """Return the device classes that the student has added, except for those in `names`."""
+        """Return the device classes that the student has added, except for those in `names`.
+
+        A class does not count if it is in the template, is imported, or only duplicates another.
+        """
         assigned_classes = dict(self.names).values()
         classes = [name for name in self.list_classes() if name not in assigned_classes]
-        return select_student_classes(classes, self.file, self.template)
+        template = self.template
+        provided_classes = find_algorithms(template) if template.is_file() else []
+        return [
+            name
+            for name in classes
+            if name not in provided_classes
+            and defines_class(self.file, name)
+            and not find_duplicated_class(self.file, name, template)
+        ]
 
     def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
         """Return the `published` algorithms that have no finished class and no entry in `names`."""
@@ -170,7 +181,8 @@ class StudentProgram:
         """Return a copy in which the best-rated class stands in for each missing algorithm.
 
         `tried` takes the name of a class, runs it, and rates it for each of the `published`
-        algorithms. Nothing changes if the user has assigned names.
+        algorithms. A class needs a rating above zero, and in a tie an existing stand-in stays.
+        Nothing changes if the user has assigned names.
         """
         try:
             missing = self.list_missing_algorithms(published)
@@ -182,9 +194,15 @@ class StudentProgram:
             name for name in self.list_classes() if not has_unfinished_parts(self.file, name)
         ]
         ratings = {name: tried(name) for name in finished_classes}
-        earlier_stand_ins = dict(self.stand_ins)
-        stand_ins = match_best_classes(missing, ratings, earlier_stand_ins)
-        candidates = [*self.ungraded_classes, *earlier_stand_ins.values()]
+        stand_ins = dict(self.stand_ins)
+        candidates = [*self.ungraded_classes, *stand_ins.values()]
+        for algorithm in missing:
+            scores = {name: ratings[name].get(algorithm, 0) for name in ratings}
+            best_score = max(scores.values(), default=0)
+            best_classes = [name for name, score in scores.items() if score == best_score]
+            if best_score and stand_ins.get(algorithm) not in best_classes:
+                stand_ins[algorithm] = best_classes[0]
+
         ungraded = [name for name in candidates if name not in stand_ins.values()]
         return self.with_stand_ins(stand_ins, ungraded)
 
