@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import re
 import shutil
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -24,7 +24,7 @@ from emulators.base.files import temporary_folder, write_atomically
 from emulators.base.input_limits import read_text, read_toml
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation, display_path
-from emulators.base.usage_error import closest_match, warn
+from emulators.base.usage_error import format_suggestion, warn
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
@@ -95,8 +95,8 @@ class Mutant:
         cases_by_name = {case.name: case for case in cases}
         for name in self.caught_by:
             if name not in cases_by_name:
-                problem = _describe_unknown("case", name, cases_by_name)
-                raise UsageError(f"mutant {self}: caught_by has {problem}")
+                advice = format_suggestion(name, cases_by_name)
+                raise UsageError(f"mutant {self}: caught_by has the unknown case {name!r}{advice}")
         return [case for name, case in cases_by_name.items() if name in self.caught_by]
 
     @contextmanager
@@ -212,7 +212,7 @@ def _find_problem(table: dict[str, Any]) -> str | None:
     known_keys = (*_REQUIRED_KEYS, "seed")
     for key in table:
         if key not in known_keys:
-            return f"the mutant has {_describe_unknown('key', key, known_keys)}"
+            return f"the mutant has the unknown key {key!r}{format_suggestion(key, known_keys)}"
     if missing_keys := [key for key in _REQUIRED_KEYS if key not in table]:
         return f"the mutant lacks {listed(map(repr, missing_keys))}"
 
@@ -229,13 +229,6 @@ def _find_problem(table: dict[str, Any]) -> str | None:
     if not isinstance(table.get("seed", 1), int):
         return "seed must be an integer"
     return None
-
-
-def _describe_unknown(kind: str, name: str, known_names: Collection[str]) -> str:
-    problem = f"the unknown {kind} {name!r}"
-    if suggestion := closest_match(name, known_names):
-        problem += f"; did you mean {suggestion}?"
-    return problem
 
 
 def _as_list(value: Any) -> list[Any]:

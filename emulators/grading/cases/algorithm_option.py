@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from emulators.base.errors import UsageError
-from emulators.base.usage_error import closest_match
+from emulators.base.usage_error import format_suggestion
 from emulators.grading.cases.case import Case
 
 
@@ -37,8 +37,6 @@ def parse_algorithm_option(asked: str, cases: list[Case], file_has: list[str]) -
 
 
 def _describe_unknown_algorithm(name: str, choices: list[str]) -> str:
-    message = f"the suite does not test an algorithm {name!r}"
-    if suggestion := closest_match(name, choices):
-        message += f"; did you mean {suggestion}?"
+    message = f"the suite does not test an algorithm {name!r}{format_suggestion(name, choices)}"
     unique_choices = dict.fromkeys(choices)
     return f"{message}; choose from {', '.join(unique_choices)}"

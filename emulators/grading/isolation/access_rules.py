@@ -32,7 +32,7 @@ NULL_DEVICE = os.path.realpath(os.devnull)
 _SYSTEM_FILES = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
 """Files that the standard library reads, and that reveal nothing about any user."""
 _SYSTEM_FOLDERS = ("/usr/lib", "/usr/share/zoneinfo")
-_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
 _MAX_PATH_LENGTH = 200
 """How many characters of a path are quoted in the description of an offence."""
 
@@ -377,7 +377,7 @@ def _is_write_access(mode: str | None = None, flags: int | None = None) -> bool:
         return True
     if not flags:
         return False
-    return (flags & _WRITE_FLAGS) != 0
+    return (flags & WRITE_FLAGS) != 0
 
 
 def strip_subclass(value: Any) -> Any:

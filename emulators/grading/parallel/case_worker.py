@@ -12,7 +12,6 @@ import builtins
 import copy
 import inspect
 import io
-import os
 import pickle
 import sys
 from collections.abc import Iterable
@@ -27,7 +26,7 @@ from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_in
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
-from emulators.grading.isolation import audit_hook
+from emulators.grading.isolation import access_rules, audit_hook
 from emulators.grading.outcome import Outcome
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
@@ -148,7 +147,7 @@ class _CaseUnpickler(pickle.Unpickler):
 
 # -- Side effects, at which the worker hands its case back
 
-_WRITE_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_APPEND
+
 _DEBUGGER_EVENTS = frozenset({"builtins.breakpoint", "pdb.Pdb"})
 _SIDE_EFFECT_EVENTS = _DEBUGGER_EVENTS | {
     "open",
@@ -211,7 +210,7 @@ def _intercept_audit_event(
         return
     if event == "open":
         flags = arguments[2]  # The arguments are the path, the mode and the flags.
-        if not flags & _WRITE_FLAGS:
+        if not flags & access_rules.WRITE_FLAGS:
             return
     if not _is_internal_call(frame):
         _hand_case_back()
