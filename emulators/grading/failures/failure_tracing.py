@@ -7,7 +7,7 @@ when the explanation is asked for.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from functools import partial
 
 from msgspec import structs
 
@@ -27,7 +27,10 @@ _MAX_STORY_STEPS = 3
 
 def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[], Why]:
     """Return a function that repeats a failed run with a tracer, and returns its explanation."""
-    failed_run = _UntracedRun(
+    # The function must not keep the run's devices and events alive. Nor can it be a closure,
+    # because a verdict may be pickled before it is traced.
+    return partial(
+        _trace_run,
         config=run.config,
         violation=run.violations[0],
         judgements=run.judgements,
@@ -36,52 +39,37 @@ def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[]
         fingerprint=take_fingerprint(run, is_over=not run.story),
         has_flooded=run.stopped_by == "messages",
     )
-    return failed_run.explain
 
 
-@dataclass(frozen=True)
-class _UntracedRun:
-    """What it takes to trace a failed run later, without keeping its devices and events alive.
+def _trace_run(
+    *,
+    config: RunConfig,
+    violation: Violation,
+    judgements: Sequence[Judgement],
+    repair: Repair | None,
+    story: Sequence[str],
+    fingerprint: RunFingerprint,
+    has_flooded: bool,
+) -> Why:
+    from emulators.explanation.queries import explain  # A correct solution does not need it.
 
-    A closure would not do, because a verdict may be pickled before it is traced.
-    """
+    # The checks that are names are in the configuration. Functions are needed only if the violation
+    # is about a call that they make to the program.
+    is_about_call = any(subject.kind == subjects.CALL for subject in violation.about)
+    checks = []
+    for judgement in judgements:
+        is_property = isinstance(judgement, (Property, type))
+        if is_property or (is_about_call and callable(judgement)):
+            checks.append(judgement)
 
-    config: RunConfig
-    violation: Violation
-    judgements: Sequence[Judgement]
-    repair: Repair | None
-    story: Sequence[str]
-    fingerprint: RunFingerprint
-    has_flooded: bool
-
-    def explain(self) -> Why:
-        """Repeat the run with a tracer, and return the explanation of its violation."""
-        from emulators.explanation.queries import explain  # A correct solution does not need it.
-
-        checks = self._select_checks()
-        why = explain(
-            self.config,
-            self.violation,
-            repeat=lambda tracer: graded_run(
-                self.config, checks, repair=self.repair, tracer=tracer
-            ),
-            original=self.fingerprint,
-            has_flooded=self.has_flooded,
-        )
-        return add_story_note(why, self.story)
-
-    def _select_checks(self) -> list[Judgement]:
-        """Return the checks that the traced run needs, apart from the names in its configuration.
-
-        Functions are needed only if the violation is about a call that they make to the program.
-        """
-        is_about_call = any(subject.kind == subjects.CALL for subject in self.violation.about)
-        checks = []
-        for judgement in self.judgements:
-            is_property = isinstance(judgement, (Property, type))
-            if is_property or (is_about_call and callable(judgement)):
-                checks.append(judgement)
-        return checks
+    why = explain(
+        config,
+        violation,
+        repeat=lambda tracer: graded_run(config, checks, repair=repair, tracer=tracer),
+        original=fingerprint,
+        has_flooded=has_flooded,
+    )
+    return add_story_note(why, story)
 
 
 def add_story_note(why: Why, story: Sequence[str]) -> Why:
