@@ -1,6 +1,6 @@
-"""The latency and the loss that a story can give to messages in the middle of a run.
+"""The latency that a story can give to messages in the middle of a run.
 
-Each class checks the story's arguments, draws the outcome for one message, and words the condition
+`LatencyRange` checks the story's arguments, draws the latency of one message, and words the range
 for the report. Only the outcomes are recorded, so a replay needs none of this.
 """
 
@@ -18,7 +18,7 @@ class LatencyRange:
 
     def __init__(self, low: float, high: float, in_rounds: bool) -> None:
         for bound in (low, high):
-            if not _is_number_up_to(bound, MAX_DURATION):
+            if not is_number_up_to(bound, MAX_DURATION):
                 raise ValueError(
                     f"set_latency takes seconds from 0 to {MAX_DURATION:,}, not {bound!r}"
                 )
@@ -53,38 +53,6 @@ class LatencyRange:
         return f"{low} {unit}" if low == high else f"{low} to {high} {unit}"
 
 
-class LossRate:
-    """The probability with which a message is lost."""
-
-    def __init__(self, rate: float) -> None:
-        if not _is_number_up_to(rate, 1):
-            raise ValueError(f"set_loss takes a probability from 0 to 1, not {rate!r}")
-        self._rate = rate
-
-    def draw(self, rng: Random) -> bool:
-        """Return whether one message is lost."""
-        return rng.random() < self._rate
-
-    def describe(self, messages: str) -> str:
-        """Return a clause that says what happens to some `messages`, such as "the votes"."""
-        if self._rate == 0:
-            return f"{messages} are not lost at random"
-        return f"{messages} are {self._fate}"
-
-    def describe_end(self, messages: str) -> str:
-        """Return a clause that says that this rate no longer applies to some `messages`."""
-        if self._rate == 0:
-            return f"{messages} are no longer safe from random loss"
-        return f"{messages} are no longer {self._fate}"
-
-    @property
-    def _fate(self) -> str:
-        """What happens to a message at this rate, as a participle."""
-        if self._rate == 1:
-            return "lost"
-        return f"lost with a probability of {100 * self._rate:g}%"
-
-
-def _is_number_up_to(value: object, limit: int) -> bool:
+def is_number_up_to(value: object, limit: int) -> bool:
     """Return whether a value is a number from 0 to `limit`. A Boolean is not, and nor is NaN."""
     return isinstance(value, (int, float)) and not isinstance(value, bool) and 0 <= value <= limit

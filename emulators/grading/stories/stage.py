@@ -14,7 +14,7 @@ from emulators.base.time_units import seconds as ticks_to_seconds
 from emulators.Device import Device
 from emulators.events.model import Event
 from emulators.grading.stories.message_rule import MessagePredicate, Rule
-from emulators.grading.stories.network_conditions import LatencyRange, LossRate
+from emulators.grading.stories.network_conditions import LatencyRange, is_number_up_to
 from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.inspection.check_code import find_dropping_frame, only_asserts
 from emulators.properties.predicates import call_predicate, is_true_yet, reject_hidden_falsehood
@@ -461,19 +461,25 @@ class Stage:
         Messages are selected, and the rule ends, as for `set_latency`. A message from a device to
         itself is never lost at random. Partitions and `lose` apply whatever the rate is.
         """
+        if not is_number_up_to(rate, 1):
+            raise ValueError(f"set_loss takes a probability from 0 to 1, not {rate!r}")
         runner = self._runner
-        loss = LossRate(rate)
         predicate, messages = _resolve_selection(which, what)
 
         def lose_at_random(event: Event) -> None:
             if event.envelope.sender == event.envelope.destination:
                 return
             runner.spare(event)  # from the loss rate of the scenario
-            if loss.draw(self._network_random):
+            if self._network_random.random() < rate:
                 runner.lose(event)
 
-        self.tell(f"from now on, {loss.describe(messages)}")
-        ending = loss.describe_end(messages)
+        if rate == 0:
+            self.tell(f"from now on, {messages} are not lost at random")
+            ending = f"{messages} are no longer safe from random loss"
+        else:
+            fate = "lost" if rate == 1 else f"lost with a probability of {100 * rate:g}%"
+            self.tell(f"from now on, {messages} are {fate}")
+            ending = f"{messages} are no longer {fate}"
         rule = Rule(runner, predicate, lose_at_random, ending, runner.loss_rules)
         if which is not None:
             runner.note_fault("set_loss", rule.events)

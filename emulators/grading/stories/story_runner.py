@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sized
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, NamedTuple, NoReturn
+from typing import Any, NoReturn
 
 from emulators.base.source_locations import location_of_frame
 from emulators.base.time_units import seconds
@@ -45,13 +45,6 @@ _MAX_REPORTED_STEPS = 24
 
 SendHandler = Callable[[Event], bool]
 """A function that may act on a message that is being sent, and returns whether it has."""
-
-
-class _Step(NamedTuple):
-    """One line of a story's report, with its time in ticks."""
-
-    time: int
-    text: str
 
 
 class StoryRunner(Adversary):
@@ -95,7 +88,7 @@ class StoryRunner(Adversary):
         """Whether the steps are left out of the report for the moment."""
         self.illustration: Callable[[list[Device]], str] = lambda devices: ""
         self._illustration_text = ""
-        self._steps: list[_Step] = []
+        self._steps: list[str] = []
 
         # The state of the coroutine.
         self.is_in_condition = False
@@ -259,7 +252,7 @@ class StoryRunner(Adversary):
     def report_step(self, words: str) -> None:
         """Add a line to the story in the report, unless the story `is_silent` for the moment."""
         if not self.is_silent:
-            self._steps.append(_Step(self.run.scheduler.now, words))
+            self._steps.append(f"  {seconds(self.run.scheduler.now):7.2f} s  {words}")
 
     def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
         """End the story and its run at once, by raising `Killed`.
@@ -292,22 +285,17 @@ class StoryRunner(Adversary):
         if self._has_device_failed():
             self.violation = Violation(STORY, "No device fails.", "a device fails", at_end=True)
         elif self.run.stopped_by == "messages":
-            self.violation = self._describe_flood()
+            self.violation = Violation(
+                STORY,
+                sentence=f"The devices need at most {self.run.limits.messages:,} messages.",
+                reason=f"the devices have sent {self.run.sent:,} messages, which is the limit, "
+                f"after {seconds(self.run.scheduler.now):.2f} s",
+                about=(subjects.message(self.sent[-1]),) if self.sent else (),
+            )
         elif self.run.stopped_by in ("time", "rounds"):
             raise mistake_at_definition(
                 "the story is not over when its run reaches the time limit", self._story
             )
-
-    def _describe_flood(self) -> Violation:
-        """Return the violation of a run that has reached its limit on messages during the story."""
-        last_message = (subjects.message(self.sent[-1]),) if self.sent else ()
-        return Violation(
-            STORY,
-            sentence=f"The devices need at most {self.run.limits.messages:,} messages.",
-            reason=f"the devices have sent {self.run.sent:,} messages, which is the limit, "
-            f"after {seconds(self.run.scheduler.now):.2f} s",
-            about=last_message,
-        )
 
     @property
     def drop_filter(self) -> MessageFilter | None:
@@ -328,10 +316,9 @@ class StoryRunner(Adversary):
 
     def format_steps(self) -> list[str]:
         """Return the last steps of the story as text, one line for each."""
-        lines = [f"  {seconds(step.time):7.2f} s  {step.text}" for step in self._steps]
-        if len(lines) > _MAX_REPORTED_STEPS:
-            return ["  …", *lines[-_MAX_REPORTED_STEPS:]]
-        return lines
+        if len(self._steps) > _MAX_REPORTED_STEPS:
+            return ["  …", *self._steps[-_MAX_REPORTED_STEPS:]]
+        return list(self._steps)
 
 
 def _apply_newest_match(rules: list[SendHandler], event: Event) -> None:
