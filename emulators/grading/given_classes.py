@@ -25,7 +25,7 @@ from emulators.grading.series.stress_runs import Stress
 from emulators.grading.submission import Submission
 from emulators.inspection.comparison import are_alike
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler, activate_scheduler
+from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import RunConfig
 from emulators.runs.run_network import build_network
 from emulators.simulation import watchdog
@@ -71,10 +71,16 @@ def find_unchanged_classes(submission: Submission, names: Iterable[str]) -> list
     with suppress(Exception, SystemExit, Unresponsive):
         student_file = submission.file
         with capture_output(), activate_scheduler(scheduler), watchdog.Watchdog(import_monitor):
-            template = _load_template(template_file, student_file.parent, config)
+            provided_code = _ProvidedCodeTable(submission.lecture, student_file.parent)
+            template_loader = Loader(template_file.parent, provided_code)
+            template = _load_exercise(template_loader, template_file, config)
             snapshots = _snapshot_shared_namespaces()
             work = _load_exercise(Loader(student_file.parent), student_file, config)
-            if _has_side_effects(scheduler, snapshots):
+
+            # After a random draw, the next load may differ. Threads, timers and patches can affect
+            # a class without being reachable from it. A comparison would miss all of these.
+            has_used_scheduler = scheduler.input_count or scheduler.tasks or scheduler.timers
+            if has_used_scheduler or any(map(_was_patched, snapshots)):
                 return []
             return [name for name in names if _is_unchanged(name, submission, template, work)]
     return []
@@ -95,12 +101,6 @@ def _is_unchanged(
 
 
 # -- loading the two files
-
-
-def _load_template(file: Path, student_folder: Path, config: RunConfig) -> _LoadedExercise:
-    """Execute a template in the edition that the student was given."""
-    provided_code = _ProvidedCodeTable(config.lecture, student_folder)
-    return _load_exercise(Loader(file.parent, provided_code), file, config)
 
 
 def _load_exercise(loader: Loader, file: Path, config: RunConfig) -> _LoadedExercise:
@@ -129,20 +129,17 @@ class _ProvidedCodeTable(dict[Path, CodeType]):
         """
         for root in current_course().roots:
             exercises_folder = Path(root, "exercises").resolve()
-            if path.is_relative_to(exercises_folder):
-                text = self._read_provided_text(path.relative_to(exercises_folder).as_posix())
-                self[path] = compile(text, path, "exec", dont_inherit=True, optimize=0)
+            if not path.is_relative_to(exercises_folder):
+                continue
+            name = path.relative_to(exercises_folder).as_posix()
+            # The student's file shows which edition it was made from.
+            student_file = self._student_folder / name
+            location = student_file if student_file.exists() else self._student_folder
+            text = provided_template_text(name, location, self._lecture_roots)
+            if text is None:  # The student's edited file may be the only copy that is left.
+                raise NeedsFullTest
+            self[path] = compile(text, path, "exec", dont_inherit=True, optimize=0)
         return super().__contains__(path)
-
-    def _read_provided_text(self, name: str) -> bytes:
-        """Return the edition of an exercise file that the student started from."""
-        # The student's file shows which edition it was made from.
-        student_file = self._student_folder / name
-        location = student_file if student_file.exists() else self._student_folder
-        text = provided_template_text(name, location, self._lecture_roots)
-        if text is None:  # The student's edited file may be the only copy that is left.
-            raise NeedsFullTest
-        return text
 
 
 # -- noticing side effects of loading
@@ -153,17 +150,6 @@ class _NamespaceSnapshot(NamedTuple):
 
     owner: Any
     members: dict[str, Any]
-
-
-def _has_side_effects(scheduler: Scheduler, snapshots: Iterable[_NamespaceSnapshot]) -> bool:
-    """Return whether loading has done something that a comparison of classes would miss.
-
-    After a random draw, the next load may differ. Threads, timers and patches can affect a class
-    without being reachable from it.
-    """
-    if scheduler.input_count or scheduler.tasks or scheduler.timers:
-        return True
-    return any(_was_patched(snapshot) for snapshot in snapshots)
 
 
 def _snapshot_shared_namespaces() -> list[_NamespaceSnapshot]:

@@ -134,7 +134,12 @@ def case(
     definitions.append(CaseDefinition(lines))
 
     def attach_cases(function: CaseFunction) -> CaseFunction:
-        sentence = _read_sentence(function)
+        docstring = inspect.getdoc(function)
+        if not docstring:
+            raise TypeError(
+                f"{function.__name__} has no docstring: write the sentence that it checks"
+            )
+        sentence, _, _ = docstring.partition("\n\n")
         if not hidden:
             _reject_hidden_predecessors(function, predecessors)
         name = function.__name__.removeprefix("test_")
@@ -192,15 +197,6 @@ def get_cases(judge: object) -> list[Case]:
 
 
 # -- Reading the arguments of `case`
-
-
-def _read_sentence(function: CaseFunction) -> str:
-    """Return the first paragraph of a function's docstring. Raises `TypeError` if it has none."""
-    docstring = inspect.getdoc(function)
-    if not docstring:
-        raise TypeError(f"{function.__name__} has no docstring: write the sentence that it checks")
-    first_paragraph, _, _ = docstring.partition("\n\n")
-    return first_paragraph
 
 
 def _reject_hidden_predecessors(

@@ -34,11 +34,6 @@ def find_uncollected_cases(
 
     `source` is the text of the suite, and `collected` are the cases that its test functions have.
     """
-    yield from _find_lost_cases(suite, collected)
-    yield from _find_unused_decorators(suite, source)
-
-
-def _find_lost_cases(suite: ModuleType, collected: Sequence[Case]) -> Iterator[UncollectedCase]:
     first_case_by_name: dict[str, Case] = {}
     for case in collected:
         first_case_by_name.setdefault(case.name, case)
@@ -48,6 +43,8 @@ def _find_lost_cases(suite: ModuleType, collected: Sequence[Case]) -> Iterator[U
             top_level_line = definition.lines[-1]
             reason = _explain_lost_function(suite, definition.function)
             yield UncollectedCase(top_level_line, f"{definition.function} is not graded: {reason}")
+
+    yield from _find_unused_decorators(suite, source)
 
 
 def _explain_lost_function(suite: ModuleType, name: str) -> str:
