@@ -32,7 +32,9 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
     if hint := _choose_hint(run):
         hints.append(hint)
     if run.warnings:
-        hints.append(_describe_warning(run.warnings[0]))
+        warning = run.warnings[0]
+        location = f" ({warning.place})" if warning.place else ""
+        hints.append(f"the run also warned: {warning.problem}{location}: {warning.hint}")
 
     failure = Failed(
         violation.reason,
@@ -43,14 +45,10 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
     )
     failure.failure_kind = classify_failed_case(run)
     if device_failure := _find_device_failure(violation):
-        failure.gist = _summarize_device_failure(device_failure)
+        culprit = "the run" if device_failure.device is None else f"device {device_failure.device}"
+        failure.gist = device_failure.summary or f"{culprit} fails: {device_failure.problem}"
         failure.place = device_failure.place
     return failure
-
-
-def _describe_warning(warning: Failure) -> str:
-    location = f" ({warning.place})" if warning.place else ""
-    return f"the run also warned: {warning.problem}{location}: {warning.hint}"
 
 
 def _find_device_failure(violation: Violation) -> Failure | None:
@@ -61,13 +59,6 @@ def _find_device_failure(violation: Violation) -> Failure | None:
             failure: Failure = event.subject
             return failure
     return None
-
-
-def _summarize_device_failure(failure: Failure) -> str:
-    if failure.summary:
-        return failure.summary
-    culprit = "the run" if failure.device is None else f"device {failure.device}"
-    return f"{culprit} fails: {failure.problem}"
 
 
 # -- hints

@@ -59,7 +59,9 @@ def format_rerun_command(run: GradedRun) -> str | None:
 
     Return None if there is none, because the run or its check exists only in the suite.
     """
-    if not _is_violation_checked_by_name(run):
+    properties = run.config.chosen_properties(run.config.checks)
+    names = [factory.kind.name for factory, _ in properties]
+    if run.violations[0].property not in (NO_FAILURE_CHECK, *names):
         return None
     config = _drop_unreached_limits(run)
     if not _is_expressible_as_options(config):
@@ -79,13 +81,6 @@ def format_rerun_command(run: GradedRun) -> str | None:
     if config.checks:
         arguments += ["--check", ",".join(config.checks)]
     return command(*arguments)
-
-
-def _is_violation_checked_by_name(run: GradedRun) -> bool:
-    """Return whether a run has failed by a device's failure, or by a property of ``--check``."""
-    properties = run.config.chosen_properties(run.config.checks)
-    names = [factory.kind.name for factory, _ in properties]
-    return run.violations[0].property in (NO_FAILURE_CHECK, *names)
 
 
 def _drop_unreached_limits(run: GradedRun) -> RunConfig:

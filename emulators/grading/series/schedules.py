@@ -135,7 +135,9 @@ class Schedules:
             self._check_ordinary_runs(properties)
         else:
             self._search(checks, ending=None)
-            self._probe_shared_variables()
+            # Shared variables are detected only in an ordinary run.
+            with contextlib.suppress(UsageError):
+                graded_run(replace(self.config, max_time=10, max_messages=200))
 
     def _search_after_story(
         self, story: Runs, checks: tuple[str, ...], properties: Sequence[str]
@@ -310,11 +312,6 @@ class Schedules:
     def _build_ordinary_runs(self) -> Runs:
         configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
         return Runs(configs, self.recording, self.case, coverage=self.coverage)
-
-    def _probe_shared_variables(self) -> None:
-        """Perform a short ordinary run, since only in such a run are shared variables detected."""
-        with contextlib.suppress(UsageError):
-            graded_run(replace(self.config, max_time=10, max_messages=200))
 
 
 @contextlib.contextmanager

@@ -140,7 +140,16 @@ class Stress:
             replace(self.plain, configs=[calm_config]).satisfy(*properties, each=each)
         if tally.todos:
             raise NotYetImplemented("; ".join(tally.todos))
-        self._add_to_coverage(tally)
+        coverage = self.plain.coverage
+        coverage.note(
+            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
+            f"{self._describe_adversary()}"
+        )
+        if tally.eased:
+            coverage.note(
+                f"in {tally.eased} of them it eased off so that there was something to judge"
+            )
+        coverage.add_judgements(tally.judged, tally.unjudged)
         return True
 
     def _perform_all_runs(self, models: Sequence[FailureModel]) -> StressTally:
@@ -199,18 +208,6 @@ class Stress:
                 return
             tally.add(result.tally)
             self.plain.coverage.note(LOWER_LIMITS_NOTE)
-
-    def _add_to_coverage(self, tally: StressTally) -> None:
-        coverage = self.plain.coverage
-        coverage.note(
-            f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "
-            f"{self._describe_adversary()}"
-        )
-        if tally.eased:
-            coverage.note(
-                f"in {tally.eased} of them it eased off so that there was something to judge"
-            )
-        coverage.add_judgements(tally.judged, tally.unjudged)
 
     # -- reporting what the full adversary has found
 

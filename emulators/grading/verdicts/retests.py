@@ -54,23 +54,16 @@ def retest_with_separate_memory(
     if not _is_worse(retest, verdict):
         return verdict
 
-    culprits = _find_culprits(suspects, fails_when_separated)
-    shortcut = f"it works only because the devices share {listed(culprits)}"
+    # Blame the variables that each matter alone, or all of them if none can be singled out.
+    culprits = []
+    if 1 < len(suspects) <= _MAX_SUSPECTS:
+        culprits = [name for name in suspects if fails_when_separated([name])]
+    shortcut = f"it works only because the devices share {listed(culprits or suspects)}"
     hint = (
         "real devices share no memory: keep a device's state in self, and send what others need to "
         "know in messages"
     )
     return _blame_shortcut(retest, shortcut, "when each has its own copy", hint)
-
-
-def _find_culprits(
-    suspects: list[str], fails_when_separated: Callable[[Sequence[str]], bool]
-) -> list[str]:
-    """Return the variables that each matter alone, or all `suspects` if none can be singled out."""
-    if not 1 < len(suspects) <= _MAX_SUSPECTS:
-        return suspects
-    culprits = [name for name in suspects if fails_when_separated([name])]
-    return culprits or suspects
 
 
 def _separate_variables(submission: Submission, names: Sequence[str]) -> Submission:

@@ -191,7 +191,10 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
     except NotPassed as error:
         broken_rule = submission.coverage.rules.broken
         if broken_rule is not None and isinstance(error, (Failed, CouldNotRun)):
-            return _build_harmful_rule_verdict(case, submission, broken_rule, error)
+            # The verdict is about the rule, which is nearer to the bug than its consequence is.
+            verdict = _build_verdict(case, broken_rule)
+            consequence = _describe_consequence(broken_rule, error, submission)
+            return replace(verdict, details=(*verdict.details, consequence))
         if error.shown_instead is None:
             return _build_verdict(case, error)
         verdict = _build_verdict(case, error.shown_instead)
@@ -269,18 +272,6 @@ def _build_rule_verdict(case: Case, broken_rule: Failed, excuse: str | None) -> 
         happened = verdict.happened
         detail = f"The case keeps three quarters of its points, because {excuse}."
     return replace(verdict, happened=happened, details=(*verdict.details, detail), only_rule=True)
-
-
-def _build_harmful_rule_verdict(
-    case: Case, submission: Submission, broken_rule: Failed, error: NotPassed
-) -> Verdict:
-    """Return the verdict on a case that has broken a rule, and has then ended with `error`.
-
-    The verdict is about the rule, which is nearer to the bug than its consequence is.
-    """
-    verdict = _build_verdict(case, broken_rule)
-    consequence = _describe_consequence(broken_rule, error, submission)
-    return replace(verdict, details=(*verdict.details, consequence))
 
 
 def _describe_consequence(broken_rule: Failed, error: NotPassed, submission: Submission) -> str:
