@@ -86,12 +86,10 @@ class ParallelGrader:
             # The first use of `template` may create a temporary copy. That has to happen here,
             # because a forked worker would never delete it.
             _ = self._grader.submission.template
-            future = pool.submit(grade_in_worker, case.name, self._pickle_earlier_verdicts(case))
+            verdicts = self._grader.list_earlier_verdicts(case)
+            pickled = pickle_without_cases({verdict.case.name: verdict for verdict in verdicts})
+            future = pool.submit(grade_in_worker, case.name, pickled)
             self._cases_in_workers[future] = case
-
-    def _pickle_earlier_verdicts(self, case: Case) -> bytes:
-        verdicts = self._grader.list_earlier_verdicts(case)
-        return pickle_without_cases({verdict.case.name: verdict for verdict in verdicts})
 
     def _collect_from_workers(self, pool: Pool) -> Iterator[Verdict]:
         """Wait briefly for the workers, then record and yield the verdicts that have arrived."""
@@ -130,18 +128,14 @@ def _build_lost_worker_verdict(case: Case, loss: WorkerLost) -> Verdict:
 
 
 def _choose_job_count(lecture_number: int, requested_jobs: int | None) -> int:
-    if _shares_files(lecture_number):
+    lecture = current_course()[lecture_number]
+    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
+    all_assumptions.append(lecture.assumes)
+    if any(assumptions and assumptions.shares_files for assumptions in all_assumptions):
         return 1
     if requested_jobs:
         return min(requested_jobs, available_cores())
     return 1 if is_traced() else available_cores()
-
-
-def _shares_files(lecture_number: int) -> bool:
-    lecture = current_course()[lecture_number]
-    all_assumptions = [algorithm.assumes for algorithm in lecture.algorithms.values()]
-    all_assumptions.append(lecture.assumes)
-    return any(assumptions and assumptions.shares_files for assumptions in all_assumptions)
 
 
 # -- Which case goes next

@@ -72,20 +72,17 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
     """Restart pytest with the fixed hashes of `grade`, so that sets have the same order."""
     can_restart = is_pytest_command(config.invocation_params.args) and not is_xdist_worker(config)
     if sys.flags.hash_randomization and can_restart:
-        _restart_with_fixed_hashes(config)
+        # The new process has to inherit the real streams, not those that capture the output.
+        capture_manager = config.pluginmanager.getplugin("capturemanager")
+        if capture_manager:
+            capture_manager.stop_global_capturing()
+        fix_hashes()  # This returns only if it has not restarted the process.
+        if capture_manager:
+            capture_manager.start_global_capturing()
+            capture_manager.suspend_global_capture()
+
     if sys.platform != "win32":
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})  # A restart blocks it.
-
-
-def _restart_with_fixed_hashes(config: pytest.Config) -> None:
-    # The new process has to inherit the real streams, not those that capture the output.
-    capture_manager = config.pluginmanager.getplugin("capturemanager")
-    if capture_manager:
-        capture_manager.stop_global_capturing()
-    fix_hashes()  # This returns only if it has not restarted the process.
-    if capture_manager:
-        capture_manager.start_global_capturing()
-        capture_manager.suspend_global_capture()
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -94,19 +91,15 @@ def pytest_configure(config: pytest.Config) -> None:
     if seeds is not None and seeds < 1:
         raise pytest.UsageError(f"--grading-seeds: {seeds} is not a positive number")
     if folder := get_option(config, "--course"):
-        _switch_course(config, folder)
-
-
-def _switch_course(config: pytest.Config, folder: str) -> None:
-    """Use a course for the whole session, and collect from it unless the user has named paths."""
-    exit_stack = ExitStack()
-    config.add_cleanup(exit_stack.close)
-    try:
-        exit_stack.enter_context(using_course(folder))
-    except UsageError as error:
-        raise pytest.UsageError(str(error)) from None
-    if config.args_source is not pytest.Config.ArgsSource.ARGS:
-        config.args = [current_course().folder]
+        exit_stack = ExitStack()
+        config.add_cleanup(exit_stack.close)
+        try:
+            exit_stack.enter_context(using_course(folder))
+        except UsageError as error:
+            raise pytest.UsageError(str(error)) from None
+        # Collect from that course, unless the user has named paths.
+        if config.args_source is not pytest.Config.ArgsSource.ARGS:
+            config.args = [current_course().folder]
 
 
 def pytest_report_header(config: pytest.Config) -> str | None:

@@ -77,12 +77,15 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         grade = item.stash[_GRADE_KEY] = _create_empty_grade(item.path, lecture, collected_case)
         if lecture is None:
             pytest.skip("this file is not the suite of a lecture")
+        graders = item.config.stash.setdefault(_GRADERS_KEY, {})
         try:
-            grader = _get_grader(item.config, item.path, lecture)
+            if item.path not in graders:
+                graders[item.path] = _create_grader(item.config, lecture)
         except (UsageError, CouldNotRun) as error:
             grade["cause"] = grade["summary"] = str(error).partition("\n")[0]
             raise pytest.fail.Exception(str(error), pytrace=False) from None
 
+        grader = graders[item.path]
         verdict = item.stash[_VERDICT_KEY] = _grade_or_skip(item, collected_case, grader)
         grade["outcome"] = str(verdict.outcome)
         grade["happened"] = verdict.happened_with_names
@@ -160,13 +163,6 @@ def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation
 
 
 # -- The grader of a suite
-
-
-def _get_grader(config: pytest.Config, suite_file: Path, lecture: int) -> Grader:
-    graders = config.stash.setdefault(_GRADERS_KEY, {})
-    if suite_file not in graders:
-        graders[suite_file] = _create_grader(config, lecture)
-    return graders[suite_file]
 
 
 def _create_grader(config: pytest.Config, lecture: int) -> Grader:
