@@ -90,31 +90,28 @@ class ClassOverview:
         """
         student = grade.student
         member = ClassMember(student.name or student.submission, student.submission, page)
-        self._add_grade(member, grade)
-        # A grade has no `points` if no case has run, and the instructor has set its total.
-        if grade.status is Status.GRADED and grade.points is not None:
-            self._add_report(member, report)
-            # A file that passes nothing may be the original course's template, handed in unchanged.
-            if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
-                self._equal_files.add(member, program, team=student.group)
-
-    def _add_grade(self, member: ClassMember, grade: Grade) -> None:
         self._name_counts[member.name] += 1
         self._status_counts[grade.status] += 1
         if grade.total is not None:
             self._totals.append(grade.total)
-        if grade.status is not Status.GRADED:
-            note = grade.note.removeprefix(f"{grade.status}: ")
-            self._notes_by_status[grade.status].append(_StudentNote(member, note))
         for concern, reason in grade.concerns.items():
             self._notes_by_concern[concern].append(_StudentNote(member, reason))
 
-    def _add_report(self, member: ClassMember, report: Report) -> None:
+        if grade.status is not Status.GRADED:
+            note = grade.note.removeprefix(f"{grade.status}: ")
+            self._notes_by_status[grade.status].append(_StudentNote(member, note))
+            return
+        if grade.points is None:  # No case has run, and the instructor has set the total.
+            return
+
         if notes := [note for note in (report.note, *report.notes) if note]:
             self._report_notes.append(_StudentNote(member, "; ".join(notes)))
         for verdict in report.verdicts:
             self._outcome_counts[verdict.case.name][verdict.outcome] += 1
         self._failure_groups.add(member, report)
+        # A file that passes nothing may be the original course's template, handed in unchanged.
+        if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
+            self._equal_files.add(member, program, team=student.group)
 
     def render(self) -> str:
         """Return the page as HTML."""

@@ -224,8 +224,22 @@ def format_classroom50(report: Report) -> str:
 
 def build_classroom50_result(report: Report) -> dict[str, Any]:
     """Return a report as a dictionary in the format of Classroom 50."""
-    factor = _find_whole_number_factor(report)
-    tests = [_build_classroom50_test(verdict, factor) for verdict in _mask_hidden_cases(report)]
+    denominators = []
+    for verdict in report.verdicts:
+        denominators.append(_to_fraction(verdict.case.points).denominator)
+        denominators.append(_to_fraction(verdict.points).denominator)
+    factor = math.lcm(*denominators)  # the smallest that makes all points whole numbers
+
+    tests: list[dict[str, Any]] = [
+        {
+            "test-name": _format_test_name(verdict),
+            "passed": verdict.has_full_points,
+            "score": int(_to_fraction(verdict.points) * factor),
+            "max-score": int(_to_fraction(verdict.case.points) * factor),
+            "message": format_verdict(verdict),
+        }
+        for verdict in _mask_hidden_cases(report)
+    ]
     return {
         "schema": "classroom50/result/v1",
         "classroom": os.getenv("CLASSROOM", ""),
@@ -241,25 +255,6 @@ def build_classroom50_result(report: Report) -> dict[str, Any]:
         "max-score": sum(test["max-score"] for test in tests),
         "tests": tests,
     }
-
-
-def _build_classroom50_test(verdict: Verdict, factor: int) -> dict[str, Any]:
-    return {
-        "test-name": _format_test_name(verdict),
-        "passed": verdict.has_full_points,
-        "score": int(_to_fraction(verdict.points) * factor),
-        "max-score": int(_to_fraction(verdict.case.points) * factor),
-        "message": format_verdict(verdict),
-    }
-
-
-def _find_whole_number_factor(report: Report) -> int:
-    """Return the smallest factor that makes all possible and earned points whole numbers."""
-    denominators = []
-    for verdict in report.verdicts:
-        denominators.append(_to_fraction(verdict.case.points).denominator)
-        denominators.append(_to_fraction(verdict.points).denominator)
-    return math.lcm(*denominators)
 
 
 def _to_fraction(points: float) -> Fraction:

@@ -156,21 +156,16 @@ class FailureGroups:
         hint = self._project.rewrite_text(verdict.hint) if verdict.outcome is Outcome.FAILED else ""
         symptom = Symptom(verdict.name_devices_in(reason), _describe_location(verdict))
 
-        group = self._find_or_create_group(verdict, reason, hint)
+        # An exception or a missing part is the same symptom in whichever case it first shows.
+        is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
+        case_name = verdict.case.name if is_tied_to_case else None
+        sentence = verdict.case.sentence if is_tied_to_case else ""
+        key = (verdict.outcome, case_name, normalize_reason(reason))
+        group = self._groups.setdefault(key, FailureGroup(verdict.outcome, sentence, hint))
         group.add(member, symptom, hint)
         if verdict.evidence is not None:
             short_verdict = replace(verdict, details=())  # the page does not show them
             self._offer_example(group, FailureExample(member, short_verdict, verdict.evidence))
-
-    def _find_or_create_group(self, verdict: Verdict, reason: str, hint: str) -> FailureGroup:
-        # An exception or a missing part is the same symptom in whichever case it first shows.
-        is_tied_to_case = verdict.outcome is Outcome.FAILED and not is_exception(verdict)
-        case_name = verdict.case.name if is_tied_to_case else None
-        key = (verdict.outcome, case_name, normalize_reason(reason))
-        if key not in self._groups:
-            sentence = verdict.case.sentence if is_tied_to_case else ""
-            self._groups[key] = FailureGroup(verdict.outcome, sentence, hint)
-        return self._groups[key]
 
     def _offer_example(self, group: FailureGroup, example: FailureExample) -> None:
         """Give a group the first example that is offered, or the first whose run can be played."""

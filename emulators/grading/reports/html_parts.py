@@ -38,7 +38,12 @@ def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[
         "</main>",
     ]
     if any(line.startswith(_RUN_DATA_TAG) for line in lines):
-        lines.extend(_render_player())
+        # This module is slow to import, and seldom needed.
+        from emulators.export.html_page import encode_json_for_html, render_player
+
+        player = encode_json_for_html(render_player())
+        lines.append(f'<script type="application/json" id="player">{player}</script>')
+        lines.append(f"<script>{_PLAYER_SCRIPT}</script>")
     lines.append("</body>\n</html>\n")
     return "\n".join(lines)
 
@@ -161,12 +166,3 @@ play();
 """
 """Opens the player, which a page embeds only once, for each run that the reader unfolds. The player
 runs in a sandboxed frame, so that it cannot reach the page around it."""
-
-
-def _render_player() -> Iterator[str]:
-    # This module is slow to import, and seldom needed.
-    from emulators.export.html_page import encode_json_for_html, render_player
-
-    player = encode_json_for_html(render_player())
-    yield f'<script type="application/json" id="player">{player}</script>'
-    yield f"<script>{_PLAYER_SCRIPT}</script>"

@@ -42,7 +42,11 @@ def serialize_report(report: Report) -> dict[str, Any]:
     values["points"] = report.points
     values["most"] = report.max_points
     values["most_bonus"] = report.max_bonus
-    values["counts"] = _count_outcomes(report)
+    counts = report.counts
+    if Outcome.FAILED in counts:
+        # Scripts written for earlier releases expect this key whenever a case has failed.
+        counts.setdefault(Outcome.COULD_NOT_RUN, 0)
+    values["counts"] = {str(outcome): counts[outcome] for outcome in Outcome if outcome in counts}
     values["cases"] = [serialize_verdict(verdict) for verdict in report.verdicts]
     hidden = read_hidden_cases(lecture)
     if hidden.cases:
@@ -50,14 +54,6 @@ def serialize_report(report: Report) -> dict[str, Any]:
     if report.findings:
         values.update(report.findings.as_dict())
     return values
-
-
-def _count_outcomes(report: Report) -> dict[str, int]:
-    counts = report.counts
-    if Outcome.FAILED in counts:
-        # Scripts written for earlier releases expect this key whenever a case has failed.
-        counts.setdefault(Outcome.COULD_NOT_RUN, 0)
-    return {str(outcome): counts[outcome] for outcome in Outcome if outcome in counts}
 
 
 def serialize_verdict(verdict: Verdict) -> dict[str, Any]:

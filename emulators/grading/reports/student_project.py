@@ -104,7 +104,9 @@ class StudentProject:
         window_command = ""
         if not case.hidden:  # the student's suite does not have the hidden cases
             grade_command = self._format_grade_command(case, evidence.algorithm, course_algorithms)
-            window_command = self._format_window_command(evidence)
+            if evidence.recording is not None:
+                replay = ["--replay", f"grading/{evidence.recording.name}", *evidence.options]
+                window_command = self._format_command([*replay, "--gui"])
 
         player_data = evidence.played
         if player_data:
@@ -134,12 +136,6 @@ class StudentProject:
             arguments += ["--template", self.rests_on]
         return self._format_command(arguments)
 
-    def _format_window_command(self, evidence: Evidence) -> str:
-        if evidence.recording is None:
-            return ""
-        recording = f"grading/{evidence.recording.name}"
-        return self._format_command(["--replay", recording, *evidence.options, "--gui"])
-
     def _format_command(self, arguments: list[str]) -> str:
         if self._file_name != self._template_name:
             arguments = [*arguments, "--file", f"exercises/{self._file_name}"]
@@ -160,7 +156,11 @@ class StudentProject:
         """Patterns for the grader's paths with their replacements, to be applied in this order."""
         project_roots = [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
         project_folder = _build_path_pattern(project_roots)
-        system_folder = _build_path_pattern(_list_system_folders())
+        # The text of an error might also reveal these folders outside the project.
+        system_folders = [sys.prefix, sys.base_prefix]
+        system_folders += [path for path in sys.path if os.path.isabs(path)]
+        system_folders += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
+        system_folder = _build_path_pattern(system_folders)
         any_folder = rf"(?:{project_folder}|{system_folder})"
         child = rf"{_SEPARATOR}{_PATH_PART}"
         path_start = r"(?<![\w/\\.-])"
@@ -181,14 +181,6 @@ class StudentProject:
 def _quote(argument: str) -> str:
     """Quote an argument if necessary. Double quotes work in sh, cmd and PowerShell alike."""
     return argument if _UNQUOTED_ARGUMENT.fullmatch(argument) else f'"{argument}"'
-
-
-def _list_system_folders() -> list[str]:
-    """Return the folders outside the project that the text of an error might reveal."""
-    folders = [sys.prefix, sys.base_prefix]
-    folders += [path for path in sys.path if os.path.isabs(path)]
-    folders += [tempfile.gettempdir(), os.getcwd(), os.path.expanduser("~")]
-    return folders
 
 
 def _build_path_pattern(paths: Iterable[str]) -> str:
