@@ -15,7 +15,6 @@ from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_BY_CLASS
 from emulators.experiments.plan import (
     DEVICES,
     ExperimentPlan,
-    SweepPoint,
     distinct,
     first_point_per_program,
 )
@@ -119,17 +118,15 @@ class _SampleCollector:
     def finished_rows(self) -> list[PointResults]:
         """Return a row for each point that has a sample for every seed."""
         seeds = self._plan.seeds
+        # These options tell a point's command from those of the others.
+        names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
         rows = []
         for point, samples in zip(self._plan.points, self._samples, strict=True):
             if len(samples) == len(seeds):
                 in_seed_order = {seed: samples[seed] for seed in seeds}
-                rows.append(PointResults(point, in_seed_order, self._distinguishing_options(point)))
+                options = [argument for name in names for argument in point.options.get(name, ())]
+                rows.append(PointResults(point, in_seed_order, options))
         return rows
-
-    def _distinguishing_options(self, point: SweepPoint) -> list[str]:
-        """Return the command-line arguments for a point's varied options, devices and constants."""
-        names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
-        return [argument for name in names for argument in point.options.get(name, ())]
 
     def _check_measures_exist(self, pool: Pool) -> None:
         """Raise `UsageError` if a requested measure is unknown in all of a few trial runs."""
@@ -137,10 +134,14 @@ class _SampleCollector:
         if any(sample.failure or sample.todos for sample in samples):
             return  # Such a run may have ended before it set the measure.
         for name in samples[0].unknown:
-            if all(name in sample.unknown for sample in samples):
-                if self._journal is not None:
-                    self._journal.end(is_needed=False)
-                raise _unknown_measure_error(name, samples)
+            if not all(name in sample.unknown for sample in samples):
+                continue
+            if self._journal is not None:
+                self._journal.end(is_needed=False)
+            available = distinct(measure for sample in samples for measure in sample.offers)
+            message = f"there is no measure {name!r}; choose from {', '.join(available)}"
+            without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
+            raise UsageError(message + format_suggestion(without_aggregate, available))
 
     def _run_probes(self, pool: Pool) -> list[Sample]:
         """Perform a few trial runs that show which measures exist, and return their samples.
@@ -174,10 +175,3 @@ class _SampleCollector:
                 self._journal.add(completed)
             sample.uses = []  # Only the journal needs the list of used files.
             self._progress.update()
-
-
-def _unknown_measure_error(name: str, samples: Iterable[Sample]) -> UsageError:
-    available = distinct(measure for sample in samples for measure in sample.offers)
-    message = f"there is no measure {name!r}; choose from {', '.join(available)}"
-    without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
-    return UsageError(message + format_suggestion(without_aggregate, available))

@@ -104,7 +104,11 @@ class _Figure(Figure):
 def draw_figure(results: ExperimentResults, findings: Sequence[GrowthFinding]) -> Figure:
     """Draw a grid of panels for the results, which must have at least one curve."""
     growths = {(finding.curve.name, finding.curve.measure): finding.growth for finding in findings}
-    panels = _group_into_panels(results)
+    panels: dict[str, dict[str, MeasuredCurve]] = {}  # by their label, then by a curve's name
+    for curve in results.curves:
+        label, name = _choose_panel(results, curve)
+        panels.setdefault(label, {})[name] = curve
+
     # A curve has the same style in every panel.
     names = dict.fromkeys(name for curves in panels.values() for name in curves)
     styles = {name: _curve_style(index) for index, name in enumerate(names)}
@@ -160,15 +164,6 @@ def _framework_style() -> Iterator[None]:
     with style_context(["default", _STYLE]), warnings.catch_warnings():
         warnings.simplefilter("ignore")
         yield
-
-
-def _group_into_panels(results: ExperimentResults) -> dict[str, dict[str, MeasuredCurve]]:
-    """Return the curves by the label of their panel, and then by their name in its legend."""
-    panels: dict[str, dict[str, MeasuredCurve]] = {}
-    for curve in results.curves:
-        label, name = _choose_panel(results, curve)
-        panels.setdefault(label, {})[name] = curve
-    return panels
 
 
 def _choose_panel(results: ExperimentResults, curve: MeasuredCurve) -> tuple[str, str]:

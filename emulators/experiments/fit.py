@@ -219,7 +219,11 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
     curves = [sample.fit(curve_family(rate, sizes)) for rate in RATE_INDICES]
     favorite = min(_GROWING_RATES, key=lambda rate: curves[rate].misfit)
     best = curves[favorite]
-    decoys = _fit_decoys(sample)
+    decoys = [
+        _FittedDecoy(decoy, sample.fit([decoy.curve]))
+        for decoy in (*decoy_curves(sizes), _best_power_decoy(sample))
+    ]
+    decoys.sort(key=lambda candidate: candidate.curve.misfit)
     closest_decoy = decoys[0]
 
     if reason := _find_refutation(sample, best, closest_decoy):
@@ -242,13 +246,6 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
     if favorite == SQUARE_ROOT:
         return _check_square_root(sample, best, fit)
     return fit
-
-
-def _fit_decoys(sample: NoisyMeans) -> list[_FittedDecoy]:
-    """Fit each decoy to the means, and return them with the closest fit first."""
-    decoys = [*decoy_curves(sample.sizes), _best_power_decoy(sample)]
-    fitted = [_FittedDecoy(decoy, sample.fit([decoy.curve])) for decoy in decoys]
-    return sorted(fitted, key=lambda candidate: candidate.curve.misfit)
 
 
 def _best_power_decoy(sample: NoisyMeans) -> Decoy:

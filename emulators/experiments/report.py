@@ -218,7 +218,11 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
     yield from _warn_about_misspelled_laws(results)
     for todo in results.todos:
         yield format_not_implemented(todo)
-    yield from _warn_about_failed_runs(results, runs)
+    if failed_count := sum(row.failed_count for row in results.rows):
+        line = f"{failed_count:,} of {runs:,} runs failed, and do not count"
+        if any(row.all_failed for row in results.rows):
+            line += "; where all failed, brackets show how far they got"
+        yield line
 
 
 def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterator[str]:
@@ -293,11 +297,3 @@ def _warn_about_misspelled_laws(results: ExperimentResults) -> Iterator[str]:
                 f"The lecture declares an expected cost for {name!r}, which is not measured; is "
                 f"it {suggestion}?"
             )
-
-
-def _warn_about_failed_runs(results: ExperimentResults, runs: int) -> Iterator[str]:
-    if failed_count := sum(row.failed_count for row in results.rows):
-        line = f"{failed_count:,} of {runs:,} runs failed, and do not count"
-        if any(row.all_failed for row in results.rows):
-            line += "; where all failed, brackets show how far they got"
-        yield line

@@ -123,24 +123,17 @@ class PointResults:
         if measure == FAILURE_RATE:
             return [1.0 if sample.failure else 0.0 for sample in samples]
         if measure in self.tallies:
-            return self._property_values(measure)
+            outcomes = []
+            for sample in samples:
+                outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
+                outcomes.append(outcome_by_name.get(measure))
+            if not any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes):
+                return [None] * len(outcomes)  # No run has checked the property.
+            return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
         return [
             None if sample.failure and not self.all_failed else _read_value(sample, measure)
             for sample in samples
         ]
-
-    def _property_values(self, name: str) -> list[float | None]:
-        """Return 1 for each run in which a property holds, and 0 for each other run.
-
-        If no run has checked the property, all values are None.
-        """
-        outcomes = []
-        for sample in self.samples.values():
-            outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
-            outcomes.append(outcome_by_name.get(name))
-        if not any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes):
-            return [None] * len(outcomes)
-        return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
 
     def count_missing(self, measure: str) -> int:
         """Count the runs that did not fail, but have no value for a measure.
