@@ -18,8 +18,6 @@ ClassTrial = Callable[[str, str], float]
 """Takes an algorithm and a student's class, and returns the share of its points that it earns."""
 _Shares = Mapping[str, Mapping[str, float]]
 """The results of such trials, as ``shares[algorithm][class_name]``."""
-
-
 _Submission = TypeVar("_Submission", bound=StudentProgram)
 
 

@@ -2,6 +2,6 @@
 
 Start with `stage`, which has everything that a story can do and expect. `story_runner` is the
 adversary that plays the story beside the devices. A `message_rule` loses, holds or delays messages,
-with the latencies in `network_conditions`. `situations` tracks what the stories of a
-case have brought about.
+with the latencies in `network_conditions`. `situations` tracks what the stories of a case have
+brought about.
 """
