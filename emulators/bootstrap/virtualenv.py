@@ -471,7 +471,8 @@ def _describe_installation(requirements: list[str], purpose: str, destination: s
             total_size += size
             purpose = purpose or package_purpose
     names = _list_names(requirements)
-    return f"Installing {names} ({max(1, total_size)} MB) for {purpose} into {destination}, once."
+    download = f"{max(1, total_size)} MB to download"
+    return f"Installing {names} ({download}) for {purpose} into {destination}, once."
 
 
 def _quote_failure(requirements: list[str], output: str) -> str:

@@ -96,7 +96,7 @@ class Assumptions(NamedTuple):
     regardless of `--jobs` and `--cluster`.
     """
     corners: Mapping[str, Corner] = _EMPTY
-    """The corner cases of the workload, by name."""
+    """The edge cases of the workload, by name."""
     liars_keep_turn: bool = False
     """Whether a Byzantine device never fabricates a message out of turn, and only changes, omits or
     duplicates the messages that its code sends.

@@ -262,9 +262,12 @@ class Statistics(Observer):
             "corrupted": self.corrupted,
             "addressed to nobody": self.undeliverable,
         }
-        phrases = [f"{self.received:,} of {_format_count(self.sent, 'message')} received"]
+        phrases = [self._format_received()]
         phrases += [f"{count:,} {label}" for label, count in counts_by_label.items() if count]
         return ", ".join(phrases)
+
+    def _format_received(self) -> str:
+        return f"{self.received:,} of {_format_count(self.sent, 'message')} received"
 
     def _format_faults(self) -> str:
         """Return a text such as ``1 partition, 2 crashes``, which is empty if there were none."""

@@ -13,12 +13,12 @@ from emulators.explanation.answer import Why, WhyLine
 from emulators.explanation.dependences import DependenceGraph
 from emulators.explanation.execution_traits import find_iteration, is_idle, is_in_constructor
 from emulators.explanation.history_search import list_preceding
+from emulators.explanation.iterations import choose_iterations
 from emulators.explanation.listing import list_lines
 from emulators.explanation.slicing import Slice, compute_slice, list_near_executions
 from emulators.explanation.steps import StepIndex, TracedStep
 from emulators.explanation.tracing.executions import RESUME, START, Execution
 from emulators.explanation.tracing.statements import SourceFunction, Statement
-from emulators.explanation.turns import choose_turns
 
 _MIN_EXPANDED_STEPS = 2
 _MAX_EXPANDED_STEPS = 3
@@ -30,7 +30,7 @@ _RELEVANT_DISTANCE = 2
 """Only lines this close to the reason for expanding their step show all of their values."""
 
 Excerpt = dict[Execution, str]
-"""The executions that are shown, as `choose_turns` gives them."""
+"""The executions that are shown, as `choose_iterations` gives them."""
 
 
 class Selection:
@@ -186,22 +186,22 @@ class Selection:
         executions.sort(key=self._order_by_relevance)
         pinned = set(filter(self._is_pinned, self._focus))
         is_whole_trace = not (self.graph.history.gaps or self.graph.history.is_cut)
-        turns = choose_turns(step.executions, executions, pinned, is_whole_trace)
+        iterations = choose_iterations(step.executions, executions, pinned, is_whole_trace)
 
         by_function: dict[SourceFunction, Excerpt] = {}
-        for execution, turn in turns.items():
+        for execution, iteration in iterations.items():
             function = execution.statement.function.display_function
             part = by_function.setdefault(function, {})
             if len(part) < _MAX_STATEMENTS_PER_FUNCTION:
-                part[execution] = turn
+                part[execution] = iteration
         first_part = by_function.pop(lead.statement.function.display_function)
         return [first_part, *by_function.values()]
 
     def _is_pinned(self, execution: Execution) -> bool:
-        """Return whether this very turn of a line has to be shown."""
+        """Return whether this very iteration of a line has to be shown."""
         if execution not in self._focus:
             return False
-        # Most loops skip some items. Unless it is the key in question, another turn says more.
+        # Most loops skip some items. Unless it is the key in question, another iteration says more.
         skips_item = execution.outcome is not None and find_iteration(execution) is not None
         return execution is self._marked or not skips_item or self.graph.has_seen_keys(execution)
 

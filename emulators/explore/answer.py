@@ -6,6 +6,7 @@ of `ExploreAnswer`, each of which weakens it for one reason.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -305,10 +306,14 @@ class ExploreAnswer:
             self.because.insert(0, f"{listed(at_end)} {verb} {reason}")
             self.verdict = UNKNOWN
 
-    def weaken_if_vacuous(self) -> None:
-        """Change a positive verdict to `UNKNOWN` if no chosen property had anything to check."""
+    def weaken_if_vacuous(self, skipped: Sequence[str]) -> None:
+        """Change a positive verdict to `UNKNOWN` if no chosen property had anything to check.
+
+        `skipped` names the chosen properties that a search cannot check.
+        """
         # `no_failure` is part of every search, whatever the user has chosen.
         chosen = [judgement for judgement in self.judgements if judgement.name != "no_failure"]
-        if self.holds and chosen and all(judgement.had_nothing_to_check for judgement in chosen):
+        checkable = [judgement for judgement in chosen if judgement.name not in skipped]
+        if self.holds and chosen and all(judgement.had_nothing_to_check for judgement in checkable):
             self.verdict = UNKNOWN
             self.because = ["; ".join(map(str, chosen)), *self.because]

@@ -411,7 +411,7 @@ class Explorer:
             answer.weaken_if_doubtful(doubts)
         answer.weaken_if_no_run_ended(options.end_property_names(properties), is_asked)
         if is_asked:
-            answer.weaken_if_vacuous()
+            answer.weaken_if_vacuous(options.skipped_properties)
         if answer.holds:
             goals = [condition for condition in options.conditions() if condition.role == "goal"]
             answer.missed_goals = [goal.text for goal in goals]

@@ -71,15 +71,15 @@ def _untried_faults(options: SearchOptions, fault_model: FaultModel) -> Iterator
 
     The hint repeats the phrase with the option that would try it. There is one only if the
     algorithm must survive that fault, or if its limit came from the scenario rather than from the
-    user. Otherwise the hint is "". The output calls Byzantine devices "liars".
+    user. Otherwise the hint is "".
     """
     must_survive = options.config.declared_algorithm.survives or ()
     if fault_model.byzantine:
-        yield "other liars", ""
+        yield "other Byzantine devices", ""
     elif "byzantine" in must_survive:
-        yield "liars", "liars, which it must survive (--byzantine 0)"
+        yield "Byzantine devices", "Byzantine devices, which it must survive (--byzantine 0)"
     else:
-        yield "liars", ""
+        yield "Byzantine devices", ""
 
     # Each field of `Faults` is a plural noun, and also the name of a command-line option.
     for fault, plural, limit in zip(_FAULT_NAMES, Faults._fields, fault_model.faults, strict=True):

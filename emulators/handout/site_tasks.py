@@ -182,7 +182,7 @@ def _assign_cases(
     """Put each case into exactly one task. A case that fits none of the `texts` gets a new task."""
     tasks = [_TaskWithCases(text, []) for text in texts]
     # Cases that name their task go first, so that others of the same algorithm can join them.
-    # Cases of given code go last, so that they get a task of their own only if nothing else fits.
+    # Cases of provided code go last, so that they get their own task only if nothing else fits.
     for case in sorted(cases, key=lambda case: (not case.task, case.given)):
         task = _find_task(case, tasks)
         if task is None:

@@ -1,7 +1,7 @@
-"""Applies corner cases of the workload, such as a long backlog, to the configuration of a run.
+"""Applies edge cases of the workload, such as a long backlog, to the configuration of a run.
 
-A lecture declares each corner case as a `Corner`, and those that one run has are its *mix*. A
-corner case may change constants, the network, the limits and the number of devices, but it never
+A lecture declares each edge case as a `Corner`, and those that one run has are its *mix*. A
+edge case may change constants, the network, the limits and the number of devices, but it never
 overrides what the user or a test case has chosen.
 """
 
@@ -24,7 +24,7 @@ from emulators.scenarios.network import Network
 def declared_corner_cases(
     config: RunConfig, assumes: Assumptions | None = None
 ) -> dict[str, Corner]:
-    """Return the corner cases in `assumes`, or by default those that the lecture declares.
+    """Return the edge cases in `assumes`, or by default those that the lecture declares.
 
     Each keeps only the constants that the program defines and that `config` has not set.
     """
@@ -44,9 +44,9 @@ def declared_corner_cases(
 def eligible_corner_cases(
     config: RunConfig, assumes: Assumptions | None = None, may_resize: bool = False
 ) -> dict[str, Corner]:
-    """Return the corner cases that a run may draw: those that override no choice of the user.
+    """Return the edge cases that a run may draw: those that override no choice of the user.
 
-    `may_resize` says whether a corner case may change the number of devices. A configuration that
+    `may_resize` says whether an edge case may change the number of devices. A configuration that
     has a mix already draws none.
     """
     if config.mix:
@@ -61,9 +61,9 @@ def eligible_corner_cases(
 
 
 def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner]) -> RunConfig:
-    """Return a configuration with the constants, network and limits of the corner cases in `mix`.
+    """Return a configuration with the constants, network and limits of the edge cases in `mix`.
 
-    `corners` maps names to corner cases. Setting the number of devices is left to the caller.
+    `corners` maps names to edge cases. Setting the number of devices is left to the caller.
     """
     names = tuple(mix)
     if not names:
@@ -79,10 +79,10 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
 
 
 def without_corner_case(config: RunConfig, name: str) -> RunConfig:
-    """Return a configuration without one corner case and the constants that it has set.
+    """Return a configuration without one edge case and the constants that it has set.
 
-    The configuration is returned unchanged if the corner case changes the network, or if `name` is
-    `NO_MIX`, the marker for a run without any corner cases.
+    The configuration is returned unchanged if the edge case changes the network, or if `name` is
+    `NO_MIX`, the marker for a run without any edge cases.
     """
     corner = _declared_assumptions(config).corners.get(name, Corner())
     if name == NO_MIX or corner.network:
@@ -93,12 +93,12 @@ def without_corner_case(config: RunConfig, name: str) -> RunConfig:
         if (constant, value) not in corner.constants.items()
     }
     remaining = tuple(other for other in config.mix if other != name)
-    # With an empty `mix`, the run would draw new corner cases at random.
+    # With an empty `mix`, the run would draw new edge cases at random.
     return replace(config, settings=settings, mix=remaining or (NO_MIX,))
 
 
 def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
-    """Return a configuration to which the corner cases named by ``--mix`` have been applied.
+    """Return a configuration to which the edge cases named by ``--mix`` have been applied.
 
     They change the number of devices only if `may_resize`. Raises `UsageError` for an unknown name.
     """
@@ -107,7 +107,7 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     if not names or names == [NO_MIX]:
         return config
 
-    # A standard corner case is valid in any run. Unless the lecture declares it, it sets nothing.
+    # A standard edge case is valid in any run. Unless the lecture declares it, it sets nothing.
     corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_corner_cases(config)
     for name in names:
         if name not in corners:
@@ -123,11 +123,11 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
 
 
 def undeclared_corner_cases(config: RunConfig) -> list[str]:
-    """Return the corner cases that a run asks for, but that its lecture does not declare.
+    """Return the edge cases that a run asks for, but that its lecture does not declare.
 
-    ``--mix`` accepts a standard corner case for any algorithm, so these may have no effect.
+    ``--mix`` accepts a standard edge case for any algorithm, so these may have no effect.
     """
-    requested = [name for name in config.mix if name != NO_MIX]  # `NO_MIX` means "no corner cases".
+    requested = [name for name in config.mix if name != NO_MIX]  # `NO_MIX` means "no edge cases".
     declared = _declared_assumptions(config).corners
     return [name for name in requested if name not in declared]
 
@@ -153,7 +153,7 @@ def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> Ru
 
 
 def _with_limits_at_least(config: RunConfig, needed: Limits) -> RunConfig:
-    """Return a configuration whose explicit limits are at least those that a corner case needs.
+    """Return a configuration whose explicit limits are at least those that an edge case needs.
 
     A limit that is not set in `needed` makes no demand.
     """

@@ -37,9 +37,9 @@ class FailureModel:
     rank: tuple[int, int] = (0, 0)
     """Orders models by size. A lower rank has fewer devices, or constants that shorten the run."""
     corners: Mapping[str, Corner] = field(default_factory=dict)
-    """The corner cases from which each run draws its mix."""
+    """The edge cases from which each run draws its mix."""
     by_device_count: Mapping[int, FailureModel] = field(default_factory=dict)
-    """The model for each number of devices that one of the corner cases needs."""
+    """The model for each number of devices that one of the edge cases needs."""
     liars_keep_turn: bool = False
     cut_clients: bool = False
     capped_back_off: bool = False
@@ -47,9 +47,9 @@ class FailureModel:
     """The total size of its messages at which a run is given up as too costly."""
 
     def with_drawn_mix(self, seed: int) -> FailureModel:
-        """Draw a mix of corner cases with this seed, and return the model with them applied.
+        """Draw a mix of edge cases with this seed, and return the model with them applied.
 
-        A corner case may need another number of devices, which changes the bounds on faults too.
+        An edge case may need another number of devices, which changes the bounds on faults too.
         """
         mix = draw_mix(self.corners, seed)
         if not mix:
@@ -58,7 +58,7 @@ class FailureModel:
         # A mix that needs no particular number of devices keeps the size of this model.
         resized_model = self.by_device_count.get(needed_devices, self)
         device_count = resized_model.config.devices
-        # `rank` orders models by size. With corner cases, a model counts as larger than without.
+        # `rank` orders models by size. With edge cases, a model counts as larger than without.
         _, workload_rank = self.rank
         return replace(
             self,

@@ -116,8 +116,8 @@ def _import_hint(error: BaseException) -> str:
 def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> UnknownAlgorithm:
     """Return the error for an algorithm that is not among the `algorithms` of the exercise file.
 
-    It names the import that the file has lost, or the lecture that has the algorithm, or else
-    suggests the most similar name.
+    It names the import that the file has lost, the class that a task asks for, or the lecture that
+    has the algorithm, or else suggests the most similar name.
     """
     name = config.algorithm
     searched_in = (

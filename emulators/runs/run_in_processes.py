@@ -128,10 +128,10 @@ class RealRunStatistics(Statistics):
         """Return the statistics as a dictionary for JSON."""
         return {**super().as_dict(), "dropped": dict(self.dropped)}
 
-    def _format_deliveries(self) -> str:
+    def _format_received(self) -> str:
         if self._alone:  # The messages that one device receives are not those that it has sent.
             return f"{plural(self.sent, 'message')} sent, {self.received:,} received"
-        return super()._format_deliveries()
+        return super()._format_received()
 
 
 @dataclass(frozen=True)
@@ -239,8 +239,8 @@ class RealRun:
     @property
     def todo_locations(self) -> dict[str, SourceLocation]:
         """The line of each of the `todos`."""
-        source = self.supervisor if self._replay is None else self._replay.emulator
-        return source.todo_locations
+        replayed = {} if self._replay is None else self._replay.emulator.todo_locations
+        return replayed | self.supervisor.todo_locations  # A replay does not call `print_result`.
 
     @property
     def todos(self) -> list[str]:

@@ -109,6 +109,7 @@ def in_steps(
         except UsageError:
             program.clear()  # Drop the cached code, so that a corrected file is read again.
             raise
+        # It prints a `todo` at its step, which explains to the user why a device stops there.
         console = ConsolePrinter(
             messages=not quiet, reports=False, operations=branch.counts_operations
         )

@@ -6,7 +6,7 @@ import ast
 from pathlib import Path
 
 from emulators.base import input_limits
-from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.usage_error import UsageError, format_suggestion
 from emulators.inspection.device_classes import find_algorithms
 from emulators.inspection.source import cached_syntax_tree, read_source
 from emulators.options.declaration import Option, options_of
@@ -66,9 +66,7 @@ def validate_options(config: RunConfig) -> None:
     known_types = SIMULATED_TYPES + REAL_PROCESS_TYPES
     if config.type not in known_types:
         message = f"there is no network type {config.type!r}; choose from {', '.join(known_types)}"
-        if suggestion := closest_match(config.type, known_types):
-            message += f"; did you mean {suggestion}?"
-        raise UsageError(message)
+        raise UsageError(message + format_suggestion(config.type, known_types))
 
     if config.devices < 2:
         raise UsageError(f"a network needs at least 2 devices, not {config.devices}")

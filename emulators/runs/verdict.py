@@ -428,6 +428,8 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[PropertyVerdict]
     recorded, *others = judgements
     if recorded.violation is not None:
         others = [judgement for judgement in others if judgement.name != recorded.name]
+    else:  # In an unfinished run, both say that the property is not checked.
+        others = [judgement for judgement in others if str(judgement) != str(recorded)]
     return [recorded] + [adjuster.adjust(judgement) for judgement in others]
 
 

@@ -28,7 +28,7 @@ message_parts    finds and replaces the nested values of a message
 What a lecture declares about the work in its runs:
 
 workload         the requests that the user can make, and the automatic clients
-corners          corner cases of the workload
+corners          edge cases of the workload
 
 To add a kind of fault:
 

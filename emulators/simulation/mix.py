@@ -1,7 +1,7 @@
-"""Lets the provided clients of a lecture follow the mix of a run, which is its set of corner cases.
+"""Lets the provided clients of a lecture follow the mix of a run, which is its set of edge cases.
 
-A client passes its usual choice to a function of this module, and a corner case may change it. In a
-run without that corner case, the function returns the usual choice and draws no random number.
+A client passes its usual choice to a function of this module, and an edge case may change it. In a
+run without that edge case, the function returns the usual choice and draws no random number.
 """
 
 from __future__ import annotations
@@ -19,8 +19,8 @@ _EQUAL_TIMES_INTERVAL = ticks(0.5)
 
 
 def has(corner: str) -> bool:
-    """Return whether the current run has the named corner case. You can also use the name of a
-    corner case that you define.
+    """Return whether the current run has the named edge case. You can also use the name of an
+    edge case that you define.
     """
     _scheduler, emulator, _devices = thread_state.active
     options = getattr(emulator, "run_options", None)  # only a simulation has them
@@ -28,7 +28,7 @@ def has(corner: str) -> bool:
 
 
 def count(usual: int, long: int) -> int:
-    """Return how many requests to make. The result is `long` in the corner case `long_backlog`, and
+    """Return how many requests to make. The result is `long` in the edge case `long_backlog`, and
     at most 1 in `short_backlog`.
     """
     if has(corners.LONG_BACKLOG):
@@ -53,7 +53,7 @@ def pause(usual: float) -> float:
 
 
 def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
-    """Return the value for a request. The result is often `equal` in the corner case
+    """Return the value for a request. The result is often `equal` in the edge case
     `equal_values`, and often `empty` in `empty_values`.
 
     By default, `equal` and `empty` are 1 and 0 for a number, and `"a"` and `""` for a string.
@@ -71,7 +71,7 @@ def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
 def node(usual: int, among: Sequence[int]) -> int:
     """Return the index of the device to which a client should send its request.
 
-    That is `usual`, except in the corner case `one_node`, where all clients ask the same device
+    That is `usual`, except in the edge case `one_node`, where all clients ask the same device
     from `among`.
     """
     if not has(corners.ONE_NODE):

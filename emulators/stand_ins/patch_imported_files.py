@@ -267,7 +267,8 @@ def _imported_student_modules(module: ModuleType, seen: set[ModuleType]) -> Iter
             or not _is_student_file(imported_module)
         ):
             continue
-        base_files = (_file_of(_defining_module(base)) for base in getattr(value, "__mro__", ()))
+        bases = value.__mro__ if isinstance(value, type) else ()
+        base_files = (_file_of(_defining_module(base)) for base in bases)
         is_in_same_folder = _folder_of(imported_module) == _folder_of(module)
         if is_in_same_folder or any(map(is_framework_file, base_files)):
             seen.add(imported_module)

@@ -223,7 +223,7 @@ def _alternative_models(
 def _without_decisions(config: RunConfig) -> RunConfig:
     """Return the configuration without the faults and decisions of one particular run.
 
-    The corner cases of the workload stay the same.
+    The edge cases of the workload stay the same.
     """
     return replace(
         config,

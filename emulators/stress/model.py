@@ -62,7 +62,7 @@ def models_of(
     models = []
     for index, (candidate, device_class) in enumerate(_iter_runnable(candidates)):
         model = build_failure_model(candidate, device_class, allowed_faults, victims, assumptions)
-        # Some corner cases need a number of devices of their own, and thus a model of that size.
+        # Some edge cases need a number of devices of their own, and thus a model of that size.
         models_by_device_count = {
             count: build_failure_model(
                 replace(candidate, devices=count),

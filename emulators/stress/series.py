@@ -128,7 +128,7 @@ class StressTally:
     todos: list[str] = field(default_factory=list)
     """The unfinished parts of the exercise, from the first run that reached any."""
     corners: Counter[str] = field(default_factory=Counter)
-    """For each corner case of the workload, the number of runs that had it."""
+    """For each edge case of the workload, the number of runs that had it."""
     eased: int = 0
     """The number of runs in which the adversary was throttled."""
 

@@ -188,7 +188,7 @@ class SeriesRunner:
     ) -> tuple[FailureModel, TimedAdversary]:
         """Return the model with a random workload, and a timed adversary for it.
 
-        The first run of a search is a plain one: no faults, no corner cases, and its full length.
+        The first run of a search is a plain one: no faults, no edge cases, and its full length.
         """
         calibration = self.calibration_for(model)
         seed = rng.getrandbits(32)

@@ -68,9 +68,8 @@ class ActionStates(QObject):
 
     def _label_undo_and_redo(self, snapshot: Snapshot) -> None:
         """Label Undo and Redo with their effect, unless that may give away a question's answer."""
-        may_reveal_answer = snapshot.branch_steps > snapshot.position and has_pending_question(
-            snapshot
-        )
+        has_later_steps = snapshot.branch_steps > snapshot.position
+        may_reveal_answer = has_later_steps and has_pending_question(snapshot)
         effects = {"undo": self._session.undo_text, "redo": self._session.redo_text}
         for name, effect in effects.items():
             if effect and not may_reveal_answer:

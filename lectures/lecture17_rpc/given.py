@@ -214,7 +214,7 @@ class StoreClient(Device):
         """Make `operations` calls, pausing up to `pause` seconds after each, then call `close`.
 
         `choice` picks a random element of a sequence. Every word written during a run is
-        unique, except in the corner cases `equal_values` and `empty_values`.
+        unique, except in the edge cases `equal_values` and `empty_values`.
         """
         # The clients are called a to z, then aa to zz, and so on. Client b writes b1, b2, ...
         rank = self.medium.ids_of(StoreClient).index(self.index)

@@ -148,7 +148,7 @@ class BaseClient(Caller):
     title = "client"
 
     def work(self, operations: int) -> None:
-        """Perform `operations` random operations. Values are unique except in corner cases."""
+        """Perform `operations` random operations. Values are unique except in edge cases."""
         letter = ascii_lowercase[self.rank % len(ascii_lowercase)]
         for number in range(1, operations + 1):
             time.sleep(mix.pause(random.uniform(0, 0.3)))

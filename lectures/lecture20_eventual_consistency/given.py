@@ -70,7 +70,7 @@ class BaseRegister(DataType):
 
     @staticmethod
     def draw_update(serial: int) -> tuple[str, Any]:
-        """Return a write. Its value is unique, except in corner cases."""
+        """Return a write. Its value is unique, except in edge cases."""
         unique_value = f"{random.choice('abcdefgh')}{serial}"
         common_value = "b" if serial % 3 == 2 else "a"
         return "write", mix.value(unique_value, equal=common_value)
@@ -358,7 +358,7 @@ HOME = (0, 1, 2)  # the nodes that normally store the cart
 STAND_INS = (3, 4)  # the nodes that hold versions for unreachable home nodes
 R = 2  # the number of nodes that must reply to a get
 W = 2  # the number of nodes that must acknowledge a put
-_MOST_PUTS = 24  # the total for all clients in the corner case `long_backlog`
+_MOST_PUTS = 24  # the total for all clients in the edge case `long_backlog`
 
 
 class StorageNode(Watched):

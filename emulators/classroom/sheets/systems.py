@@ -47,6 +47,7 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
     id_column = id_columns[0]
 
     ids = id_column.cells
+    # The rows above the first id. A column without ids has no preamble.
     preamble_rows = list(takewhile(lambda row: not ids[row], ids)) if id_column.values else []
     preamble = [column.select_rows(preamble_rows) for column in columns]
     maxima = _read_canvas_maxima(preamble)

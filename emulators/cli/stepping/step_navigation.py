@@ -191,6 +191,8 @@ class TerminalStepper:
 
     def quit(self) -> None:
         """End the run where it is, as Ctrl-C does."""
+        if self.stepper.ended:
+            self.finish()  # gives the properties their verdicts
         raise KeyboardInterrupt
 
     def finish(self) -> None:

@@ -62,7 +62,8 @@ def format_device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str
     device_names = collect_device_names(step.devices)
     summaries = {}
     for view in views:
-        if summary := format_annotations(view) or "; ".join(map(_highlight_change, view.changes)):
+        changes = "; ".join(_highlight_change(change) for change in view.changes)
+        if summary := format_annotations(view) or changes:
             summaries[view.index] = summary
     labels = {index: name_with_index(index, device_names) for index in summaries}
     width = max((len(label) for label in labels.values()), default=0)

@@ -20,7 +20,7 @@ from emulators.explore.counterexample.single_schedule import (
     answer_for_schedule,
 )
 from emulators.explore.search_options import RunChecks
-from emulators.explore.transition import ScheduleStep
+from emulators.explore.transition import FAULT_STEP_KINDS, ScheduleStep
 from emulators.runs.config import RunConfig
 from emulators.stand_ins.loader import ProgramCode
 
@@ -93,12 +93,19 @@ def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevent
         can_be_described = delay.delayed in descriptions
         if run.violations or not can_be_described:
             continue
+        # The new order may leave no message for a loss to strike. Then the order proves nothing.
+        if _count_faults(run.schedule.steps) != _count_faults(original_steps):
+            continue
         if delay.overtaking in descriptions:
             change = f"{descriptions[delay.overtaking]} first"
         else:
             change = f"{descriptions[delay.delayed]} later"
         return Prevention(f"if device {delayed_step.device} receives {change}", run.replay_config())
     return None
+
+
+def _count_faults(steps: Sequence[ScheduleStep]) -> int:
+    return sum(step.kind in FAULT_STEP_KINDS or bool(step.stop_kind) for step in steps)
 
 
 def _receive_indices(steps: Sequence[ScheduleStep]) -> list[int]:

@@ -252,7 +252,7 @@ class _Circumstance(NamedTuple):
 
 
 def _list_circumstances(tried: Sequence[TriedRun]) -> list[_Circumstance]:
-    """Return what may explain the first failure: the scenario, its type, and its corner cases."""
+    """Return what may explain the first failure: the scenario, its type, and its edge cases."""
     first_failure = next(run for run in tried if run.has_failed)
     failing_type = first_failure.type
     other_type = "async" if failing_type == "sync" else "sync"
@@ -291,7 +291,7 @@ def _is_explained_by(circumstance: _Circumstance, runs: Sequence[TriedRun]) -> b
         return False
     if not circumstance.is_random:
         return True
-    # Any failing run has some corner cases by chance, so these need stronger evidence.
+    # Any failing run has some edge cases by chance, so these need stronger evidence.
     return len(runs_with) > 1 and all(run.has_failed for run in runs_with)
 
 

@@ -53,7 +53,7 @@ def build_limited_models(config: RunConfig, **bounds: Any) -> list[FailureModel]
 
 def _limit_model(model: FailureModel, budget: Callable[[int], Limits]) -> FailureModel:
     """Return a failure model whose runs have the limits for its largest number of devices."""
-    # A corner case may enlarge the network, and its runs get the limits of this model.
+    # An edge case may enlarge the network, and its runs get the limits of this model.
     devices = max([model.config.devices, *model.by_device_count])
     limits = budget(devices)
     # The adversary counts either rounds or seconds, as it does with constant limits.

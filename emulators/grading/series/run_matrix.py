@@ -1,7 +1,7 @@
-"""Works out the runs of a case: their sizes, seeds, network types, scenarios and corner cases.
+"""Works out the runs of a case: their sizes, seeds, network types, scenarios and edge cases.
 
 `Submission.runs` takes three steps. `iter_combinations` says which runs there are, `build_configs`
-configures each of them, and `apply_mix` or `apply_random_mixes` adds the corner cases.
+configures each of them, and `apply_mix` or `apply_random_mixes` adds the edge cases.
 """
 
 from __future__ import annotations
@@ -110,12 +110,12 @@ def build_network(scenario: ScenarioSource | None, devices: int, seed: int) -> N
 
 
 def apply_mix(configs: Sequence[RunConfig], mix: Sequence[str]) -> list[RunConfig]:
-    """Return the runs, all with the corner cases that `mix` names."""
+    """Return the runs, all with the edge cases that `mix` names."""
     return [resolve_mix(replace(config, mix=tuple(mix))) for config in configs]
 
 
 def apply_random_mixes(configs: Sequence[RunConfig], case_name: str) -> list[RunConfig]:
-    """Return the runs, each with its own mix of corner cases. The first run gets none.
+    """Return the runs, each with its own mix of edge cases. The first run gets none.
 
     The mix depends only on the name of the case and on the run, so it is the same every time.
     """

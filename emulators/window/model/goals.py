@@ -27,7 +27,8 @@ class RunGoal:
     awaited_timeout: int | None = None
     """Stop when the device with this index times out. Each step up to there is shown."""
     awaited_device: int | None = None
-    """Stop at the next step of a device."""
+    """Stop at the next step of this device. Its filter would also stop at the other end of each of
+    its messages."""
     is_end_of_run: bool = False
     """Go on even where a live run is idle, until the run is over."""
 

@@ -143,7 +143,7 @@ def test_the_first_start_installs_what_a_run_needs_and_the_second_nothing(projec
 @pytest.mark.slow
 def test_an_optional_package_is_installed_when_it_is_first_imported(project):
     project.start()
-    installing = "Installing PyQt6 (90 MB) for the window into .venv, once."
+    installing = "Installing PyQt6 (90 MB to download) for the window into .venv, once."
     failed = "PyQt6 could not be installed. The installer said:"
     without = f"no PyQt6\nran in {project.venv}\n"
     there = f"ran in {project.venv}\n"
@@ -159,7 +159,7 @@ def test_an_environment_that_has_what_a_run_needs_is_used(project):
     assert project.start("zmq") == (
         0,
         f"ran in {project.root / 'own'}\n",
-        ["Installing pyzmq (1 MB) for real networks into own, once."],
+        ["Installing pyzmq (1 MB to download) for real networks into own, once."],
     )
 
 

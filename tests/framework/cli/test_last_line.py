@@ -213,7 +213,9 @@ def test_a_search_of_any_file_names_what_it_left_out():
     file = ("--file", ROOT / "exercises/demo.py", "--algorithm", "PingPong", "--devices", 2)
     line = last("explore", *file)[1]
     assert "Nothing else was checked: PingPong promises nothing." in line
-    assert line.endswith("liars, losses, duplicates, crashes and restarts were not tried.")
+    assert line.endswith(
+        "Byzantine devices, losses, duplicates, crashes and restarts were not tried."
+    )
 
 
 def test_a_liar_is_marked_in_the_log_and_the_results(tmp_path):

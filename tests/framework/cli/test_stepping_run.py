@@ -118,6 +118,15 @@ def test_a_recording_of_a_failure_opens_at_the_failure(call, tmp_path):
     assert "device 0 gives up" in said.partition("Stopped at the failure, step 5;")[0]
 
 
+@pytest.mark.parametrize(("steps", "unchecked"), [(1, 1), (4, 0)], ids=["midway", "at the end"])
+@pytest.mark.slow
+def test_quitting_a_counterexample_says_once_what_is_unchecked(call, tmp_path, steps, unchecked):
+    file = tmp_path / "lost.jsonl"
+    call(f"explore --lecture 4 --algorithm Centralised --devices 2 --losses 1 --record {file}")
+    _, out, _ = call(f"--replay {file} --type stepping --no-gui", f"goto {steps}\nquit\n")
+    assert out.count("deadlock: not checked: the run is not over") == unchecked
+
+
 def test_a_remote_needs_keys(call):
     said = call(f"{STEPS} --remote").out
     assert "--remote: a remote works only in an interactive terminal or a window" in said

@@ -253,6 +253,8 @@ Centralised --check can_finish --crashes 1 -> VIOLATED
     ^coordinator 0 crashes\n
 TokenRing --check mutual_exclusion --check everyone_enters -> BOUNDED
     ^everyone_enters was not checked: it measures time, and a search has no clock; try can_finish$
+TokenRing --check everyone_enters -> UNKNOWN
+    ^everyone_enters: cannot tell: it measures time
 POLITE --check livelock -> VIOLATED
     \ndevices 0 and 1 wait forever, while devices 0 and 1 may repeat the last
 LOOKS --check livelock -> HOLDS

@@ -248,3 +248,10 @@ def test_the_command_that_is_printed_shows_the_same_run(asked):
     again = command(*words_of(found.splitlines()[-2])[2:], "--show-all")
     assert again.status == 1
     assert found.splitlines()[2:4] == again.out.splitlines()[2:4]
+
+
+@pytest.mark.slow
+def test_another_order_is_not_offered_as_the_cure_for_a_lost_message():
+    out = command("explore", "--lecture", 4, "--algorithm", "Centralised", "--losses", 1).out
+    assert "is lost." in out
+    assert "This does not happen" not in out

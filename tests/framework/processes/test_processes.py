@@ -275,3 +275,18 @@ def test_a_property_knows_that_its_run_was_in_real_time(tmp_path):
 @pytest.mark.parametrize("option", ["--seed", "--max-messages"])
 def test_real_processes_take_a_number_beyond_64_bits(option):
     assert command(*DEMO, option, 2**64).status == 0
+
+
+@slow
+def test_a_todo_in_print_result_is_reported(tmp_path):
+    options = write_exercise(
+        tmp_path,
+        "from emulators.api.students import Device, todo\n"
+        "class Mine(Device):\n"
+        "    def run(self):\n"
+        "        self.medium.receive()\n"
+        "    def print_result(self):\n"
+        "        todo('print it')\n",
+    )
+    out = command(*options, "--algorithm", "Mine", "--type", "process").out
+    assert out.count("Not implemented yet: print it") == 1

@@ -181,6 +181,12 @@ def test_a_class_may_be_wrapped_in_another_file(emulator, imported, wrap):
     assert slept(run(emulator, wrap(imported(SLEEPER).Kind))) >= 50
 
 
+def test_an_imported_object_may_claim_to_have_every_attribute(imported):
+    settings = "class Settings(dict):\n    __getattr__ = dict.get\nCONFIG = Settings()\n"
+    source = device_that("time.sleep(50)", above="from settings import CONFIG")
+    assert slept(run(AsyncEmulator, imported(source, settings=settings).Kind)) >= 50
+
+
 @pytest.mark.parametrize("does", ["time.sleep(1)", "raise KeyboardInterrupt"])
 def test_the_real_modules_are_back_before_and_after_a_run(imported, does):
     def check():

@@ -396,7 +396,7 @@ export class TaskController {
     return task ? `Task ${task.label}: ` : "Provided code: ";
   }
 
-  /** Return what a case checks, as plain text. A case that no task lists checks the provided code. */
+  /** Return what a case checks, as plain text. A case without a task checks the provided code. */
   #getCaseSentence(caseName: string): string {
     return toPlainText(this.#findCase(caseName)?.sentence ?? "The provided code still works.");
   }
