@@ -167,12 +167,16 @@ class CodeAnalysis:
     @cached_property
     def _live_after(self) -> list[frozenset[str]]:
         """For each instruction, the variables that may be read after it."""
-        accesses = [_find_variable_access(instruction) for instruction in self.instructions]
-        known_accesses = [access for access in accesses if access is not None]
-        may_read_all = not _NAMES_THAT_READ_ALL_LOCALS.isdisjoint(self.code.co_names)
-        if may_read_all or None in accesses:
-            return [frozenset(self.variable_names)] * len(self.instructions)
-        return self._solve_liveness(known_accesses)
+        all_live = [frozenset(self.variable_names)] * len(self.instructions)
+        if not _NAMES_THAT_READ_ALL_LOCALS.isdisjoint(self.code.co_names):
+            return all_live
+        accesses = []
+        for instruction in self.instructions:
+            access = _find_variable_access(instruction)
+            if access is None:  # It may read any variable.
+                return all_live
+            accesses.append(access)
+        return self._solve_liveness(accesses)
 
     def _solve_liveness(self, accesses: list[_VariableAccess]) -> list[frozenset[str]]:
         """Return the variables that are live after each instruction.

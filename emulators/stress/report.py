@@ -213,7 +213,7 @@ def _describe_run(
 ) -> Iterator[str]:
     """Yield the lines that describe a run: its setup, its timing, and its steps.
 
-    Without `shows_steps`, only the number of steps is given. `in_full` keeps the middle of a long
+    Without `shows_steps`, only the number of turns is given. `in_full` keeps the middle of a long
     run from being omitted.
     """
     if shows_steps:
