@@ -120,7 +120,7 @@ MEMBERS = {
     "CouldNotRun": "",
     "NotAsked": "",
     "WorkBeside": "__init__",
-    "Rule": "events end",
+    "Rule": "events end lift",
 }
 """The members to show, in order and including inherited ones; `__init__` shows the constructor.
 
@@ -129,7 +129,7 @@ Any other class shows its constructor and, unless it is a property, all its own 
 
 
 _WITH_ALL_MEMBERS = """CommandResult RunResult ExploreResult StressResult SweepResult GradeResult
-    ClassResult Lecture Event GradedRun Stage"""
+    ClassResult Lecture Event GradedRun Stage Rule"""
 MAIN_MEMBERS = {
     **{name: MEMBERS[name] for name in _WITH_ALL_MEMBERS.split()},
     "Property": """name sentence begin end violated devices device number_of_devices calls looked_at

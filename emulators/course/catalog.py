@@ -81,6 +81,11 @@ class Course(Mapping[int, Lecture]):
                 return Lecture(docstring_title(file) or file.name, file=file.stem, number=number)
         raise UsageError(f"there is no lecture {number}; {hint}")
 
+    @property
+    def omitted_numbers(self) -> list[int]:
+        """The lectures that exist, but that the course's settings leave out."""
+        return sorted(self._available_numbers.difference(self))
+
     def valid_lectures(self) -> Iterator[Lecture]:
         """Yield the lectures, skipping any whose declaration has a mistake."""
         for number in self:

@@ -3,8 +3,9 @@
 Each function takes the data of a run, and reads its `event_table`. Texts that come from the
 student's program are escaped, so that the other program never interprets them.
 
-Other programs read these formats, so a message appears as its `str()` and not as its lecture's
-label, except in an export from the window of `watch`.
+Other programs read these formats, so a message appears in the wording of `frozen_text` and not as
+its lecture's label, except in an export from the window of `watch`. That is its `str()` without the
+addresses. A class name that ends in ``Message`` is usually left out too, if other text remains.
 """
 
 from __future__ import annotations

@@ -37,8 +37,11 @@ def sanitize_text(text: str) -> str:
     return replace_unprintable(text)
 
 
-class Outcome(Enum):
-    """How a test case has ended. The two errors are never the submission's fault."""
+class Outcome(str, Enum):
+    """How a test case has ended. The two errors are never the submission's fault.
+
+    An outcome is equal to its string in JSON, so a script can compare it with `"failed"`.
+    """
 
     PASSED = "passed"
     NOT_ASKED = "not asked"

@@ -45,26 +45,37 @@ def _check_suite(number: int) -> Iterator[str]:
     cases = load_cases(number)
     prepare_data(number)
     yield from _find_dedented_asserts(current_course().suite_path(number))
-    submission = Submission(number, solution.parent, evidence=False, sound_cases=())
-    grader = Grader(cases, submission)
+    warnings, faulty_cases = check_solution(number, cases)
+    yield from warnings
+    yield from _check_mutants(number, cases, faulty_cases)
 
-    reported_cases = set()
+
+def check_solution(
+    number: int, cases: list[Case], seeds: int | None = None
+) -> tuple[list[str], list[str]]:
+    """Grade a lecture's solution. Return warnings, and the names of the cases it does not pass.
+
+    `seeds` is how many seeds each case tries, or None for its default.
+    """
+    folder = current_course().solution_path(number).parent
+    grader = Grader(cases, Submission(number, folder, seeds=seeds, evidence=False, sound_cases=()))
+    warnings: list[str] = []
+    faulty_cases = []
     for case in with_progress(f"Grading the solution of lecture {number}", cases, "cases"):
         verdict = grader.grade(case)
         if case.given and verdict.outcome in (Outcome.PASSED, Outcome.NOT_YET_IMPLEMENTED):
             continue  # A solution may leave out a provided class.
         if verdict.outcome is Outcome.PASSED:
-            yield from (
-                f"{_format_case(case)}, with the solution: {note}" for note in verdict.notes
-            )
-        elif verdict.outcome is Outcome.FAILED or verdict.blocker not in reported_cases:
-            reported_cases.add(case.name)
+            title = _format_case(case)
+            warnings.extend(f"{title}, with the solution: {note}" for note in verdict.notes)
+            continue
+        if verdict.outcome is Outcome.FAILED or verdict.blocker not in faulty_cases:
             problem = f"{verdict.outcome.label}: {verdict.happened}"
             if verdict.shortcut:
                 problem += f"; {verdict.hint}"
-            yield f"{_format_case(case)} does not pass with the solution; {problem}"
-    blocked_cases = {name for name, verdict in grader.known_verdicts.items() if verdict.blocker}
-    yield from _check_mutants(number, cases, faulty_cases=reported_cases | blocked_cases)
+            warnings.append(f"{_format_case(case)} does not pass with the solution; {problem}")
+        faulty_cases.append(case.name)
+    return warnings, faulty_cases
 
 
 def _check_mutants(number: int, cases: list[Case], faulty_cases: Collection[str]) -> Iterator[str]:

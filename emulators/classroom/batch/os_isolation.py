@@ -78,12 +78,14 @@ def _runs_successfully(command: list[str]) -> bool:
 
 
 def describe_weak_isolation(wall: str, switch: Path = _APPARMOR_SWITCH) -> str:
-    """Return a warning if the kind of isolation, `wall`, is `LIMITS_ONLY`, or else "".
+    """Return a warning about the kind of isolation, `wall`, or "" if it is `BUBBLEWRAP`.
 
     `switch` is the file that says whether AppArmor is the reason.
     """
-    if wall != LIMITS_ONLY:
+    if wall == BUBBLEWRAP:
         return ""
+    if wall == NAMESPACES:
+        return "No working bubblewrap here: the sandbox is weaker, see docs/reference/sandbox.md"
     with contextlib.suppress(OSError):
         if switch.read_text().strip() == "1":
             return f"AppArmor does not allow the sandbox to use namespaces here: {_WEAK_ISOLATION}"

@@ -16,7 +16,7 @@ from typing import NamedTuple
 from emulators.base.clutter import find_paths
 from emulators.base.file_copies import keep_copy
 
-SUPERSEDED = "was different"
+SUPERSEDED = "from the previous grading"
 """Why a file is kept although nobody has edited it."""
 _HASH_LENGTH = 16
 

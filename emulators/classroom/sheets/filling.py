@@ -252,7 +252,7 @@ class FilledSheet:
         """Return a grade's comment. If the sheet gets other points than the total, it says so."""
         if not grade.comment or points == grade.total or self._maximum is None:
             return grade.comment
-        return f"{grade.comment} Here that is {points:g} of {self._maximum:g}."
+        return f"{grade.comment} Your grade for this assignment is {points:g} of {self._maximum:g}."
 
     def _enter_comment(self, row: StudentRow, comment: str) -> None:
         sheet = self._sheet
@@ -312,25 +312,19 @@ class FilledSheet:
 
     def _describe_counts(self) -> str:
         noun = "row" if self._filled_count == 1 else "rows"
-        filled_rows = f"{self._filled_count} {noun} of the worksheet filled"
+        sentences = [f"{self._filled_count} {noun} of the worksheet filled."]
         download_only = [_describe_student(grade.student) for grade in self._grades_without_row]
         sheet_only = [
             self._format_label(row)
             for row in self._sheet.layout.rows
             if row.index not in self._matched_rows
         ]
-        unmatched_count = len(download_only) + len(sheet_only)
-        if unmatched_count == 0:
-            return f"{filled_rows}."
-
-        clauses = []
         if download_only:
-            clauses.append(f"{self._join_unfilled_names(download_only)} only in the download")
+            names = self._join_unfilled_names(download_only)
+            sentences.append(f"In the download, but not in the worksheet: {names}.")
         if sheet_only:
-            clauses.append(f"{listed(sheet_only)} only in the worksheet")
-        verb = "is" if unmatched_count == 1 else "are"
-        details = "; ".join(clauses)
-        return f"{filled_rows}; {unmatched_count} {verb} in only one of the two: {details}."
+            sentences.append(f"In the worksheet, but not in the download: {listed(sheet_only)}.")
+        return " ".join(sentences)
 
     def _join_unfilled_names(self, names: Sequence[str]) -> str:
         """Name everybody who needs a grade by hand, or only a few if the whole sheet is wrong."""

@@ -1,7 +1,7 @@
 """`grade --mutants` and `grade --mutant-seeds`, for the author of a test suite.
 
 A mutant is a deliberately wrong solution. It names the cases that are meant to catch it, and it
-survives if one of them does not fail.
+survives if one of them does not fail. A failure proves something only if the solution passes.
 """
 
 from __future__ import annotations
@@ -9,15 +9,17 @@ from __future__ import annotations
 from typing import Any, NoReturn
 
 from emulators.base.errors import UsageError
-from emulators.base.phrases import plural
+from emulators.base.phrases import listed, plural
 from emulators.base.usage_error import warn
 from emulators.bootstrap.progress import Progress, with_progress
+from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import prepare_data
 from emulators.grading.mutants import Mutant, load_mutants, write_seed
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
+from emulators.handout.suite_checks import check_solution
 
 _SYMBOL_BY_OUTCOME = {
     Outcome.PASSED: ".",
@@ -32,34 +34,56 @@ _CANDIDATE_SEEDS = range(1, 201)
 
 
 def print_mutant_table(lecture: int, seeds: int | None) -> int:
-    """Print which cases catch each mutant of a lecture. Return 1 if a mutant survives, else 0.
+    """Print which cases catch each mutant of a lecture, and return the exit status.
 
-    `seeds` is how many seeds each case tries, or None for its default.
+    That is 1 if a mutant survives or the solution does not pass a case. `seeds` is how many seeds
+    each case tries, or None for its default.
     """
     cases = load_cases(lecture)
     mutants = _require_mutants(lecture)
+    prepare_data(lecture)
+    faulty_cases: list[str] = []
+    if current_course().solution_path(lecture).is_file():  # Mutants of the template need none.
+        warnings, faulty_cases = check_solution(lecture, cases, seeds)
+        for warning in warnings:
+            warn(warning)
+
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
-    print("\n  X failed, - not tested, t not implemented yet, . passed; [X] is meant to catch it")
-    print("  n not asked by this template, ! an error in the suite or the framework\n")
-    prepare_data(lecture)
+    print()
     survivors = []
+    shown_outcomes: set[Outcome] = set()
     with Progress("Grading", len(mutants), "mutants") as progress:
         for mutant in mutants:
             try:
-                is_caught = _print_row(mutant, cases, seeds, progress)
+                outcomes = _print_row(mutant, cases, seeds, progress)
+                shown_outcomes.update(outcomes.values())
+                # A failure in other words gets only a warning, since a release may reword a report.
+                is_caught = all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
             except UsageError as error:
                 warn(str(error))
                 is_caught = False
             if not is_caught:
                 survivors.append(mutant)
             progress.update()
-    print()
+
+    legend = [
+        f"{symbol} {outcome.label}"
+        for outcome, symbol in _SYMBOL_BY_OUTCOME.items()
+        if outcome in shown_outcomes
+    ]
+    if legend:
+        print(f"\n  {', '.join(legend)}; a case in brackets is meant to catch the mutant\n")
+    if faulty_cases:
+        print(f"No result, because the solution itself does not pass {listed(faulty_cases)}")
+        return 1
     return _report_survivors(mutants, survivors)
 
 
-def _print_row(mutant: Mutant, cases: list[Case], seeds: int | None, progress: Progress) -> bool:
-    """Grade a mutant with all cases, print its row, and return whether those that it names fail."""
+def _print_row(
+    mutant: Mutant, cases: list[Case], seeds: int | None, progress: Progress
+) -> dict[str, Outcome]:
+    """Grade a mutant with all cases, print its row, and return the outcome of each case."""
     named_cases = mutant.select_cases(cases)
     outcomes: dict[str, Outcome] = {}
     progress.details = lambda: f"{len(outcomes)} of {len(cases)} cases"
@@ -76,8 +100,7 @@ def _print_row(mutant: Mutant, cases: list[Case], seeds: int | None, progress: P
     for verdict in verdicts:
         if not mutant.is_caught(verdict):
             warn(mutant.describe_miss(verdict, f"test_{verdict.case.name}"))
-    # A failure in other words gets only the warning, since a release may reword a report.
-    return all(outcomes.get(name) is Outcome.FAILED for name in mutant.caught_by)
+    return outcomes
 
 
 def write_seeds(lecture: int) -> int:

@@ -211,7 +211,7 @@ def build_parser() -> CommandParser:
         metavar="N",
         help=(
             "for instructors: create a small example lecture with number N, as a starting point "
-            "for your own, and take DIR as its title"
+            'for your own, as in new --lecture 42 "Your title"'
         ),
     )
     return parser

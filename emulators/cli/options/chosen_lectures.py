@@ -5,7 +5,8 @@ from __future__ import annotations
 import argparse
 import re
 
-from emulators.base.usage_error import UsageError
+from emulators.base.usage_error import UsageError, warn
+from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
 from emulators.cli.options.parser import CommandParser
 from emulators.course.catalog import current_course
 
@@ -39,7 +40,8 @@ def _parse_ranges(text: str) -> list[range]:
 def select_lectures(ranges: list[range] | None) -> list[int]:
     """Return the numbers of the course's lectures that are in `ranges`, or else all of them.
 
-    Raises `UsageError` if a range contains no lecture, or if the course has none.
+    Raises `UsageError` if a range contains no lecture, or if the course has none. Warns of
+    lectures in `ranges` that exist, but are not in the course.
     """
     course = current_course()
     if not ranges:
@@ -53,6 +55,11 @@ def select_lectures(ranges: list[range] | None) -> list[int]:
         if not numbers:
             course.lecture(span.start)  # raises the error that lists the available lectures
         selected_numbers.update(numbers)
+    omitted = [
+        number for number in course.omitted_numbers if any(number in span for span in ranges)
+    ]
+    if omitted:
+        warn(f"{format_lectures(omitted)} will be missing: not listed in {COURSE_SETTINGS_FILE}")
     return [number for number in course if number in selected_numbers]
 
 

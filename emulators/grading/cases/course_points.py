@@ -24,20 +24,31 @@ def apply_course_points(
     for key in settings:
         if key not in known_keys:
             suggestion = closest_match(key, known_keys)
-            advice = f'did you mean "{suggestion}"?' if suggestion else ", ".join(known_keys)
+            advice = f' (did you mean "{suggestion}"?)' if suggestion else ""
+            defaults = [_format_default(name, (*cases, *skipped_cases)) for name in known_keys]
             raise UsageError(
                 f'{COURSE_SETTINGS_FILE}, [points.{lecture}]: "{key}" is no task or case that can '
-                f"earn points ({advice})"
+                f"earn points{advice}; the suite has {', '.join(defaults)}"
             )
 
     points = {case.name: case.points for case in cases}
     # The key of a task is shorter than those of its steps.
     for key in sorted(settings, key=lambda key: (key in points, len(key))):
-        named_cases = [case for case in cases if key in _list_keys(case)]
-        regular_cases = [case for case in named_cases if not case.bonus]
-        if named_cases:
-            points.update(_distribute(settings[key], regular_cases or named_cases))
+        if named_cases := _select_cases(key, cases):
+            points.update(_distribute(settings[key], named_cases))
     return [replace(case, points=points[case.name]) for case in cases]
+
+
+def _select_cases(key: str, cases: Sequence[Case]) -> list[Case]:
+    """Return the cases that share the points of a key. Bonus cases do only if it has no others."""
+    named_cases = [case for case in cases if key in _list_keys(case)]
+    return [case for case in named_cases if not case.bonus] or named_cases
+
+
+def _format_default(key: str, cases: Sequence[Case]) -> str:
+    named_cases = _select_cases(key, cases)
+    setting = f'"{key}" = {sum(case.points for case in named_cases):g}'
+    return f"{setting} (bonus)" if named_cases[0].bonus else setting
 
 
 def _list_keys(case: Case) -> list[str]:

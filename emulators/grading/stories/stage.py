@@ -366,8 +366,8 @@ class Stage:
     # -- messages
 
     def lose(self, which: MessagePredicate, what: str) -> Rule:
-        """Drop all matching messages from now on, and return the `Rule`. `what` describes them, as
-        in `"the votes for server 2"`.
+        """Drop all matching messages from now on, and return the `Rule`. `what` describes them in
+        the plural, as in `"the votes for server 2"`, because the report adds "are lost".
         """
         rule = self._start_rule(which, what, fate="lost", action=self._runner.lose)
         self._runner.drop_filters[rule] = which

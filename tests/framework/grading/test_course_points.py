@@ -57,6 +57,7 @@ def test_tasks_and_cases_get_the_points_of_the_course(set_points, text, points):
     [
         ("smal = 1", 'did you mean "small"?'),
         ('"task 7" = 1', '"task 7" is no task or case'),
+        ("total = 20", 'the suite has "task 1" = 3, "small" = 2'),
         ("small = -1", "must be a number from 0"),
         ("small = nan", "must be a number from 0"),
         ("small = true", "must be a number from 0"),

@@ -1,6 +1,7 @@
 """The command `grade`."""
 
 import json
+import pickle
 from collections import Counter
 from types import SimpleNamespace
 
@@ -91,6 +92,20 @@ def test_the_table_of_mutants_says_who_survives():
     assert status == 0
     assert out.splitlines()[-1].endswith("mutants, 0 survive")
     assert "[X]" in out
+
+
+def test_a_course_without_exercises_grades_the_template(tmp_path):
+    (tmp_path / "course.toml").write_text("lectures = [1]")
+    status, out, _ = command("grade", "--course", tmp_path, "--lecture", 1, "--seeds", 1)
+    assert status == 0
+    assert "not implemented yet" in out.splitlines()[-1]
+
+
+def test_an_outcome_is_equal_to_its_json_string():
+    outcome = Outcome.FAILED
+    assert outcome == str(outcome) == f"{outcome}" == "failed"
+    assert hash(outcome) == hash("failed")
+    assert pickle.loads(pickle.dumps(outcome)) is outcome
 
 
 def test_a_single_mutant_is_counted_in_the_singular(monkeypatch):

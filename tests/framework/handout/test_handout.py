@@ -6,6 +6,7 @@ import shutil
 
 import pytest
 
+from emulators.cli.options.chosen_lectures import select_lectures
 from emulators.course.catalog import using_course
 from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.missing_files import find_missing_files
@@ -297,3 +298,10 @@ def test_a_link_to_a_page_of_an_earlier_manual_is_forwarded(course, out):
     hand_out(out, "--course", course, "--lectures", 42)
     assert "[faults](../networks.md)" in (out / "docs/lectures/42.md").read_text("utf-8")
     assert "(how-to/faults.md)" in (out / "docs/networks.md").read_text("utf-8")
+
+
+def test_a_lecture_that_the_course_leaves_out_gets_a_warning(capsys):
+    with using_course(OWN_COURSE):
+        assert select_lectures([range(2), range(40, 43)]) == [0, 42]
+    warning = "Warning: lecture 1 will be missing: not listed in course.toml\n"
+    assert capsys.readouterr().err == warning

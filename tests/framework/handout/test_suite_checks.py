@@ -170,6 +170,22 @@ def test_the_table_of_mutants_gives_the_same_warnings(course, keys, status, text
     assert text in answer.err
 
 
+def test_the_table_of_mutants_fails_if_the_solution_does(course):
+    add_mutant(course)
+    check(course, "runs.satisfy(lambda run: 'too many')")
+    status, out, err = command("grade", "--course", course, "--lecture", 43, "--mutants")
+    assert status == 1
+    assert out.splitlines()[-1] == "No result, because the solution itself does not pass it"
+    assert "does not pass with the solution; failed: too many" in err
+
+
+def test_the_legend_of_mutants_has_only_the_symbols_in_the_table(course):
+    add_mutant(course)
+    check(course)
+    out = command("grade", "--course", course, "--lecture", 43, "--mutants").out
+    assert "\n  X failed; a case in brackets" in out
+
+
 def test_an_interrupt_that_a_case_swallows_ends_the_test(course):
     add_mutant(course)
     body = """if not runs.passes(tight):

@@ -11,7 +11,9 @@ import pytest
 
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.classroom.batch.os_isolation import (
+    BUBBLEWRAP,
     LIMITS_ONLY,
+    NAMESPACES,
     describe_weak_isolation,
     find_available_isolations,
     find_strongest_isolation,
@@ -120,6 +122,11 @@ def test_who_takes_too_much_or_leaves_or_reaches_out_does_not_pass_and_is_told_w
     assert record.trouble == ""
     assert "passed" not in outcomes(record)
     assert said in words(record)
+
+
+def test_the_sandbox_is_silent_only_with_bubblewrap():
+    assert describe_weak_isolation(BUBBLEWRAP) == ""
+    assert describe_weak_isolation(NAMESPACES).startswith("No working bubblewrap")
 
 
 def test_apparmor_is_named_where_it_forbids_the_walls(tmp_path):

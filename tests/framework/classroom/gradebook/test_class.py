@@ -391,6 +391,13 @@ def test_a_gradebook_that_was_edited_is_kept(graded):
 
 
 @pytest.mark.slow
+def test_a_gradebook_whose_grades_change_is_kept():
+    totals({"anna/exercise1.py": ONE})
+    decide('[students.anna]\ntotal = 8\nreason = "appeal"')
+    assert "grades.csv from the previous grading: kept as grades-before1.csv" in grade().out
+
+
+@pytest.mark.slow
 def test_a_gradebook_with_other_students_is_kept(graded):
     assert totals({"late/exercise1.py": ALL}) == {"late": "13"}
     assert list(rows("grades-before1.csv")) == ["Ida_7", "Ida_8"]

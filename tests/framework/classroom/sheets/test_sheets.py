@@ -85,7 +85,7 @@ def test_a_worksheet_takes_grade_and_comment_in_any_language(fill, header):
     assert filled.cells == {(1, 5): "9.5", (1, 10): "Well", (2, 5): "11"}
     assert filled.changes == ["Bo O'Lund: 7 → 11"]
     assert filled.lines[0] == (
-        "2 rows of the worksheet filled; 1 is in only one of the two: Åse Ek only in the worksheet."
+        "2 rows of the worksheet filled. In the worksheet, but not in the download: Åse Ek."
     )
     assert filled.is_complete
     assert "Allow updating" in filled.said
@@ -160,7 +160,7 @@ def test_a_grade_finds_its_cell(fill, sheet, student, cell):
         (DANISH + PEOPLE.replace("Yes", "Nej"), [moodle()], "cannot be changed"),
         (CANVAS, [grade(System.CANVAS, "lundbo", "4022")], "says EX"),
         (CANVAS, [grade(System.CANVAS, submission="anon_a")], "anonymous"),
-        (BLACKBOARD, [grade(System.BLACKBOARD, "Ida Holm", login="ih2")], "only in the download"),
+        (BLACKBOARD, [grade(System.BLACKBOARD, "Ida Holm", login="ih2")], "not in the worksheet"),
         (
             BRIGHTSPACE + "#3,#ih2,Holm,Ida,,#",
             [grade(System.BRIGHTSPACE, "Ida Holm")],

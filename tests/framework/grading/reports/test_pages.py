@@ -16,6 +16,7 @@ from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isol
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
+from emulators.grading.execution.unfinished_parts import describe_missing_class
 from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports import class_page, student_page
@@ -79,6 +80,13 @@ def test_a_file_that_does_not_load_is_said_once():
     text = read(page_of(report_of(*verdicts)))
     assert text.count("invalid syntax") == 1
     assert text.index("invalid syntax") < text.index("3 cases did not") < text.index("The first")
+
+
+def test_a_missing_class_comes_without_an_option_that_only_the_instructor_can_add():
+    missing = describe_missing_class(Path("exercise1.py"), "RingGossip", ["Mine"])
+    text = read(page_of(report_of(Verdict(THIRD, Outcome.NOT_YET_IMPLEMENTED, missing))))
+    assert "has no class RingGossip; there is Mine" in text
+    assert "--algorithm" not in text
 
 
 def test_a_case_that_could_not_run_is_folded_below_the_one_that_it_needs():
