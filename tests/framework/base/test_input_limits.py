@@ -63,7 +63,7 @@ def test_toml_that_is_too_deep_or_has_a_huge_number_is_refused(reader, text, sai
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        (("explore", *PING, "--schedule", "0*99999999999"), "too many steps"),
+        (("explore", *PING, "--schedule", "0*99999999999"), "too many moves"),
         (("explore", *PING, "--devices", 100_000), "too many devices for a search"),
         (("explore", *PING, "--jobs", 100_000), "too many processes"),
         (("grade", "--lecture", 1, "--seeds", 10**12), "too many runs"),

@@ -82,7 +82,7 @@ def test_who_waits_before_anybody_has_sent_is_told_so(tmp_path):
         (
             "class Pong(Device):\n    pass\n\n\nclass Pang(Device):\n    pass\n",
             "not yet implemented",
-            "demo.py has no class PingPong; there are Pong, Pang. Called",
+            "demo.py has no class PingPong; there are Pong, Pang. If yours",
         ),
         (
             "from exercises.exercise1 import *\n",
