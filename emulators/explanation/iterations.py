@@ -41,7 +41,7 @@ def choose_iterations(
         if start == _BEFORE_TURN and isinstance(head, Statement) and counts[head] == 1
     }
     labels = {}
-    # The last test of a ``while`` loop begins a iteration in which nothing else happens.
+    # The last test of a ``while`` loop begins an iteration in which nothing else happens.
     for execution in sorted(
         preferred, key=lambda other: other.statement.is_while and other.outcome is not None
     ):

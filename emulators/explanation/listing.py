@@ -36,7 +36,7 @@ def list_lines(
     marked: Execution | None,
     relevant: Collection[Execution],
 ) -> list[WhyLine]:
-    """Return the excerpt for some executions of a step, as `choose_turns` gives them.
+    """Return the excerpt for some executions of a turn, as `choose_iterations` gives them.
 
     Functions come in the order in which they begin to run, and their lines in that of the file.
     The `relevant` executions get all their values and a summary. Others get at most a brief result.

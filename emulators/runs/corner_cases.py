@@ -1,6 +1,6 @@
 """Applies edge cases of the workload, such as a long backlog, to the configuration of a run.
 
-A lecture declares each edge case as a `Corner`, and those that one run has are its *mix*. A
+A lecture declares each edge case as a `Corner`, and those that one run has are its *mix*. An
 edge case may change constants, the network, the limits and the number of devices, but it never
 overrides what the user or a test case has chosen.
 """

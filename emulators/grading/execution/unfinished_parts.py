@@ -185,4 +185,4 @@ def describe_missing_class(file: Path, name: str, others: Sequence[str] = ()) ->
         problem += f"; there is {suggestion}"
     elif others:
         problem += f"; there are {', '.join(others)}"
-    return f"{problem}. If yours has another name, add --algorithm {name}={suggestion}"
+    return f"{problem}. If yours has another name, rename it or add --algorithm {name}={suggestion}"

@@ -27,8 +27,6 @@ from emulators.visualization.packing import replace_texts
 _SEPARATOR = r"[\\/]+"
 _PATH_PART = r"[^\s\\/'\",;:()]+"
 _GRADER_OPTIONS = re.compile(r""" --course (?:'[^']*'|"[^"]*"|\S+)| --exercises submission\b""")
-_RENAMING_ADVICE = re.compile(r"\. Called yours differently\? --algorithm \S+")
-"""The end of `describe_missing_class`. A student cannot add an option to the grading of a class."""
 _UNQUOTED_ARGUMENT = re.compile(r"[\w./=-]+")
 _PORTABLE_FILE_NAME = re.compile(r"[\w .,()+-]+\.py")
 """A name that means the same between double quotes in sh, cmd and PowerShell."""
@@ -89,7 +87,7 @@ class StudentProject:
             evidence = self._rewrite_evidence(evidence, verdict.case, course_algorithms)
         return replace(
             verdict,
-            happened=self.rewrite_text(_RENAMING_ADVICE.sub("", verdict.happened)),
+            happened=self.rewrite_text(verdict.happened),
             expected=self.rewrite_text(verdict.expected),
             hint=self.rewrite_text(verdict.hint),
             looked_at=self.rewrite_text(verdict.looked_at),

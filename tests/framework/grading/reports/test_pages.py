@@ -82,11 +82,10 @@ def test_a_file_that_does_not_load_is_said_once():
     assert text.index("invalid syntax") < text.index("3 cases did not") < text.index("The first")
 
 
-def test_a_missing_class_comes_without_an_option_that_only_the_instructor_can_add():
+def test_a_missing_class_comes_with_advice_that_a_student_in_a_class_can_follow():
     missing = describe_missing_class(Path("exercise1.py"), "RingGossip", ["Mine"])
     text = read(page_of(report_of(Verdict(THIRD, Outcome.NOT_YET_IMPLEMENTED, missing))))
-    assert "has no class RingGossip; there is Mine" in text
-    assert "--algorithm" not in text
+    assert "has no class RingGossip; there is Mine. If yours has another name, rename it" in text
 
 
 def test_a_case_that_could_not_run_is_folded_below_the_one_that_it_needs():
