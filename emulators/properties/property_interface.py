@@ -126,7 +126,7 @@ class PropertyInterface(Observer):
 
     def not_judged(self) -> str:
         """Override this to return why there was nothing to check, such as
-        `"nothing was delivered"`, or an empty string.
+        `"nothing was delivered"`. Return an empty string if there was something to check.
 
         It is called when the run is over. By default, a property has nothing to check if it
         received no event and its `end` method inspected nothing. A search reports this outcome only

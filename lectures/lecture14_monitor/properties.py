@@ -76,7 +76,7 @@ class NoStarvation(Property):
     # Earlier entries do not count, because a fair program need not use the token's queue. Without
     # one, a device that has not received the request yet may hand the token back.
     name = "no_starvation"
-    sentence = "Once every device has received a request, no device overtakes it more than twice."
+    sentence = "No device enters more than twice ahead of a request that all have received."
     vacuous = ("_evidence", "no MonitorRequest was sent")
     events_only = True
 

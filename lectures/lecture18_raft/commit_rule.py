@@ -16,7 +16,7 @@ from lectures.lecture18_raft.server_state import ServerState
 
 
 class CommitRule(ServerProperty):
-    """An entry is committed only once a majority confirms it, or a later entry, in its own term.
+    """The log is committed only up to an entry of the leader's term that a majority has confirmed.
 
     A leader may also commit an entry from an earlier term if every server has confirmed it.
     """

@@ -9,7 +9,7 @@ from lectures.lecture18_raft.server_state import ServerState, as_entries, is_sam
 
 
 class LeaderRules(ServerProperty):
-    """A leader appends entries with its own term, and sends its log starting from the end."""
+    """A leader gives new entries its own term, and starts each next_index at its log's end."""
 
     events_only = True
     vacuous = ("contact_terms", "no leader has sent anything")

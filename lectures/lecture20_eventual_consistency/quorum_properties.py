@@ -66,7 +66,10 @@ class FreshReads(PutHistory):
     """Property of runs without faults: the quorums of a get and of a put overlap."""
 
     name = "fresh_reads"
-    sentence = "Without faults, a get returns every completed put, or a put that replaces it."
+    sentence = (
+        "Without faults, a get misses no completed put: it returns that value or one that "
+        "replaces it."
+    )
     vacuous = ("completed_puts", "no put was answered")
 
     def __init__(self) -> None:

@@ -122,7 +122,8 @@ class GetRule(NodeContentsRule):
 
     name = "get_rule"
     sentence = (
-        f"A get returns every version held by the {R} nodes that answered, or one that replaces it."
+        f"For each version held by the {R} nodes that answered, a get returns that version or one "
+        "that replaces it."
     )
 
     def __init__(self) -> None:

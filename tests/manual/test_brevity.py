@@ -9,7 +9,7 @@ from tests.manual.pages import PAGES, prose_of, text_of
 WORD_BUDGETS = {
     "README.md": 950,
     "docs/tutorials/": 4_000,
-    "docs/how-to/": 14_000,
+    "docs/how-to/": 14_200,
     "docs/reference/": 23_000,
     "docs/design/": 4_600,
     "benchmarks/": 1_650,

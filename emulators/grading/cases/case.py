@@ -106,7 +106,7 @@ def case(
       case of the suite. It is called with a `Submission` for each class in the file, and rates how
       well that class fits each algorithm, as in `{"Election": 2}`. The class with the best rating
       above 0 is graded instead.
-    - `anyway`: everything in `needs` is treated as if it were in `after`.
+    - `anyway`: the case runs, and can earn its points, even if a case in `needs` fails.
     - `hidden`: the case counts when you grade, but is left out of handouts and websites. Only other
       hidden cases can list it in `needs` or `after`.
     - `without`: those `every_case` functions of the suite that do not apply to this case.
