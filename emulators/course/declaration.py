@@ -456,8 +456,8 @@ class Lecture(NamedTuple):
     """
     editable: tuple[str, ...] = ()
     """The provided classes, methods, functions, constants and inputs that the tasks allow students
-    to change. Changes to them are neither noted nor undone. A handout has no solution to compare
-    with, so also list the finished code that your solution changes.
+    to change. Changes to them are neither noted nor undone. Also list any provided code that your
+    solution changes, or else a handout, which lacks your solution, reports students who do so too.
     """
     gave_up: str = ""
     """The name of a method of the provided clients, which returns whether the client has given up

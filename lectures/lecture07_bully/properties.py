@@ -52,7 +52,7 @@ class ElectionEnds(Property):
     """
 
     name = "election_ends"
-    sentence = "The election ends once all devices know their leader."
+    sentence = "The election ends: the devices eventually stop sending messages."
     vacuous = ("_last_send", "nothing was sent")
     events_only = True
     clock_optional = True

@@ -16,7 +16,7 @@ from lectures.lecture18_raft.server_state import ServerState
 
 
 class CommitRule(ServerProperty):
-    """The log is committed only up to an entry of the leader's term that a majority has confirmed.
+    """A commit needs a majority for an entry of the leader's term, or all servers for an older one.
 
     A leader may also commit an entry from an earlier term if every server has confirmed it.
     """
