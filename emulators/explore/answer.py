@@ -306,7 +306,7 @@ class ExploreAnswer:
             self.because.insert(0, f"{listed(at_end)} {verb} {reason}")
             self.verdict = UNKNOWN
 
-    def weaken_if_vacuous(self, skipped: Sequence[str]) -> None:
+    def weaken_if_vacuous(self, skipped: Sequence[str] = ()) -> None:
         """Change a positive verdict to `UNKNOWN` if no chosen property had anything to check.
 
         `skipped` names the chosen properties that a search cannot check.

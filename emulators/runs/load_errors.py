@@ -138,7 +138,9 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     if other_lecture is not None:
         message += f": it belongs to lecture {other_lecture.number} ({other_lecture.file}.py)"
     elif suggestion := closest_match(name, choices):
-        message += f" (did you mean {suggestion}?)"
+        # The first release has published this sentence, word for word.
+        message += f" (did you mean {suggestion}?); there are {', '.join(choices)}"
+        return UnknownAlgorithm(message)
     if choices:
         message += f"; {searched_in} has {', '.join(choices)}"
     else:

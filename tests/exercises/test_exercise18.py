@@ -138,8 +138,8 @@ NAIVE = ("--lecture", 18, "--algorithm", "Naive", "--network", "raft-split", "--
 @pytest.mark.parametrize("typed", [(), ("--type", "stepping", "--no-gui")])
 def test_raft_has_clocks_unless_rounds_are_asked_for(typed, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("exit\n"))
-    assert " rounds, " not in command(*NAIVE, *typed).out
-    assert " rounds, " in command(*NAIVE, "--type", "sync").out
+    assert " rounds\n" not in command(*NAIVE, *typed).out
+    assert " rounds\n" in command(*NAIVE, "--type", "sync").out
 
 
 def test_a_partition_is_blamed_only_for_what_goes_wrong_after_it_has_begun():
