@@ -36,8 +36,8 @@ _CANDIDATE_SEEDS = range(1, 201)
 def print_mutant_table(lecture: int, seeds: int | None) -> int:
     """Print which cases catch each mutant of a lecture, and return the exit status.
 
-    That is 1 if a mutant survives or the solution does not pass a case. `seeds` is how many seeds
-    each case tries, or None for its default.
+    That is 1 if a mutant survives, or if the solution does not pass a case that a mutant names.
+    `seeds` is how many seeds each case tries, or None for its default.
     """
     cases = load_cases(lecture)
     mutants = _require_mutants(lecture)
@@ -74,8 +74,9 @@ def print_mutant_table(lecture: int, seeds: int | None) -> int:
     ]
     if legend:
         print(f"\n  {', '.join(legend)}; a case in brackets is meant to catch the mutant\n")
-    if faulty_cases:
-        print(f"No result, because the solution itself does not pass {listed(faulty_cases)}")
+    named_cases = {name for mutant in mutants for name in mutant.caught_by}
+    if unreliable_cases := [name for name in faulty_cases if name in named_cases]:
+        print(f"No result, because the solution itself does not pass {listed(unreliable_cases)}")
         return 1
     return _report_survivors(mutants, survivors)
 

@@ -179,6 +179,16 @@ def test_the_table_of_mutants_fails_if_the_solution_does(course):
     assert "does not pass with the solution; failed: too many" in err
 
 
+def test_the_table_of_mutants_only_warns_of_a_faulty_case_that_no_mutant_names(course):
+    add_mutant(course)
+    check(course)
+    append(course / SUITE, '@case("Unwritten", bonus=True)\ndef test_extra(submission):\n')
+    append(course / SUITE, '    """It is a bonus."""\n    submission.runs().satisfy(loose)\n')
+    status, out, err = command("grade", "--course", course, "--lecture", 43, "--mutants")
+    assert (status, out.splitlines()[-1]) == (0, "1 mutant, 0 survive")
+    assert "does not pass with the solution; not implemented yet" in err
+
+
 def test_the_legend_of_mutants_has_only_the_symbols_in_the_table(course):
     add_mutant(course)
     check(course)
