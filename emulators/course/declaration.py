@@ -457,7 +457,8 @@ class Lecture(NamedTuple):
     editable: tuple[str, ...] = ()
     """The provided classes, methods, functions, constants and inputs that the tasks allow students
     to change. Changes to them are neither noted nor undone. Also list any provided code that your
-    solution changes, or else a handout, which lacks your solution, reports students who do so too.
+    solution changes. A handout lacks your solution, so its `grade` would otherwise add a note when
+    a student changes that code.
     """
     gave_up: str = ""
     """The name of a method of the provided clients, which returns whether the client has given up

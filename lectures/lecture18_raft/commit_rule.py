@@ -16,9 +16,10 @@ from lectures.lecture18_raft.server_state import ServerState
 
 
 class CommitRule(ServerProperty):
-    """A commit needs a majority for an entry of the leader's term, or all servers for an older one.
+    """A server commits an entry only after enough servers have confirmed it to the leader.
 
-    A leader may also commit an entry from an earlier term if every server has confirmed it.
+    For an entry of the leader's term, a majority is enough. An entry from an earlier term is
+    committed along with such an entry, or when every server has confirmed it.
     """
 
     events_only = True

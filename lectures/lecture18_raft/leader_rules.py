@@ -9,7 +9,7 @@ from lectures.lecture18_raft.server_state import ServerState, as_entries, is_sam
 
 
 class LeaderRules(ServerProperty):
-    """A leader gives new entries its own term, and starts each next_index at its log's end."""
+    """A leader gives new entries its own term, and starts each next_index after its last entry."""
 
     events_only = True
     vacuous = ("contact_terms", "no leader has sent anything")
