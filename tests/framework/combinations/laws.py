@@ -29,6 +29,7 @@ from tests.framework.combinations.cases import (
 )
 from tests.framework.combinations.shell import RUNNER, Output, Shell
 
+UNFINISHED = "Not implemented yet:"
 EXCUSE = "the checks of this exercise assume "
 WRONG_ON_PURPOSE = (
     r"Hasty|Template|WithTies|NoLock|Naive|Maekawa|OnePhase|WallClocks|Attacked|NegativeCost"
@@ -161,6 +162,18 @@ def assert_no_line(pattern: str, output: Output) -> None:
         assert not re.search(pattern, line), line.strip()
 
 
+def join_unfinished_parts(printed: str) -> str:
+    """Return the list of unfinished parts that ends a run's output, as one line like the JSON's."""
+    _, heading, listing = printed.rpartition(UNFINISHED)
+    parts = []
+    for line in filter(None, listing.splitlines()):
+        if line.startswith(" "):
+            parts.append(re.sub(r" \([^()]*, line \d+\)$", "", line.strip()))
+        else:  # a note on the verdict
+            parts.append(line[0].lower() + line[1:])
+    return f"{heading} {'; '.join(parts)}"
+
+
 def contrast(first: Result, second: Result) -> str:
     return f"{first.output.last_line} <> {second.output.last_line}"
 
@@ -242,6 +255,8 @@ def text_json_and_status_agree(shell: Shell, run: Result) -> None:
     printed = run.output.last_line
     if tone == "good":
         printed = printed.removesuffix(" This was one run; `grade` tries many per task.")
+    if text.startswith(UNFINISHED):
+        printed = join_unfinished_parts(run.output.out)
     assert printed == text, f"{observation} <> {printed}"
 
     is_checked = "--check" in run.line
@@ -339,7 +354,7 @@ def typed_search_leads_to_its_failure(shell: Shell, step: Step, run: Result) -> 
     assume(answer and step.typed[-1] == "EXPLORE")
     observation = f"{answer[1]} <> {run.output.last_line}"
     assert run.data["verdict"]["tone"] != "good", observation
-    assert not run.output.last_line.startswith("Not implemented"), observation
+    assert not run.data["verdict"]["text"].startswith(UNFINISHED), observation
     if violation := re.match(r"(\w+) is violated", answer[1]):
         assert violation[1] in run.violated, observation
     assert list_excuses(answer[1]) == list_excuses(run.output.last_line), observation
@@ -449,7 +464,7 @@ def counterexample_replays(shell: Shell, search: Result, replay: Result) -> None
 
 @law
 def todo_is_no_counterexample(shell: Shell, search: Result, replay: Result) -> None:
-    assert not replay.output.last_line.startswith("Not implemented"), contrast(search, replay)
+    assert not replay.data["verdict"]["text"].startswith(UNFINISHED), contrast(search, replay)
 
 
 @law

@@ -106,11 +106,16 @@ EVIDENCE = {"name": "all_agree", "happened": "nothing", "evidence": {"replay": O
 GRADING = Step("grade", "--lecture 6")
 SOLUTION = replace(GRADING, submission="solution")
 FAILED = make_grade("failed")
+TODO_UNLISTED = replace(
+    make_result(f"{laws.UNFINISHED} vote; count", 0, "open"),
+    output=Output(0, f"{laws.UNFINISHED}\n  vote (exercise6.py, line 9)\n", ""),
+)
 
 WRONG_OUTPUTS = [
     # the law, its arguments, the answer to its own commands, and a part of what it observes
     (laws.json_is_written, [Path("missing.json"), GOOD.output], None, "Finished"),
     (laws.follow_up_is_refused_for_a_reason, [laws.Refused("damaged")], None, "damaged"),
+    (laws.text_json_and_status_agree, [TODO_UNLISTED], None, "count <> Not implemented yet: vote"),
     (laws.printed_command_works, [OFFER], GOOD, "<> Finished"),
     (laws.replay_has_the_same_verdict, [RUN, GOOD, RECORDING], DEADLOCK, "Finished <> Deadlock"),
     (laws.same_seed_gives_same_bytes, [GOOD, (), RECORDING], DEADLOCK, "Finished <> Deadlock"),
@@ -133,7 +138,7 @@ WRONG_OUTPUTS = [
         "shrunk <> Deadlock",
     ),
     (laws.counterexample_replays, [AGREEMENT, GOOD], None, "<> Finished"),
-    (laws.todo_is_no_counterexample, [AGREEMENT, make_result("Not implemented")], None, "<> Not"),
+    (laws.todo_is_no_counterexample, [AGREEMENT, make_result(laws.UNFINISHED)], None, "<> Not"),
     (laws.replay_names_the_same_violation, [AGREEMENT, VALIDITY], None, "agreement <> "),
     (laws.replay_names_the_same_excuse, [DEADLOCK, make_result(NO_CRASHES)], None, "<> the"),
     (laws.sweep_has_the_status_of_its_rows, [make_result("", 0, rows=[{"failed": 1}])], None, "0"),
