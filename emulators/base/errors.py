@@ -239,7 +239,9 @@ def format_grouped_failures(failures: Iterable[Failure]) -> list[str]:
 
     reports = []
     for first, *others in groups.values():
-        other_devices = [other.device for other in others if other.device is not None]
+        # A device that goes on after a failure may repeat it.
+        indices = dict.fromkeys(other.device for other in others if other.device != first.device)
+        other_devices = [index for index in indices if index is not None]
         if other_devices:
             reports.append(f"{first.text}\n  the same in {devices(other_devices)}")
         else:

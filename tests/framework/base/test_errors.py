@@ -53,6 +53,13 @@ def test_the_same_mistake_of_many_is_one_short_report():
     assert second.startswith("Device 3 failed")
 
 
+@pytest.mark.parametrize(("failing", "ending"), [((4, 4), ""), ((4, 2, 4, 2), "in device 2")])
+def test_a_report_names_a_device_that_repeats_its_mistake_only_once(failing, ending):
+    failures = [Failure(device, "in round 1", "it bent", PLACE) for device in failing]
+    (report,) = format_grouped_failures(failures)
+    assert report.partition("the same ")[2] == ending
+
+
 # -- words
 
 
