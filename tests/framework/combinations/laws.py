@@ -448,13 +448,16 @@ def complete_search_covers_plain_runs(shell: Shell, step: Step, search: Result) 
 
 @law
 def failing_run_can_be_shrunk(shell: Shell, step: Step, search: Result) -> None:
-    """`stress --replay` gives up on a run only if it passes, or if others have to check it."""
+    """`stress --replay` gives up only if a run passes, is unfinished, or is checked by others."""
     recording = re.search(r"--replay (\S+)", step.subject)
     assume(recording)
     header, _, _ = Path(recording[1]).read_text("utf-8").partition("\n")
     assume('"finding"' not in header)  # a violation that a test case or a search has stored
     replay = call_replay(shell, step, recording[1])
-    assert replay.data["verdict"]["tone"] != "bad", contrast(search, replay)
+    if replay.data["verdict"]["text"].startswith(UNFINISHED):  # `todo_is_no_counterexample`
+        assert search.output.last_line.startswith(UNFINISHED), contrast(search, replay)
+    else:
+        assert replay.data["verdict"]["tone"] != "bad", contrast(search, replay)
 
 
 @law
