@@ -125,7 +125,7 @@ def test_a_primary_may_answer_twice(tmp_path):
 
 OWN_BACKUP_TASKS = {
     "BackupTaskMessage(template.MapTaskMessage)": "BackupTaskMessage(MessageStub)",
-    "    share: int\n": "    filenames: list\n    number_partitions: int\n    share: int\n",
+    "\n\n    share: int\n": "\n    filenames: list\n    number_partitions: int\n    share: int\n",
     "        if isinstance(ingoing, template.MapTaskMessage):\n": """\
         if isinstance(ingoing, BackupTaskMessage):
             self.M_files_to_process = ingoing.filenames

@@ -64,9 +64,9 @@ ENDLESS = ("RicartAgrawala", "ISISMulticast")
         ("zeromq", 6, "PAXOS", 5, "decided"),
         ("zeromq", 4, "RicartAgrawala", 3, "Device 2: entries"),
         ("process", 5, "ISISMulticast", 3, "Device 2"),  # with threads
-        ("process", 8, "GfsNetwork", 6, "Device 5"),  # with class variables
-        ("zeromq", 10, "SignedBlockchainNetwork", 4, "Device 3"),  # draws of many bits
-        ("process", 11, "ChordNetwork", 5, "Device 4"),  # with globals
+        ("process", 8, "GfsNetwork", 6, "Client 5: "),  # with class variables
+        ("zeromq", 10, "SignedBlockchainNetwork", 4, "Client 3: "),  # draws of many bits
+        ("process", 11, "ChordNetwork", 5, "(device 4): chord id"),  # with globals
         ("zeromq", 13, "Bank", 5, "together 3000 of 3000"),
     ],
 )
