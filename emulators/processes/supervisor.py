@@ -412,7 +412,8 @@ class Supervisor:
         for child in self._living_children():
             silence = running_time() - child.last_report_time
             if silence > _SILENCE_TIMEOUT and child.address:  # without one, it is still starting
-                self._missing_since.setdefault(child.index, now - silence)
+                # Its last report may be from before the run began.
+                self._missing_since.setdefault(child.index, max(0.0, now - silence))
 
     def _is_at_standstill(self) -> bool:
         """Return whether all devices wait for a message while no message is in transit.
