@@ -390,7 +390,7 @@ def test_a_search_shows_its_progress_and_can_be_stopped(desk):
 
 @pytest.mark.slow
 def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
-    desk.devices.setValue(9)
+    desk.devices.setValue(30)  # The search must still be going on when it is stopped.
     desk.options.setText("--budget 600")
     view = desk.explore()
     wait(lambda: "states" in view.card.title.text())
