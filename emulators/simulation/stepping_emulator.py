@@ -507,6 +507,7 @@ class SteppingEmulator(Simulation):
             self.schedule_takeover.cancel()
         if self._user_actions is not None:
             self._user_actions.stop_waiting_for_user()
+        self._reopen()  # The user may have ended a live run at this very step.
         self.schedule_takeover = self._start_takeover(self, takeover)
 
     def end_holds_and_pick(self) -> None:

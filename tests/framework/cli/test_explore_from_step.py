@@ -217,3 +217,8 @@ def test_a_property_that_measures_time_is_not_checked_once_the_clock_has_stopped
         stepper.emulator.run_final_checks()
         (guard,) = stepper.emulator.properties
         assert "a search has no clock" in guard.verdict().detail
+
+
+def test_a_search_starts_at_the_step_at_which_a_finished_live_run_was_ended(walk, capsys):
+    walk(HARMLESS, "live", "goto 99", "end", "next", "back", "explore")
+    assert "Nothing goes wrong from step" in capsys.readouterr().out
