@@ -68,7 +68,7 @@ def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, text)
         end = lookahead.describe_step(config, stepper, stepper.position)
     label = list_indicator_labels(end.lights, end.is_end, end.failure, end.caveat)[0]
     assert label.text.startswith(text)
-    assert "properties hold" not in end.detail
+    assert " hold" not in end.detail
 
 
 def test_a_run_without_properties_has_no_indicator():
