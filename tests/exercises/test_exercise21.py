@@ -1,5 +1,7 @@
 """Lecture 21: its operations, its opening example, and the run behind its captions."""
 
+import io
+
 import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
@@ -49,3 +51,16 @@ def test_a_search_finds_no_second_result_of_the_solution():
     solution = ("--lecture", 21, "--exercises", SOLUTIONS)
     answer = command("explore", *solution, *options, "--states", 20_000)
     assert "same_result is not violated" in answer.out
+
+
+@pytest.mark.parametrize(
+    ("request_after", "text"),
+    [("move 1 3", "Group 3 has b: B"), ("join 3", "all take part")],
+)
+def test_a_request_right_after_a_join_counts_the_new_group(request_after, text, monkeypatch):
+    typed = f"request 0 leave 3\ngoto 60\nrequest 0 join 3\nrequest 0 {request_after}\ngoto 200\n"
+    monkeypatch.setattr("sys.stdin", io.StringIO(typed))
+    program = ("--exercises", SOLUTIONS, "--lecture", 21, "--algorithm", "MovingShards")
+    output = command(*program, "--devices", 6, "--type", "stepping", "--live", "--no-gui").out
+    assert text in output
+    assert "does not take part" not in output

@@ -143,8 +143,9 @@ class ClientController(Observer):
             raise UsageError(obstacle)
         times_requested = self._run.requested_names.count(name)
         checked_request = request
-        if port.index in self._restarting_devices:
-            # It still looks like an automatic device, so it is asked only when the job starts.
+        if port.index in self._restarting_devices or self._has_just_started(port.index):
+            # It still looks like an automatic device, or has yet to carry out the earlier request.
+            # So it is asked only when the job starts.
             checked_request = request._replace(refuses=None, unavailable=None)
         values = complete_values(name, checked_request, device, action.arguments, times_requested)
         return request, values
