@@ -85,7 +85,7 @@ class RunView(Protocol):
 
     @property
     def requests(self) -> Sequence[StartedRequest]:
-        """The requests that the user has made, each with its `device`, `name` and `values`."""
+        """The user's requests that devices have accepted: their `device`, `name` and `values`."""
 
     def neighbors(self, index: int) -> Sequence[int]:
         """Return the devices that a device can reach."""

@@ -1,5 +1,6 @@
 """Lecture 12: the random network of the template, and the rules for routes that pass."""
 
+import io
 import random
 
 import pytest
@@ -11,6 +12,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
 from exercises import exercise12 as template
 from tests.exercise_runs import run
+from tests.framework.command_line import command
 
 pytestmark = pytest.mark.content
 
@@ -77,3 +79,11 @@ def test_ranking_routes_by_length_alone_or_by_age_alone_creates_no_loop(cost, tm
     assert verdict.outcome is Outcome.PASSED
     assert "all schedules of 6 devices" in verdict.looked_at
     assert "all schedules of 8 devices" in verdict.looked_at
+
+
+def test_delivery_ignores_a_request_that_is_refused_when_its_turn_comes(monkeypatch):
+    typed = "request 0 send 2 hi\nrequest 0 send 0 hi\ngoto 200\nend\n"
+    monkeypatch.setattr("sys.stdin", io.StringIO(typed))
+    program = ("--exercises", SOLUTIONS, "--lecture", 12, "--algorithm", "AodvNode", "--seed", 1)
+    output = command(*program, "--devices", 4, "--type", "stepping", "--live", "--no-gui").out
+    assert output.splitlines()[-1].startswith("Finished: 4 properties hold")

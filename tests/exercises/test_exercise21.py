@@ -54,11 +54,15 @@ def test_a_search_finds_no_second_result_of_the_solution():
 
 
 @pytest.mark.parametrize(
-    ("request_after", "text"),
-    [("move 1 3", "Group 3 has b: B"), ("join 3", "all take part")],
+    ("requests", "text"),
+    [
+        ("leave 3\ngoto 60\nrequest 0 join 3\nrequest 0 move 1 3", "Group 3 has b: B"),
+        ("leave 3\nrequest 0 join 3", "You ask controller 0 to let group 3 join"),
+        ("leave 3\nrequest 0 join 2", "Controller 0: group 2 has not left"),
+    ],
 )
-def test_a_request_right_after_a_join_counts_the_new_group(request_after, text, monkeypatch):
-    typed = f"request 0 leave 3\ngoto 60\nrequest 0 join 3\nrequest 0 {request_after}\ngoto 200\n"
+def test_a_request_right_after_another_meets_the_new_groups(requests, text, monkeypatch):
+    typed = f"request 0 {requests}\ngoto 200\n"
     monkeypatch.setattr("sys.stdin", io.StringIO(typed))
     program = ("--exercises", SOLUTIONS, "--lecture", 21, "--algorithm", "MovingShards")
     output = command(*program, "--devices", 6, "--type", "stepping", "--live", "--no-gui").out

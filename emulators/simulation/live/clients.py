@@ -55,12 +55,19 @@ class _Job:
         The user can make it only at a step of the device, where the picture may show this job done.
         """
 
+    def is_refused(self, device: object) -> bool:
+        """Return whether `execute` would only return a refusal."""
+        try:
+            return bool(self.request.refusal(device, self.values))
+        except Exception:  # `execute` meets the same error, and reports it.
+            return False
+
     def execute(self, device: object) -> object:
         """Carry out the request, and return its result or the reason why the device refuses it.
 
-        The device may have changed since it accepted the request, so the check for a refusal is
-        repeated. An error in the file that declares the request is returned as text, since the
-        program is not to blame.
+        The device may have changed since the request was made, so it is asked for a refusal here.
+        An error in the file that declares the request is returned as text, since the program is not
+        to blame.
         """
         request = self.request
         try:
@@ -219,7 +226,8 @@ class ClientController(Observer):
             job.step = self._step_count() + 1  # the step that is counted below
             if job.request.begins_run:
                 run.awaits_start_request = False
-            run.requests += (StartedRequest(port.index, job.name, job.values),)
+            if not job.is_refused(port.device):  # Properties expect these to take effect.
+                run.requests += (StartedRequest(port.index, job.name, job.values),)
             run.observers.emit("request", port.index, job.description)
             run.count_step(receiver=None)
             result = job.execute(port.device)
