@@ -46,7 +46,8 @@ class ClientRequest(NamedTuple):
     """A function with the same arguments as `do`. It returns why the request cannot be carried out,
     or an empty string. Menus call it with the suggested values at every step, to disable the
     request, so it must only read. It is also called when the device starts to carry out the
-    request. That is the only check of a request made at the step at which another one starts.
+    request. That is the only check of a request made at the step at which that device starts
+    another one.
     """
     only_live: bool = False
     """Whether the automatic clients must be switched off for this request. This is always true for

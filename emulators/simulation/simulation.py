@@ -118,7 +118,7 @@ class Simulation(EmulatorStub):
     requested_names: tuple[str, ...] = ()
     """The names of the requests that the user has made."""
     requests: tuple[StartedRequest, ...] = ()
-    """The user's requests that their devices have started to work on."""
+    """The user's requests that their devices have accepted."""
     declared_workload: Callable[[], Workload | None] | None = None
     """Loads the workload that the lecture declares, if there is a lecture."""
 

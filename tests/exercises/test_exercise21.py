@@ -57,7 +57,7 @@ def test_a_search_finds_no_second_result_of_the_solution():
     ("requests", "text"),
     [
         ("leave 3\ngoto 60\nrequest 0 join 3\nrequest 0 move 1 3", "Group 3 has b: B"),
-        ("leave 3\nrequest 0 join 3", "You ask controller 0 to let group 3 join"),
+        ("leave 3\nrequest 0 join 3", "Group 3 has c: C"),
         ("leave 3\nrequest 0 join 2", "Controller 0: group 2 has not left"),
     ],
 )

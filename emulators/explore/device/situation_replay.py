@@ -65,7 +65,7 @@ class SituationReplay:
         self.awaits_requests = self.is_live and self._config.workload().disables_automatic_work
         """Whether that leaves devices without work, so that they wait instead of ending."""
         self.requests: Sequence[StartedRequest] = ()
-        """The requests that the user has made."""
+        """The user's requests that devices have accepted."""
         self.inboxes: list[list[int]] = []
         """For each device, the numbers of the messages in transit to it, oldest first."""
         self.earlier_messages: list[list[int]] = []
