@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import (
+    CannotTell,
     Event,
     Missing,
     Property,
@@ -79,12 +80,14 @@ class EveryoneKnowsAll(Property):
         """Report the first live device that does not know all secrets when the run ends.
 
         Nothing is reported if a limit has stopped the run while messages were still in transit.
+        Raises `CannotTell` if all have enough secrets, but too few in common.
         """
         live_devices = set(run.ids) - self.crashed
         secrets_by_device = {index_of(device): self.known_by(device) for device in run.devices}
-        # Unless the secrets are the indices of the devices, they can only be counted.
+        # Unless the secrets are the indices of the devices, a missing one cannot be named.
         has_indices = _are_secrets_indices(secrets_by_device)
-        for index in sorted(live_devices & secrets_by_device.keys()):
+        checked_devices = sorted(live_devices & secrets_by_device.keys())
+        for index in checked_devices:
             secrets = secrets_by_device[index]
             missing_secrets = sorted(live_devices - secrets) if has_indices else []
             if missing_secrets or len(secrets) < len(live_devices):
@@ -93,6 +96,15 @@ class EveryoneKnowsAll(Property):
                 else:
                     self._report(index, missing_secrets, len(secrets))
                 return
+
+        # Each device has enough values. If they differ, they may be made up, or they may be the
+        # same secrets in forms that are not equal.
+        known = [secrets_by_device[index] for index in checked_devices]
+        if known and len(set.intersection(*known)) < len(live_devices):
+            raise CannotTell(
+                "the devices hold enough values as secrets, but not the same ones",
+                "use the index of a device as its secret (rule 1)",
+            )
 
     def _report(self, index: int, missing_secrets: list[int], known_count: int) -> None:
         """Report that device `index` does not know all secrets.

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.base.cannot_tell import Missing
+from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.MessageStub import MessageStub
 from tests.exercise_runs import run
 from tests.framework.properties.histories import asked, device, guilty, reason, verdict
@@ -20,6 +20,18 @@ def test_who_lacks_a_secret_is_named_with_it():
 def test_as_many_other_things_are_not_the_secrets():
     devices = [device(0, _secrets={0, (1,)}), device(1, _secrets={0, 1})]
     assert verdict(asked("all_secrets_known", 1), devices=devices).endswith("know secret 1")
+
+
+def test_enough_secrets_that_differ_between_devices_cannot_be_judged():
+    devices = [device(0, _secrets={"a", "made up"}), device(1, _secrets={"a", "b"})]
+    with pytest.raises(CannotTell, match="not the same ones"):
+        verdict(asked("all_secrets_known", 1), devices=devices)
+
+
+def test_the_named_secret_of_a_crashed_device_need_not_be_shared():
+    known = [{"a", "b", "c"}, {"a", "b"}, {"c"}]
+    devices = [device(index, _secrets=secrets) for index, secrets in enumerate(known)]
+    assert not verdict(asked("all_secrets_known", 1), [("crash", 2)], devices)
 
 
 def test_a_crashed_device_need_not_know_nor_be_known():
