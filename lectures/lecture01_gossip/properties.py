@@ -97,14 +97,16 @@ class EveryoneKnowsAll(Property):
                     self._report(index, missing_secrets, len(secrets))
                 return
 
-        # Each device has enough values. If they differ, they may be made up, or they may be the
-        # same secrets in forms that are not equal.
+        # Each device has enough values. If they differ, some may be made up or be those of crashed
+        # devices, but they may also be the same secrets in forms that are not equal.
         known = [secrets_by_device[index] for index in checked_devices]
         if known and len(set.intersection(*known)) < len(live_devices):
-            raise CannotTell(
-                "the devices hold enough values as secrets, but not the same ones",
-                "use the index of a device as its secret (rule 1)",
-            )
+            if not list_pending_messages(run):
+                raise CannotTell(
+                    "the devices hold enough values as secrets, but not the same ones",
+                    "use the index of a device as its secret (rule 1)",
+                )
+            self._was_stopped_early = True
 
     def _report(self, index: int, missing_secrets: list[int], known_count: int) -> None:
         """Report that device `index` does not know all secrets.

@@ -34,6 +34,18 @@ def test_the_named_secret_of_a_crashed_device_need_not_be_shared():
     assert not verdict(asked("all_secrets_known", 1), [("crash", 2)], devices)
 
 
+def test_secrets_that_still_differ_at_the_limit_are_put_down_to_the_limit():
+    judge = asked("all_secrets_known", 1)
+    judge.known_by = lambda device: {f"{device.index} {number}" for number in range(9)}
+    run(1, "RingGossip", "sync", 9, solution=True, properties=[judge], max_rounds=2)
+    assert "were in transit" in judge.not_judged()
+
+
+def test_no_secret_is_missing_if_all_devices_have_crashed():
+    devices = [device(0, _secrets={"a"}), device(1, _secrets={"b"})]
+    assert not verdict(asked("all_secrets_known", 1), [("crash", 0), ("crash", 1)], devices)
+
+
 def test_a_crashed_device_need_not_know_nor_be_known():
     devices = [device(0, _secrets={0, 1}), device(1, _secrets={0, 1}), device(2, _secrets={2})]
     judge = asked("all_secrets_known", 1)
