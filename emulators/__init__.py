@@ -12,7 +12,6 @@ if sys.version_info < (3, 10):  # noqa: UP036  (explains that this Python is too
     ensure()
 
 from emulators.bootstrap.version import __version__ as __version__
-from emulators.compat import import_hook as import_hook
 from emulators.simulation import notebook_hook
 
 TYPE_CHECKING = False  # `typing` takes a while to import

@@ -30,9 +30,11 @@ def register(plugins: pytest.PytestPluginManager) -> None:
         missing_packages.append(requirement_for("pytest"))
     if missing_packages:
         _restart_or_advise(plugins, missing_packages)
-    from emulators.grading import pytest_plugin
+    from emulators.grading.pytest_hooks import collection, options, outcomes, score
 
-    pytest_plugin.pytest_addoption(plugins)  # this hook registers all the others
+    for hooks in (options, collection, outcomes, score):
+        if not plugins.is_registered(hooks):  # Several files may call this function.
+            plugins.register(hooks)
 
 
 def _restart_or_advise(

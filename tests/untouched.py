@@ -82,7 +82,7 @@ def update_template_manifest(course: Path) -> bool:
         encode_manifest,
         make_manifest_entry,
     )
-    from emulators.course.templates.editions import TEMPLATE_MANIFEST
+    from emulators.course.templates.unedited import TEMPLATE_MANIFEST
 
     files = find_paths(course, "exercises/*.py")
     templates = {f"exercises/{file.name}": file.read_bytes() for file in files}

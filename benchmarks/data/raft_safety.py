@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from emulators.check.property import Property
+from emulators.api.lectures import Property
 
 
 class RaftSafety(Property):

@@ -16,7 +16,7 @@ class Group(NamedTuple):
 
 
 GROUPS = (
-    Group("Public API", {"api": "what users import", "compat": "names of earlier releases"}),
+    Group("Public API", {"api": "what users import"}),
     Group(
         "User interfaces",
         {"cli": "the terminal", "window": "the Qt windows", "website": "Python in the browser"},

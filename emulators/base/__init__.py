@@ -17,7 +17,5 @@ Start reading at `errors`.
 - `time_units`: the units of virtual time, and the limits of a run.
 - `clock`: the clock for limits on real time, which leaves out pauses.
 - `missing_modules`: the modules that programs have failed to import.
-- `positional_fields`: positional arguments for keyword-only dataclass fields.
 - `old_rules`: the rules of earlier releases, under which their recordings replay.
-- `former_names`: where the modules and names of earlier releases are today.
 """

@@ -24,7 +24,7 @@ from emulators.base.source_locations import (
     is_library_file,
     never_provided,
 )
-from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
+from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (for its importers)
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.bootstrap.required_packages import (
     ALL_PACKAGES,

@@ -19,6 +19,9 @@ UNTIL_1_4 = "unseeded_numpy"
 MUST_END = "must_end"
 OLD_RULE_KEYS = (UNTIL_0, ONLY_1_0, UNTIL_1_1, UNTIL_1_3, UNTIL_1_4, MUST_END)
 
+FIRST_BYZANTINE_MODULE = "emulators.check.lying"
+"""Where the recordings of the first release have the classes of `emulators.network.byzantine`."""
+
 _IMPLIED_BY = {UNTIL_1_1: (UNTIL_0, ONLY_1_0), UNTIL_1_3: (UNTIL_1_1,)}
 _KEYS_BY_RELEASE = {
     "0": (UNTIL_0, UNTIL_1_4),
@@ -29,6 +32,7 @@ _KEYS_BY_RELEASE = {
     "1.4": (UNTIL_1_4,),
     "": (UNTIL_1_4,),  # Those above wrote no `release`, so `runs.release_rules` tells them apart.
     "1.5": (),
+    "2.0": (),
 }
 
 

@@ -10,7 +10,6 @@ import contextlib
 from collections.abc import Callable, Iterator
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TypeVar
 
 from emulators.base.errors import UsageError
 from emulators.base.file_copies import list_copies
@@ -34,9 +33,6 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
 from emulators.course.declared_names import check_declared_names
 from emulators.grading.cases.suites import load_cases
-
-Value = TypeVar("Value")
-"""Unused here, but earlier releases have exported it."""
 
 
 class ClassInput:

@@ -13,27 +13,4 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
 - Tracking the files that a result depends on: `used_files`.
 """
 
-from emulators.base.time_units import Limits
 from emulators.course import importing as importing  # installs the import hook
-from emulators.course.declaration import (
-    Algorithm,
-    Assumptions,
-    Command,
-    Lecture,
-    Measure,
-    MeasuredRun,
-    Picture,
-    Score,
-)
-
-__all__ = [
-    "Algorithm",
-    "Assumptions",
-    "Command",
-    "Lecture",
-    "Limits",
-    "Measure",
-    "MeasuredRun",
-    "Picture",
-    "Score",
-]

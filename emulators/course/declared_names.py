@@ -16,13 +16,13 @@ from emulators.course.catalog import Course, current_course
 from emulators.course.course_errors import format_course_error
 from emulators.course.declaration import Algorithm, Lecture
 from emulators.course.property_registry import available_properties
-from emulators.course.templates.editions import template_edition_paths, template_editions
 from emulators.course.templates.provided_code import (
     ALL_FINISHED_CODE,
     ProvidedCode,
     per_run_sources,
     used_names,
 )
+from emulators.course.templates.unedited import template_text
 from emulators.course.workloads import load_workload
 from emulators.events.model import is_framework_class
 from emulators.inspection.source import syntax_tree_or_empty
@@ -71,9 +71,8 @@ def _list_declared_names(course: Course, number: int, files: list[Path]) -> Iter
     lecture = course[number]
     parts = {ALL_FINISHED_CODE}
     try:
-        for template in template_edition_paths(course, number):
-            parts |= ProvidedCode(course, number, template).list_possible_parts()
-        sources = list(template_editions(course, number))
+        parts |= ProvidedCode(course, number, course.template_path(number)).list_possible_parts()
+        sources = [template_text(course, number)]
         sources += per_run_sources(sources[0])
     except Exception:  # The provided code does not load, which each case reports.
         return

@@ -21,7 +21,6 @@ line-length = 100
 "exercises/*" = [
     "F401",  # A template imports some names only so that you can use or run them.
     "RUF012",  # The `roles` of a System are a dictionary that is never changed.
-    "RUF100",  # Templates of earlier releases silence F401 with comments of their own.
 ]
 
 [lint.isort]

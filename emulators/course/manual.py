@@ -1,4 +1,4 @@
-"""Who gets which part of the manual, and the pages that forward from earlier addresses."""
+"""Who gets which part of the manual."""
 
 from __future__ import annotations
 
@@ -64,49 +64,6 @@ _CONTENTS_ENTRY = re.compile(r"- \[.*?\]\((?P<target>.*?)\)")
 _LECTURE_HEADING = re.compile(r"Lecture (?P<number>\d+)$", re.MULTILINE)
 _LECTURE_LINK = re.compile(r"\]\(#lecture-(\d+)\)")
 
-_CLUSTER = "how-to/real-networks.md#use-a-cluster"
-_COURSE_SYSTEMS = "how-to/grade-a-class.md#course-systems"
-FORMER_PAGES = {
-    "course-systems": _COURSE_SYSTEMS,
-    "courses": "how-to/courses.md",
-    "device": "how-to/devices.md",
-    "experiments": "how-to/measure.md",
-    "exploring": "how-to/explore.md",
-    "glossary": "reference/glossary.md",
-    "grading": "how-to/check-your-work.md",
-    "how-to/cluster": _CLUSTER,
-    "limits": "reference/limits.md",
-    "networks": "how-to/faults.md",
-    "notebooks-and-debuggers": "how-to/debug.md#use-a-debugger",
-    "on-the-site": "how-to/browser.md",
-    "pages": "how-to/present.md#export-it",
-    "pictures": "reference/window.md",
-    "properties": "how-to/properties.md",
-    "real-networks": "how-to/real-networks.md",
-    "reference/course-systems": _COURSE_SYSTEMS,
-    "reference/measures": "how-to/measure.md#measures",
-    "running": "reference/commands.md#run",
-    "scripting": "how-to/scripts.md",
-    "stepping": "how-to/debug.md#step-through-it",
-    "stress": "how-to/stress.md",
-    "updating": "how-to/update.md",
-    "watching": "how-to/present.md",
-    "web-site": "how-to/courses.md#add-controls-to-the-website",
-    "window": "reference/window.md",
-}
-"""The pages of earlier releases that an instructor's files may name, and their successors."""
-_FORMER_SECTIONS = {
-    "device": {"Marks": "reference/api/students.md#device"},
-    "experiments": {"Long experiments": _CLUSTER},
-    "grading": {
-        "On a cluster": _CLUSTER,
-        "What a submission may do, and what not": "reference/sandbox.md",
-        "Ubuntu": "reference/sandbox.md#installing-bubblewrap",
-    },
-    "stress": {"On all cores, or a cluster": _CLUSTER},
-    "watching": {"The run of a lecture": "how-to/courses.md#add-a-captioned-run"},
-}
-
 
 def files_for_students(root: Path) -> dict[str, Path]:
     """Return the pages and examples that a handout has, by their paths in `root`."""
@@ -154,19 +111,3 @@ def format_contents(root: Path, paths: Iterable[str]) -> str:
 def _linked_page(line: str) -> str | None:
     match = _CONTENTS_ENTRY.match(line)
     return f"docs/{match['target']}" if match else None
-
-
-def forwarding_page(path: str) -> str | None:
-    """Return the Markdown that points from a former page to its successor; None for other paths."""
-    name = path.removeprefix("docs/").removesuffix(".md")
-    if name not in FORMER_PAGES or path != f"docs/{name}.md":
-        return None
-    targets = {"# This page has moved": FORMER_PAGES[name]}
-    for title, target in _FORMER_SECTIONS.get(name, {}).items():
-        targets[f"## {title}"] = target
-    up_to_docs = "../" * name.count("/")
-    sections = []
-    for heading, target in targets.items():
-        page, _, _ = target.partition("#")
-        sections.append(f"{heading}\n\nSee [{page}]({up_to_docs}{target}).\n")
-    return "\n".join(sections)

@@ -14,6 +14,7 @@ error_text        the text of an exception, with the values in it
 outlines          reads one level of any value, without running the program's code
 snapshots         a value as it is at one time
 labels            applies a lecture's labels for its classes
+former_labels     the labels that the rules in old recordings quote
 library_text      the `repr` of a library's object, where it is safe to show
 causality         Lamport clocks, vector clocks and the happened-before relation
 statistics        counts of messages, bytes, rounds and faults

@@ -12,10 +12,10 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from emulators.base.phrases import devices as describe_devices
 from emulators.explore import budget
 from emulators.explore.transition import FAULT_STEP_KINDS
 from emulators.kernel.decisions import Seeded
-from emulators.properties.describe_violations import devices as describe_devices
 from emulators.runs.config import RunConfig
 from emulators.scenarios.byzantine import ANYTHING
 from emulators.scenarios.byzantine_table import Byzantine

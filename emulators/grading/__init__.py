@@ -20,9 +20,3 @@ program may do, and `reports` shows the result. A whole class is the job of `emu
 The suites of the lectures are in tests/lectures. The properties that they use are in
 emulators/properties and lectures.
 """
-
-from emulators.grading.cases.case import case
-from emulators.grading.execution.graded_run import GradedRun, Judgement
-from emulators.grading.submission import Submission
-
-__all__ = ["GradedRun", "Judgement", "Submission", "case"]

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar, cast
 
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
-from emulators.course.templates.editions import provided_template_text
+from emulators.course.templates.unedited import provided_template_text
 from emulators.grading.series.runs import Runs
 from emulators.grading.series.stress_runs import Stress
 from emulators.grading.submission import Submission
@@ -132,7 +132,7 @@ class _ProvidedCodeTable(dict[Path, CodeType]):
             if not path.is_relative_to(exercises_folder):
                 continue
             name = path.relative_to(exercises_folder).as_posix()
-            # The student's file shows which edition it was made from.
+            # The student's file may be in the template's place, and must not be taken for it.
             student_file = self._student_folder / name
             location = student_file if student_file.exists() else self._student_folder
             text = provided_template_text(name, location, self._lecture_roots)

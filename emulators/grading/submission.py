@@ -6,7 +6,6 @@ base class `StudentProgram` reads the file, and the package `series` does the ch
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -19,7 +18,6 @@ from emulators.base.errors import UsageError
 from emulators.course.property_registry import promised
 from emulators.course.roles import MissingVictims
 from emulators.course.templates.unchanged import UNTOUCHED, has_unfinished_parts, open_parts
-from emulators.grading.classes.stand_ins import assign_stand_ins
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_COPY, UNUSED_RUNS, require_use
 from emulators.grading.execution.graded_run import GradedRun, Judgement
@@ -43,7 +41,6 @@ from emulators.grading.series.stress_runs import Stress
 from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import MAX_STORY_SECONDS, StoryRunner
 from emulators.grading.student_program import StudentProgram
-from emulators.inspection.class_source import source_with_dependencies
 from emulators.properties.mistakes import mistake_in_frame
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
@@ -361,7 +358,6 @@ class Submission(StudentProgram):
         network: Mapping[str, Any] | None = None,
         fifo: bool = False,
         decisions: Iterable[float] = (),
-        **asked: Any,
     ) -> Schedules:
         """Return a search through all possible message orders. This is practical for only a few
         devices, or for a few moves after a story.
@@ -426,9 +422,6 @@ class Submission(StudentProgram):
         Two things are excused, because they may just not have come about: a missing item, as in
         `log[5]`, and an attribute of a placeholder, as in `token.holder` while `token` is always
         None. A goal is then simply not reached, and an invariant gets a note.
-
-        An unknown keyword is a suite error. Those that earlier releases passed on to the search,
-        such as `seconds`, still work.
         """
         from emulators.explore.fault_model import Faults
         from emulators.grading.series import search_arguments
@@ -455,9 +448,7 @@ class Submission(StudentProgram):
         )
         config = replace(story_runs.configs[0], type=type, seed=1)
 
-        asked.pop("progress", None)  # Earlier releases accepted it, but nobody watches a grader.
         options = {
-            **asked,
             "strategy": "auto" if moves else "bfs",
             "states": states,
             "moves": moves,
@@ -700,34 +691,3 @@ class Submission(StudentProgram):
             f"{self.file.name} has no class {self.algorithm}; "
             f"with {given} in its place, {failure.happened}"
         )
-
-    # -- only for suites of earlier releases: no verdict should rest on source text
-
-    @property
-    def text(self) -> str:
-        """The text of the exercise file."""
-        return self.file.read_text(encoding="utf-8", errors="replace")
-
-    def source(self, algorithm: str = "", only_bases: bool = False) -> str:
-        """Return the source of an algorithm's class and of all that it uses, or only extends."""
-        class_name = self.name_of(algorithm or self.algorithm)
-        return source_with_dependencies(self.file, class_name, only_bases)
-
-    def with_own_names(self, cases: Iterable[CurrentCase]) -> Submission:
-        """Return a copy in which the student's only unused class stands in for the first task."""
-        try:
-            return assign_stand_ins(self, list(cases), lambda algorithm, class_name: 0)
-        except CouldNotRun:
-            return self
-
-    @contextmanager
-    def or_built_into(self, given: str, words: str) -> Iterator[Submission]:
-        """Like `trying_improved`, but only if the source of `given` matches the pattern `words`."""
-        has_words = re.search(words, self.source(given), re.IGNORECASE)
-        candidate = self.or_improved(given) if has_words else self
-        try:
-            yield candidate
-        except Failed as failure:
-            if candidate is self:
-                raise
-            raise self._excuse_stand_in(given, failure) from None

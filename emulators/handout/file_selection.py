@@ -22,7 +22,6 @@ from emulators.course.catalog import BUILTIN_COURSE, Course
 from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
 from emulators.course.module_copies import with_links_to_modules
 from emulators.course.templates.detection import TRAITS_FILE
-from emulators.course.templates.editions import editions_file_name, editions_for_updates
 from emulators.export.captioned_run import load_captioned_run
 from emulators.grading.cases.suite_files import list_helper_files, parse_lecture_number
 from emulators.handout import links
@@ -32,7 +31,6 @@ from emulators.inspection.imported_files import ImportedFile, imports_of
 
 _SUITES_FOLDER = "tests/lectures"
 _MANUAL_FOLDERS = ("docs/tutorials/", "docs/how-to/", "docs/reference/")
-_PAGE_PATH = re.compile(rb"docs/[\w/-]+\.md")
 _PROJECT_FILES = (
     RUNNER_SCRIPT,
     "exercise_runner_overlay.py",
@@ -205,14 +203,6 @@ class FileSelection:
         self.contents[name] = content
         self.sources[name] = file
 
-        if name.startswith("exercises/"):
-            # Work that was begun on an earlier edition of a template is compared with that one.
-            template = name.removeprefix("exercises/")
-            if editions := editions_for_updates(template, self._course.roots):
-                self.contents[editions_file_name(template)] = editions
-        if name.endswith((".py", ".toml")):
-            for page in _PAGE_PATH.findall(content):
-                self._add_forwarding_page(page.decode())
         if name.endswith(".py"):
             for module in imports_of(name, content, file, self.roots):
                 self._add_imported_module(module, importer=name)
@@ -293,25 +283,13 @@ class FileSelection:
             self.warnings.append(f"{name} shows {path}, {problem}")
 
     def _add_linked_pages(self, name: str) -> None:
-        """Add each reference page that a text links to, and a forwarding page for a moved one."""
+        """Add each reference page that a text links to."""
         for path, _ in links.find_link_targets(name, self.contents[name]):
             if path in self.contents:
                 continue
             provided_page = Path(PROVIDED_COURSE_DIR, path)
             if path.startswith("docs/reference/") and os.path.isfile(provided_page):
                 self._add_file(path, provided_page)
-            else:
-                self._add_forwarding_page(path)
-
-    def _add_forwarding_page(self, path: str) -> None:
-        """If a page of an earlier release was at `path`, add one that points to its successor."""
-        forwarding_page = manual.forwarding_page(path)
-        if not forwarding_page:
-            return
-        if os.path.exists(self.locate(path)) and not Path(PROVIDED_COURSE_DIR, path).exists():
-            return  # The course has a page of its own there.
-        self.contents[path] = forwarding_page.encode()
-        self._add_linked_pages(path)  # the pages that it leads to
 
 
 def _list_secret_paths(course: Course) -> Iterator[Path]:

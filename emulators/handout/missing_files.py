@@ -20,7 +20,7 @@ from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, LECTURES_FO
 from emulators.bootstrap.progress import with_progress
 from emulators.course.catalog import current_course
 from emulators.course.manifest import MANIFEST_NAME
-from emulators.course.templates.editions import TEMPLATE_MANIFEST, folder_for_copies
+from emulators.course.templates.unedited import TEMPLATE_MANIFEST, folder_for_copies
 from emulators.grading.cases.suite_files import list_helper_files
 from emulators.grading.cases.suites import collect_cases, load_suite
 from emulators.grading.grader import Grader, prepare_data

@@ -9,7 +9,6 @@ from __future__ import annotations
 import io
 import json
 import lzma
-import posixpath
 import shutil
 import subprocess
 import tarfile
@@ -24,7 +23,7 @@ from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.required_packages import SetupError
 from emulators.bootstrap.virtualenv import pip_install_into
 from emulators.course.manifest import Manifest, encode_manifest, make_manifest_entry
-from emulators.course.templates.editions import TEMPLATE_MANIFEST
+from emulators.course.templates.unedited import TEMPLATE_MANIFEST
 from emulators.handout.site_edition import PAGE_FOLDER
 
 PYODIDE = "pyodide@314.0.8"
@@ -144,9 +143,8 @@ def _is_needed_to_run(name: str) -> bool:
     """Return whether Python in the browser may need this file of a handout."""
     is_documentation = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
     is_captioned_run = name.endswith(("watch.toml", "watch.json"))
-    is_released_template = posixpath.dirname(name) == "lectures/released"
     is_page_file = name.startswith(PAGE_FOLDER)
-    return not (is_documentation or is_captioned_run or is_released_template or is_page_file)
+    return not (is_documentation or is_captioned_run or is_page_file)
 
 
 def _repack_uncompressed(archive: bytes, omitted_prefixes: tuple[str, ...] = ()) -> bytes:

@@ -11,7 +11,6 @@ from typing import NamedTuple
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
-from emulators.course.update.student_folder import release_manifests
 from emulators.handout import links
 from emulators.handout.file_selection import FileSelection, is_media_file
 from emulators.handout.front_pages import LECTURE_TEXT_PATH, build_front_pages
@@ -47,7 +46,6 @@ def collect_student_files(numbers: Sequence[int], with_hidden: bool = False) -> 
     contents = selection.contents
     for name, text in build_front_pages(course, numbers, contents, with_hidden).items():
         contents[name] = text.encode()
-    contents |= release_manifests(set(contents))
     warnings = selection.warnings + list(_check_links(selection))
 
     is_false_link = partial(_is_false_link, selection)

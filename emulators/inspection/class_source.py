@@ -12,7 +12,6 @@ from emulators.base.traversal import find_reachable
 from emulators.inspection.slicing import Slice
 from emulators.inspection.source import (
     cached_syntax_tree,
-    decode_source_leniently,
     parse_source,
     read_source,
 )
@@ -184,50 +183,18 @@ def is_runnable_class(file: Path, name: str) -> bool:
     return name in classes and (bool(imported_bases) or reaches_run)
 
 
-def source_with_dependencies(file: Path, name: str, only_bases: bool = False) -> str:
-    """Return the code of a class and of the top-level definitions that it uses, without comments.
-
-    With `only_bases`, only its base classes are added. If the file does not parse, return it all.
-    """
-    text = decode_source_leniently(file.read_bytes())
-    try:
-        definitions = _top_level_definitions(cached_syntax_tree(text))
-    except SyntaxError:
-        return text
-    statements = slice_definitions(definitions, name, only_bases)
-    return "\n".join(ast.unparse(statement) for statement in statements)
-
-
-def slice_definitions(
-    definitions: Mapping[str, ast.stmt], name: str, only_bases: bool = False
-) -> list[ast.stmt]:
+def slice_definitions(definitions: Mapping[str, ast.stmt], name: str) -> list[ast.stmt]:
     """Return the definition of a name, and all other `definitions` that it names, directly or not.
 
-    Any mention counts, even as a local variable. With `only_bases`, only base classes do.
+    Any mention counts, even as a local variable.
     """
 
     def find_definition(used_name: str) -> list[ast.stmt]:
         return [definitions[used_name]] if used_name in definitions else []
 
-    def find_bases(statement: ast.stmt) -> list[str]:
-        return _base_names(statement) if isinstance(statement, ast.ClassDef) else []
-
-    dependencies = Slice(find_definition, find_bases if only_bases else _names_in)
+    dependencies = Slice(find_definition, _names_in)
     dependencies.add_names([name])
     return dependencies.statements
-
-
-def _top_level_definitions(tree: ast.Module) -> dict[str, ast.stmt]:
-    """Map each top-level class, function and variable to the last statement that defines it."""
-    definitions: dict[str, ast.stmt] = {}
-    for statement in tree.body:
-        if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
-            definitions[statement.name] = statement
-        elif isinstance(statement, ast.Assign):
-            for target in statement.targets:
-                if isinstance(target, ast.Name):
-                    definitions[target.id] = statement
-    return definitions
 
 
 def name_with_bases(file: Path, name: str) -> str:

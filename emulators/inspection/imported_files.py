@@ -10,7 +10,6 @@ from functools import lru_cache
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
-from emulators.base.former_names import HAS_LEFTOVERS, is_gone, read_successors
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PACKAGE_DIR
@@ -115,10 +114,9 @@ def _candidate_modules(
         for prefix in prefixes:
             # In `from a import b`, the name `b` is either a submodule or a member of `a`.
             module = prefix + base + member
-            if _locate_module(module, course_roots) is None and not _is_former_module(module):
+            if _locate_module(module, course_roots) is None:
                 module = prefix + base
-            for current_module in _resolve_former_name(module):
-                yield current_module, alias.name
+            yield module, alias.name
 
 
 def _source_module(node: ast.ImportFrom, folder: _ModulePath) -> _ModulePath:
@@ -133,29 +131,6 @@ def _source_module(node: ast.ImportFrom, folder: _ModulePath) -> _ModulePath:
 
 def _is_in_framework(module: _ModulePath) -> bool:
     return module[:1] == ("emulators",)
-
-
-def _is_former_module(module: _ModulePath) -> bool:
-    """Return whether the framework has renamed or split a module."""
-    if not _is_in_framework(module):
-        return False
-    # A module of today, or a name in one, does not need the table.
-    is_name_in_module = os.path.isfile(f"{_FRAMEWORK_ROOT.joinpath(*module[:-1])}.py")
-    if not HAS_LEFTOVERS and (is_name_in_module or _locate_module(module, ()) is not None):
-        return False
-    return is_gone(".".join(module[1:]))
-
-
-def _resolve_former_name(module: _ModulePath) -> Iterator[_ModulePath]:
-    """Yield the module itself or, if it is a former one, its successors."""
-    if not _is_former_module(module):
-        yield module
-        return
-    for successor in read_successors()[".".join(module[1:])]:
-        path = tuple(successor.split("."))
-        if path[0] != "lectures":  # the table leaves out the name of the framework's package
-            path = ("emulators", *path)
-        yield from _resolve_former_name(path)
 
 
 def _locate_module(module: _ModulePath, course_roots: Sequence[Path]) -> tuple[str, Path] | None:

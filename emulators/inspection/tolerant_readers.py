@@ -74,21 +74,6 @@ def _describe_owner(owner: Any) -> str:
     return cls.__name__
 
 
-def has_flag(owner: Any, words: str, value: bool = True) -> bool:
-    """Return whether an object has a Boolean attribute with a matching name and this `value`.
-
-    `words` lists the accepted names, separated by spaces. Case, underscores and a leading "is" in
-    the attribute's name are ignored, so the word "down" matches ``is_down`` and ``_isDown``.
-    """
-    for name, attribute_value in variables_of(owner).items():
-        if attribute_value is not value:
-            continue
-        word = name.lower().replace("_", "").removeprefix("is")
-        if word in words.split():
-            return True
-    return False
-
-
 def read_or_call(owner: Any, name: str) -> Any:
     """Return the attribute with exactly this name, or its result if it is a method.
 

@@ -75,9 +75,6 @@ class CoroutineBackend(Protocol):
         """
 
 
-Carrier = CoroutineBackend  # its published name
-
-
 def make_same_thread_test(ident: Callable[[], int]) -> Callable[[], bool]:
     """Return a function that tests whether it is called in the current thread.
 

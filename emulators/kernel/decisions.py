@@ -223,6 +223,3 @@ class PrescribedThenRandom:
                 return decision
             self._decisions.clear()  # the run has left the prescribed path
         return draw_fallback()
-
-
-Following = PrescribedThenRandom  # its published name

@@ -11,7 +11,6 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.outcomes import HOLDS, describe_violated
-from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.model import RawEvent
 from emulators.properties.event_locator import EventLocator
 from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
@@ -19,8 +18,6 @@ from emulators.properties.violation import Violation
 
 if TYPE_CHECKING:
     from emulators.base.device_names import Names
-
-__all__ = ["devices", "listed", "format_verdicts", "verdict_as_dict", "wait_or_waits"]
 
 DEVICE_LIST_PATTERN = re.compile(r"\b[Dd]evices \d+(?:, \d+)* and \d+\b(?: more)?")
 """Matches a list of several devices, as the function `devices` writes it."""

@@ -41,7 +41,6 @@ HANDLER_NAMES = {
 }
 """For each kind of event that properties receive, the names of the methods that may handle it.
 `on_event` gets only the kinds that a trace stores."""
-_EVENTS_ONLY_FLAGS = ("events_only", "raw_events")
 _MAX_KINDS_NAMED = 3
 EventListener = Callable[[Any], object]
 
@@ -104,7 +103,7 @@ def takes_raw_events(judge: PropertyInterface) -> bool:
         return False
     cls = type(judge)
     bases_in_same_file = [base for base in cls.__mro__ if base.__module__ == cls.__module__]
-    return any(vars(base).get(flag) for base in bases_in_same_file for flag in _EVENTS_ONLY_FLAGS)
+    return any(vars(base).get("events_only") for base in bases_in_same_file)
 
 
 def watches_devices(judge: PropertyInterface) -> bool:

@@ -55,8 +55,6 @@ class PropertyInterface(Observer):
     still see the devices. This works only for a class that belongs to a lecture or a suite, and
     only subclasses in the same file inherit the setting.
     """
-    raw_events = False
-    """The former name of `events_only`."""
 
     watches: tuple[str, ...] = ()
     """The only attributes that the property reads from devices, as in `("role", "term")`. If you

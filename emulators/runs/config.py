@@ -16,7 +16,6 @@ from emulators.base import input_limits
 from emulators.base.errors import UsageError
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.old_rules import NO_OLD_RULES, OldRules
-from emulators.base.positional_fields import allow_positional_fields
 from emulators.base.source_locations import display_path
 from emulators.base.time_units import ROUND, Limits, seconds
 from emulators.base.usage_error import missing_folder_error
@@ -370,17 +369,6 @@ class RunConfig(ConfigOptions):
     def decision_source(self, drawn: DecisionSource) -> DecisionSource:
         """Return a source that yields `self.decisions` first, and then falls back on `drawn`."""
         return PrescribedThenRandom(self.decisions, drawn) if self.decisions else drawn
-
-
-# Scripts written for earlier releases may pass these fields by position.
-allow_positional_fields(
-    RunConfig, "max_rounds max_time max_messages latency fifo settings actions synchronous steps"
-)
-
-
-def lecture_of(number: int) -> Lecture:
-    """Return a lecture of the course. Raises `UsageError` if it is missing or has no exercise."""
-    return _require_exercise(current_course().lecture(number))
 
 
 def _require_exercise(lecture: Lecture) -> Lecture:

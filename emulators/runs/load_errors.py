@@ -138,9 +138,7 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     if other_lecture is not None:
         message += f": it belongs to lecture {other_lecture.number} ({other_lecture.file}.py)"
     elif suggestion := closest_match(name, choices):
-        # The first release has published this sentence, word for word.
-        message += f" (did you mean {suggestion}?); there are {', '.join(choices)}"
-        return UnknownAlgorithm(message)
+        message += f" (did you mean {suggestion}?)"
     if choices:
         message += f"; {searched_in} has {', '.join(choices)}"
     else:
@@ -155,15 +153,14 @@ def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
     the file uses them, so editors offer to remove them.
     """
     # Imported here, so that an ordinary run starts faster.
-    from emulators.course.templates.editions import template_editions
+    from emulators.course.templates.unedited import template_text
     from emulators.inspection.imported_files import import_statements
 
     course = current_course()
     if lecture not in course:
         return None
     try:
-        newest_template, *_ = template_editions(course, lecture)
-        statements = import_statements(newest_template)
+        statements = import_statements(template_text(course, lecture))
     except (OSError, SyntaxError):
         return None
     for statement in statements:

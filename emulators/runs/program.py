@@ -22,7 +22,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables
 from emulators.Device import Device
-from emulators.events.message_selectors import accept_former_labels
+from emulators.events.former_labels import accept_former_labels
 from emulators.inspection.attributes import LABEL_BY_CLASS, Label
 from emulators.inspection.device_classes import find_algorithms
 from emulators.kernel.decisions import Seeded

@@ -16,9 +16,6 @@ from emulators.simulation.timing.round_timing import LONG_SLEEP
 if TYPE_CHECKING:  # not imported at run time, so that an ordinary run starts faster
     from emulators.events.recording_reader import Recorded
 
-_OLD_BYZANTINE_MODULE = "emulators.check.lying"
-"""The name by which old recordings refer to Byzantine classes. It must not follow a rename."""
-
 
 def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | None, str]]) -> None:
     """Add to a recording's header the key of the old rules under which it replays furthest.
@@ -79,7 +76,7 @@ def _candidate_keys(recorded: Recorded) -> list[str]:
         candidates.append(old_rules.ONLY_1_0)
 
     has_long_round = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
-    has_byzantine_class = _OLD_BYZANTINE_MODULE in str(header.options.get("network"))
+    has_byzantine_class = old_rules.FIRST_BYZANTINE_MODULE in str(header.options.get("network"))
     if has_steps or has_long_round or has_byzantine_class or recorded.has_bare_message:
         candidates.append(old_rules.UNTIL_0)
 

@@ -53,8 +53,6 @@ from emulators.runs.default_checks import uncheckable_property
 from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
 from emulators.runs.loaded_run import LoadedRun
 from emulators.runs.prepared_run import Result, find_outcome, open_recording_for_writing
-
-# In this module, `prepared` must remain the former name of `prepared_in_processes`.
 from emulators.runs.prepared_run import prepared as prepared_in_simulator
 from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.recording_reader import with_recorded_decisions

@@ -6,6 +6,7 @@ import importlib
 from dataclasses import replace
 
 from emulators.base.errors import UsageError, describe
+from emulators.base.old_rules import FIRST_BYZANTINE_MODULE
 from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import format_suggestion
 from emulators.course.catalog import current_course
@@ -65,6 +66,8 @@ def _load_byzantine_classes(network: Network, loader: Loader) -> Network:
 def _load_class(name: str, loader: Loader) -> type:
     """Load the class that ``module:Class`` names, from an exercise file or an installed module."""
     module_name, _, class_name = name.partition(":")
+    if module_name == FIRST_BYZANTINE_MODULE:
+        module_name = "emulators.network.byzantine"
     try:
         if (loader.folder / f"{module_name}.py").is_file():
             module = loader.load(module_name)

@@ -85,8 +85,7 @@ class Simulation(EmulatorStub):
 
     - `scheduler` brings its own source of choices, which then decides the run instead of `seed`.
     - `carrier` is the implementation of coroutines.
-    - `internal` has what only the framework's own commands pass. Older scripts pass its fields as
-      `former_keywords`.
+    - `internal` has what only the framework's own commands pass.
     """
 
     scheduler: Scheduler
@@ -142,11 +141,8 @@ class Simulation(EmulatorStub):
         properties: Iterable[PropertyChecker[Simulation]] = (),
         network: Network | None = None,
         internal: InternalOptions | None = None,
-        **former_keywords: Any,
     ) -> None:
         internal = internal or InternalOptions()
-        if former_keywords:
-            internal = internal.with_keywords(former_keywords)
         self.run_options = internal.run_options
         self.old_rules = internal.old_rules
         self.seed = draw_seed() if seed is None else seed

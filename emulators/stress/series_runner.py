@@ -176,8 +176,6 @@ class SeriesRunner:
             else:
                 yield partial(create_timed_adversary, model, calibration, seed, to_the_end=True)
 
-    storms = timed_adversaries  # its name in earlier releases
-
     def _draw_timed_adversary(
         self,
         model: FailureModel,

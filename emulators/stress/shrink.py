@@ -195,8 +195,6 @@ class Shrinker:
             return failing
         return best._replace(config=replace(best.config, checks=all_checks))
 
-    shortened = shrink  # its name in earlier releases
-
     def _remove_corner_cases(self, run: FailingRun) -> FailingRun:
         for name in run.config.mix:
             variant = without_corner_case(run.config, name)

@@ -11,7 +11,7 @@ from contextlib import closing
 from itertools import pairwise, repeat
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.events.message_selectors import is_drawn_as, label_starts_with
+from emulators.events.message_selectors import label_starts_with
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.breakpoints import (
     CONDITION_EXAMPLES,
@@ -207,7 +207,7 @@ def shows_message(step: Step, rows: Sequence[EventRow], words: str) -> bool:
     if step.event < 0:
         return False
     event = rows[step.event]
-    return bool(event.type) and is_drawn_as(event.text, words)
+    return bool(event.type) and label_starts_with(event.text, words)
 
 
 def _list_values(step: Step, words: str) -> list[str]:

@@ -1,4 +1,4 @@
-"""Allowances for files that are based on the original course, or on an earlier release.
+"""Allowances for files that are based on the original course.
 
 The text of the original course uses a ring of 10 devices, accepts any `RoutableMessage`, and shows
 two rules for a complete table. Its template has no method for the rule, and a device may have a

@@ -442,11 +442,3 @@ class NeighborsOnly(Property):
         """Summarize how many links were used, in either direction."""
         undirected_links = {frozenset(link) for link in self.used_links}
         return f"{words.plural(len(undirected_links), 'link')} used"
-
-
-def counted(number: int, thing: str) -> str:
-    """Return a count with its noun, such as "1 link" or "2 links".
-
-    This is the same as `words.plural`. It exists only because released suites import it.
-    """
-    return words.plural(number, thing)

@@ -1,6 +1,6 @@
 """The allowances of lecture 5 for files that are based on the template of the original course.
 
-`EARLIER` also identifies the provided code of that course and of earlier releases, by fingerprints.
+`EARLIER` also identifies the provided code of that course, by fingerprints.
 """
 
 from __future__ import annotations
@@ -29,10 +29,8 @@ EARLIER = EarlierTemplates(
         "BasicMulticast": "26ee0609 82839700",
         "ReliableMulticast": "747b9312 78c2f654 924004af",
         "ReliableIPMulticast": "5b973d76 a6237d80",
-        "TOSEQMulticast": "84981a93 960ac26a ed9f92f4",
+        "TOSEQMulticast": "84981a93 960ac26a",
         "COMulticast": "0bb61cd6 3fb5b606",
-        "FifoTOSEQMulticast": "a43ae31c",
-        "ISISMulticast": "0007a534",
     },
     mistaken={
         "ReliableIPMulticast.send": "7835cb6a",

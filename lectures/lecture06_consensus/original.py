@@ -1,7 +1,6 @@
-"""The allowances of lecture 6 for files that are based on an earlier template.
+"""The allowances of lecture 6 for files that are based on the template of the original course.
 
-That is the template of the original course, or of an earlier release. The lenient properties for
-such files are in `original_properties`.
+The lenient properties for such files are in `original_properties`.
 """
 
 from __future__ import annotations
@@ -31,8 +30,8 @@ EARLIER = EarlierTemplates(
         "Proposer.handle_promise": "5f408936",
     },
     given={
-        "FResilientConsensus": "25f6a6eb 6653a22e",
-        "SingleByzantine": "da96b155 ee3c71e6",
+        "FResilientConsensus": "6653a22e",
+        "SingleByzantine": "ee3c71e6",
     },
     mistaken={
         "SingleByzantine.run_commander": "617afb4f",

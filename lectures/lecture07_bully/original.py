@@ -1,4 +1,4 @@
-"""Allowances for files that are based on the original course, or on an earlier release."""
+"""Allowances for files that are based on the original course."""
 
 from __future__ import annotations
 

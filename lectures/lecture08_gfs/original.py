@@ -1,4 +1,4 @@
-"""The allowances of lecture 8 for files that are based on an earlier template.
+"""The allowances of lecture 8 for files that are based on the template of the original course.
 
 The client of the original course sends its request only once, and tells every server to quit as
 soon as it has its own answer. The functions here adapt the suite's runs to such a client.

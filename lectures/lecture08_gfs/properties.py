@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import combinations, product
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.api.lectures import ROUND, Event, Property, about, attribute, index_of, table
+from emulators.api.lectures import ROUND, Event, Property, about, index_of, table
 from lectures.lecture08_gfs.records import (
     ChunkContent,
     format_content,
@@ -340,16 +340,3 @@ def _has_record_at(copy: ChunkContent, record: str, position: int) -> bool:
     earliest_start = max(0, position - len(record) + 1)
     latest_end = position + len(record)
     return record in copy[earliest_start:latest_end]
-
-
-# -- only for the suites of earlier releases
-
-
-def get_local_chunks(server: Any) -> dict[Any, Any]:
-    """Return the chunks of a device by their handles, or {} if it is not a chunk server."""
-    return attribute(server, "localchunks") or {}
-
-
-def is_heartbeat(event: Event) -> bool:
-    """Return whether the message of an event is the template's heartbeat."""
-    return event.envelope.is_a("HeartbeatMessage")

@@ -1,4 +1,4 @@
-"""The allowances of lecture 9 for files that are based on an earlier template.
+"""The allowances of lecture 9 for files that are based on the template of the original course.
 
 The original template has no constants: it always reads ex9data/books, and the number of reducers is
 written into the client. Its master assigns only the first few books, and a mapper without a book

@@ -1,4 +1,4 @@
-"""How lecture 10 grades files that are based on the original course or on an earlier release.
+"""How lecture 10 grades files that are based on the original course.
 
 The original course asks only that the longest chain wins. No miner has to expect a lie, a tie may
 last, and a dropped block may take its transactions with it.

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Container, Mapping
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import ROUND, Event, Liar, Property, index_of, peek, words
+from emulators.api.lectures import ROUND, Event, Liar, Property, index_of, peek
 from lectures.lecture10_blockchain.chains import Chain
 from lectures.lecture10_blockchain.miners import is_miner, list_miners, read_chain, read_difficulty
 
@@ -155,8 +155,3 @@ class MinerProperty(Property):
     def not_judged(self) -> str:
         """Return why there was nothing to check, or an empty string."""
         return self._unchecked_reason
-
-
-def counted(number: int, noun: str) -> str:
-    """Call `words.plural`. Suites of earlier releases import this function."""
-    return words.plural(number, noun)

@@ -1,4 +1,4 @@
-"""How lecture 11 grades files that are based on the original course or on an earlier release.
+"""How lecture 11 grades files that are based on the original course.
 
 The client of the original course only stores data. It looks nothing up, and nobody tells it that
 device 1 has joined. The nodes store the data without its guids.

@@ -1,8 +1,8 @@
-"""The allowances of lecture 12 for files that are based on an earlier template.
+"""The allowances of lecture 12 for files that are based on the template of the original course.
 
-That is the template of the original course, or of an earlier release. The original text uses 10
-devices. A device first sends its data to itself, some devices may have no data, and the device that
-ends the run tells all others directly. Students were also asked to take a device offline.
+The original text uses 10 devices. A device first sends its data to itself, some devices may have no
+data, and the device that ends the run tells all others directly. Students were also asked to take a
+device offline.
 
 The lenient checks and properties for such files are in `original_checks` and `original_properties`.
 """

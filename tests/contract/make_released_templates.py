@@ -6,7 +6,7 @@ Usage: `python -m tests.contract.make_released_templates`, after a release has b
 import subprocess
 
 from emulators.course.manifest import Manifest, encode_manifest, make_manifest_entry
-from emulators.course.templates.editions import editions_file_name
+from emulators.course.templates.unedited import editions_file_name
 from tests.contract.published import FOLDER, RELEASES
 
 ROOT = FOLDER.parents[1]

@@ -6,7 +6,7 @@ import pytest
 
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.roles import algorithms_and_parts, default_algorithm
-from emulators.course.templates.editions import released_editions
+from emulators.course.templates.unedited import released_editions
 from emulators.course.update.merge import Unmergeable, three_way_merge
 from emulators.inspection.file_parts import split_into_parts
 from emulators.stand_ins.loader import Loader

@@ -4,19 +4,17 @@ from inspect import signature
 
 import pytest
 
+from emulators.api.suites import Submission
 from emulators.base.errors import UsageError
 from emulators.cli import main as command_line
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.templates.editions import released_editions
 from emulators.course.templates.harness import changed_harness_parts
-from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import Mutant
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.scenarios.network import Network
-from exercises.server import Server
-from tests.exercise_runs import EXERCISES, SOLUTIONS, run
+from lectures.lecture15_game.server import Server
+from tests.exercise_runs import EXERCISES, run
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
@@ -273,15 +271,6 @@ def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
 
 
 # -- the provided modules
-
-
-def test_a_file_that_imports_the_template_may_bring_a_released_copy_of_the_servers(tmp_path):
-    (tmp_path / "server.py").write_bytes(released_editions("server.py", BUILTIN_COURSE.roots)[-1])
-    solution = (SOLUTIONS / "exercise15.py").read_text(encoding="utf-8")
-    source = solution.replace("lectures.lecture15_game.server", "exercises.server")
-    (tmp_path / "exercise15.py").write_text(source, encoding="utf-8")
-    result = run(15, "ReplicationNetwork", "async", 8, exercises=tmp_path, settings=BRIEF)
-    assert (result.failures, points(result).points) == ([], 100)
 
 
 ONE_NODE = "    def next_node(self):\n        return self.nodes[0]\n"

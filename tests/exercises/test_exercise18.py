@@ -4,9 +4,9 @@ import io
 
 import pytest
 
+from emulators.api.suites import Submission
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import load_captioned_run
-from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.mutants import Mutant, load_mutants

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading import Submission
+from emulators.api.suites import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.single_case import grade_case

@@ -97,6 +97,6 @@ def course_on_paper(folder: Path) -> Path:
     """Make a course in a folder whose last lecture, 42, has no exercise; return the folder."""
     for part in ("exercises", "lectures"):
         (folder / part).mkdir()
-    source = 'from emulators.course import Lecture\n\nLECTURE = Lecture("On paper", file="")\n'
+    source = 'from emulators.api.lectures import Lecture\nLECTURE = Lecture("On paper", file="")\n'
     (folder / "lectures" / "lecture42.py").write_text(source, encoding="utf-8")
     return folder

@@ -3,12 +3,8 @@
 import subprocess
 import sys
 import textwrap
-from importlib import import_module
 from pathlib import Path
 
-import pytest
-
-from emulators.base.errors import UsageError
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from tests.framework.device_runs import both, loaded, run
@@ -18,16 +14,8 @@ def test_the_package_imports_nothing_but_its_hooks():
     code = "import sys, emulators; print([n for n in sys.modules if n.startswith('emulators.')])"
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
-    hooks = ["bootstrap", "bootstrap.version", "compat", "base", "base.former_names"]
-    hooks += ["compat.import_hook", "simulation", "simulation.notebook_hook"]
+    hooks = ["bootstrap", "bootstrap.version", "simulation", "simulation.notebook_hook"]
     assert found.strip() == str([f"emulators.{name}" for name in hooks])
-
-
-def test_modules_for_windows_are_imported_without_any(monkeypatch):
-    monkeypatch.setitem(sys.modules, "PyQt6", None)
-    assert import_module("emulators.table").Table
-    with pytest.raises(UsageError, match="--type stepping"):
-        import_module("emulators.exercise_overlay").Window(3, print, None)
 
 
 EXTENDS_MODULES = """

@@ -6,9 +6,10 @@ from dataclasses import fields
 import pytest
 
 from docs.tools.api_contents import MEMBERS
+from emulators.api.lectures import Lecture
 from emulators.api.students import Medium, WorkerDevice
 from emulators.base.input_limits import MAX_DEVICES, MAX_HOSTS, MAX_PROCESSES, MAX_SEARCH_DEVICES
-from emulators.course import Lecture, manual
+from emulators.course import manual
 from emulators.experiments.measures import BUILTIN_MEASURES
 from emulators.handout import links
 from emulators.runs.stepping.breakpoints import (
@@ -65,23 +66,6 @@ def test_the_pages_that_the_source_names_exist_and_are_not_forwarding_pages():
     address = re.compile(r"(docs/[\w/-]+\.md)(?:#([\w-]+))?")
     named = {found for file in files for found in address.findall(file.read_text("utf-8"))}
     assert [link for link in named if not leads_somewhere(ROOT / link[0], link[1])] == []
-    assert [page for page, _ in named if manual.forwarding_page(page)] == []
-
-
-@pytest.mark.parametrize("name", manual.FORMER_PAGES)
-def test_a_forwarding_page_leads_somewhere(name):
-    path = f"docs/{name}.md"
-    targets = links.find_link_targets(path, manual.forwarding_page(path).encode())
-    assert {target for target, _ in targets} <= FOR_INSTRUCTORS.keys()
-    for file, anchor in LINK.findall(manual.forwarding_page(path)):
-        assert leads_somewhere((ROOT / path).parent / file, anchor)
-
-
-@pytest.mark.parametrize("name", ["device", "experiments", "grading", "stress", "how-to/cluster"])
-def test_a_former_page_for_students_leads_to_pages_that_they_get(name):
-    path = f"docs/{name}.md"
-    targets = links.find_link_targets(path, manual.forwarding_page(path).encode())
-    assert {target for target, _ in targets} <= FOR_STUDENTS.keys()
 
 
 def linked_parts_of_the_manual(pages):

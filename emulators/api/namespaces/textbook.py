@@ -6,8 +6,9 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.properties.linearizability.checker import linearize
+    from emulators.properties.linearizability.describe_conflicts import explain
     from emulators.properties.linearizability.history import History, Operation
-    from emulators.properties.linearizability.linearizable import Linearizable, explain
+    from emulators.properties.linearizability.linearizable import Linearizable
     from emulators.properties.linearizability.sequential_objects import SequentialSpecification
     from emulators.properties.textbook.deadlock_and_termination import (
         Deadlock,

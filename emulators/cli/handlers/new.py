@@ -174,8 +174,7 @@ def build_parser() -> CommandParser:
         "adjacent lines; if the result would have a syntax error or use a name that is no longer "
         "defined; if you have changed a definition that the new version no longer has; or if it "
         "belongs to the framework, the manual or a suite. It then stays as it is, and the new "
-        "version is saved as FILE.new: copy what you need from that file, then delete it. Work on "
-        "the template of an earlier release never has to be merged.",
+        "version is saved as FILE.new: copy what you need from that file, then delete it.",
     )
     parser.main_flags = "--update --from --lecture"
     parser.add_argument(

@@ -61,8 +61,6 @@ class CommandParser(argparse.ArgumentParser):
         self._declared_options: dict[str, Option] = {}
         self.main_flags = ""
         """The flags that ``--help`` shows, separated by spaces. By default, it shows all."""
-        self.preferred_flags = {"--help"}
-        """The flags that win if an abbreviation, such as ``--dev``, matches several."""
         status_texts = sorted([*statuses.split("; "), "2 invalid input"])
         status_texts.append("130 interrupted")
         super().__init__(
@@ -222,16 +220,6 @@ class CommandParser(argparse.ArgumentParser):
         return "\n".join(lines)
 
     # -- overrides of argparse's private methods
-
-    def _get_option_tuples(self, option_string: str) -> list[Any]:
-        """Search for an abbreviated flag, and let `preferred_flags` win."""
-        matches = super()._get_option_tuples(option_string)
-        preferred_matches = []
-        for match in matches:
-            _action, flag, *_ = match  # the remaining items depend on the version of Python
-            if flag in self.preferred_flags:
-                preferred_matches.append(match)
-        return preferred_matches or matches
 
     def _get_value(self, action: argparse.Action, text: str) -> Any:
         """Convert a value, and let a `BadValue` name its option."""

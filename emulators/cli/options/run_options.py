@@ -34,12 +34,6 @@ SINGLE_RUN_OPTIONS = ("replay", "gui", "live", "remote", "check_determinism", "p
 """The options that a command with many runs, such as `sweep`, refuses."""
 IGNORED_IN_MANY_RUNS = ("log", "show_all", "hosts", "index")
 """The options that such a command ignores with a warning."""
-_PREFERRED_FLAG_NAMES = (
-    "lecture algorithm type devices seed check set exercises script list version help quiet "
-    "show-all pace gui no-gui record replay html log json check-determinism remote network "
-    "topology latency loss duplicate crash cut fifo max-rounds max-time max-messages hosts index"
-)
-"""The flags of the first release. Their abbreviations keep working when similar flags are added."""
 
 
 def build_parser() -> CommandParser:
@@ -90,7 +84,6 @@ def add_run_options(
         "--version", action="version", version=version, help="show the version"
     )
     parser.add_help_option(program_group)
-    parser.preferred_flags = {f"--{name}" for name in _PREFERRED_FLAG_NAMES.split()}
 
     for action in parser._actions:
         is_alias = action.help is argparse.SUPPRESS  # shares its `dest`, but must stay hidden

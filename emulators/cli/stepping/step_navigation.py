@@ -300,10 +300,6 @@ class TerminalStepper:
         """Make a message the next to be received. By default, it is the first one in transit."""
         self.act("pick", resolve_message_choice(self.stepper, message))
 
-    def pick_for(self, device: int, place: int) -> None:
-        """Pick a message by its position in a device's queue. A release has offered this name."""
-        self.pick(QueuePosition(device, place))
-
     # -- acting
 
     def act(self, kind: str, subject: int = 0) -> None:

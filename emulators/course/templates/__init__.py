@@ -3,7 +3,7 @@
 Grading must tell a student's own work from provided code, without running either. First it finds
 out which template the file is based on:
 
-- `editions` recovers the texts that a template has had, and picks the closest one.
+- `unedited` recovers the text that a template had before the student worked in it.
 - `detection` tells this course's templates from those of the original course.
 - `choice` asks `detection` only if neither an option nor the course names the template.
 

@@ -24,7 +24,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
-from emulators.course.templates.editions import provided_template_path, template_editions
+from emulators.course.templates.unedited import provided_template_path, template_text
 from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.imported_files import imported_module_names
 from emulators.inspection.source import cached_syntax_tree
@@ -55,16 +55,9 @@ def detect_template(lecture: int, file: Path) -> str:
         return CURRENT_TEMPLATE
     try:
         source = file.read_bytes()
-        original_editions = traits_file.read_bytes()
-        # The closest edition is chosen by shared lines, which says little about a heavily edited
-        # file. So the earlier editions are tried too. The current one counts only if it is the
-        # closest: it is so short that a file of the original course lacks little of it.
-        closest = provided_template_path(lecture, file).read_bytes()
-        current, *released = template_editions(current_course(), lecture)
-        earlier = [edition for edition in released if edition != current]
-        for template in (closest, *earlier):
-            if _classify_source(source, template, original_editions) == CURRENT_TEMPLATE:
-                return CURRENT_TEMPLATE
+        template = provided_template_path(lecture, file).read_bytes()
+        if _classify_source(source, template, traits_file.read_bytes()) == CURRENT_TEMPLATE:
+            return CURRENT_TEMPLATE
         if _has_current_imports(source) and not _has_code_of_original_only(lecture, source):
             return CURRENT_TEMPLATE
     except (OSError, SyntaxError, ValueError, RecursionError):
@@ -76,8 +69,8 @@ def detect_template(lecture: int, file: Path) -> str:
 def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
     """Return `ORIGINAL` or `CURRENT_TEMPLATE`, whichever a student's `source` resembles more.
 
-    `template` is an edition of the current template. `editions` is the content of `TRAITS_FILE`,
-    which describes the original template.
+    `template` is the current template. `editions` is the content of `TRAITS_FILE`, which describes
+    the original one.
     """
     template_lines = set(template.splitlines())
     shared_lines = template_lines.intersection(source.splitlines())
@@ -136,15 +129,14 @@ def _has_current_imports(source: bytes) -> bool:
 
 
 def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
-    """Return whether a file's classes have enough traits that no template of this course has."""
-    templates = _current_editions(lecture)
+    """Return whether a file's classes have enough traits that the current template lacks."""
+    template = _current_traits(lecture)
     file_traits = _traits_of_source(source)
     for edition in _original_editions(lecture):
         exclusive_count = 0
         retained_count = 0
         for name in edition.keys() & file_traits.keys():
-            common_traits = [template[name] for template in templates if name in template]
-            exclusive_traits = edition[name].difference(*common_traits)
+            exclusive_traits = edition[name] - template.get(name, set())
             exclusive_count += len(exclusive_traits)
             retained_count += len(exclusive_traits & file_traits[name])
         if retained_count > _MIN_EXCLUSIVE_SHARE * exclusive_count:
@@ -161,7 +153,7 @@ def count_added_statements(lecture: int, tree: ast.Module) -> int:
     Statements that do nothing or only print are not counted.
     """
     provided: set[str] = set()
-    for template in (*_current_editions(lecture), *_original_editions(lecture)):
+    for template in (_current_traits(lecture), *_original_editions(lecture)):
         provided.update(*template.values())
 
     shapes = set()
@@ -196,8 +188,8 @@ def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) ->
 # -- traits
 
 
-def _current_editions(lecture: int) -> list[Traits]:
-    return [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
+def _current_traits(lecture: int) -> Traits:
+    return _traits_of_source(template_text(current_course(), lecture))
 
 
 def _original_editions(lecture: int) -> list[Traits]:

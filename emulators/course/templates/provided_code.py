@@ -1,8 +1,7 @@
 """The code that a template provides, and the changes that a student has made to it.
 
 Files are compared part by part, without running them. A part is a top-level name such as `Client`,
-or a member such as `Client.run`. It is unchanged if any edition of the template has it in the same
-form, because an update may have merged two editions.
+or a member such as `Client.run`. It is unchanged if the template has it in the same form.
 
 Not every change matters. The *harness*, which tests a solution, and the *inputs*, which the
 template draws at random, must stay as they are. Other finished code is protected unless the
@@ -16,13 +15,12 @@ from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from functools import cached_property, lru_cache
 from importlib import import_module
-from itertools import chain
 from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
-from emulators.course.templates.editions import provided_template_path, template_editions
 from emulators.course.templates.inputs import RandomInput, find_inputs, mentioned_names
 from emulators.course.templates.unchanged import is_left_to_student
+from emulators.course.templates.unedited import provided_template_path
 from emulators.Device import Device, WorkerDevice
 from emulators.inspection.class_source import FunctionNode, methods_of
 from emulators.inspection.device_classes import per_run_files
@@ -59,7 +57,7 @@ def load_provided_code(lecture: int, file: Path, only_named: bool = False) -> Pr
 
 
 class ProvidedCode:
-    """An edition of a lecture's template, with what the declaration says about changing it."""
+    """A lecture's template, with what the declaration says about changing it."""
 
     def __init__(
         self, course: Course, lecture: int, template: Path, only_named: bool = False
@@ -69,7 +67,6 @@ class ProvidedCode:
         if only_named:
             names = tuple(name for name in self._declaration.harness if name != ALL_FINISHED_CODE)
             self._declaration = self._declaration._replace(harness=names)
-        self._editions = template_editions(course, lecture)
         self.template_name = template.stem
         self.template = self.parse_parts(read_source(template))
 
@@ -116,7 +113,7 @@ class ProvidedCode:
         ]
 
     def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
-        """Return the statements that define a part differently from every template edition."""
+        """Return the statements that define a part differently from the template."""
         # Calls to the student's own helpers that only print do not count as changes. A name that
         # the template uses is not such a helper.
         printers = file.print_only_functions - self._names_in_template
@@ -127,13 +124,8 @@ class ProvidedCode:
         ]
 
     def _is_provided_form(self, part: str, fingerprint: str) -> bool:
-        # The other editions are parsed only if this one does not match.
-        editions = chain([self.template], map(self.parse_parts, self._editions))
-        return any(
-            binding.fingerprint == fingerprint
-            for edition in editions
-            for binding in edition.bindings.get(part, ())
-        )
+        bindings = self.template.bindings.get(part, ())
+        return any(binding.fingerprint == fingerprint for binding in bindings)
 
     @cached_property
     def _names_in_template(self) -> set[str]:

@@ -96,7 +96,7 @@ class UnchangedCode:
     def _template_fingerprints(self, file: str) -> set[str]:
         """Fingerprint the functions of the lecture's template, and of one named like `file`."""
         # Imported here, because most runs never ask, and start faster without it.
-        from emulators.course.templates.editions import provided_template_text
+        from emulators.course.templates.unedited import provided_template_text
 
         template_names = {os.path.basename(file)}
         lecture = self._course.get(self._lecture)

@@ -17,7 +17,6 @@ from emulators.course.manifest import (
     content_digest,
     encode_manifest,
 )
-from emulators.course.update.editions import EditionHistory
 from emulators.course.update.merge import Unmergeable, match_line_endings, three_way_merge
 from emulators.course.update.sources import UpdateSource
 from emulators.course.update.student_folder import StudentFolder
@@ -116,33 +115,19 @@ class UpdatePlan:
     ) -> str:
         """Do the work of `_plan_file` for a file that differs from its `old` manifest entry.
 
-        `current` is the file's content, or None if it is unreadable. An unedited earlier template
-        is replaced. Work on a superseded template never has to be merged by hand.
+        `current` is the file's content, or None if it is unreadable.
         """
-        editions = () if current is None else self._source.editions_of(name)
-        history = EditionHistory(name, editions, current or b"", new, old.text if old else None)
-        if current is not None and history.is_untouched and not self._folder.is_link(name):
-            self._add_change(FileOutcome("replaced", name), match_line_endings(current, new))
-        elif old and old.digest == content_digest(new):  # Only the student has changed it.
-            return "" if history.is_superseded else self._remind_of_side_copy(name, old)
-        else:
-            try:
-                self._plan_merge(name, old, current, new, history)
-            except Unmergeable as reason:
-                if not history.is_superseded:
-                    return self._plan_side_copy(name, old, new, str(reason))
-                self._plan_reference_copy(name, old, new, history.was_superseded_before)
-                return ""
+        if old and old.digest == content_digest(new):  # Only the student has changed it.
+            return self._remind_of_side_copy(name, old)
+        try:
+            self._plan_merge(name, old, current, new)
+        except Unmergeable as reason:
+            return self._plan_side_copy(name, old, new, str(reason))
         self._remove_obsolete_side_copy(old)
         return ""
 
     def _plan_merge(
-        self,
-        name: str,
-        old: ProvidedFile | None,
-        current: bytes | None,
-        new: bytes,
-        history: EditionHistory,
+        self, name: str, old: ProvidedFile | None, current: bytes | None, new: bytes
     ) -> None:
         """Plan to merge `new` into the student's file, with a backup. Raises `Unmergeable`."""
         if self._folder.is_link(name):
@@ -155,8 +140,6 @@ class UpdatePlan:
             raise Unmergeable("the previous new version had not been merged yet")
         if (base := old.text) is None:
             raise Unmergeable("you have changed yours, and this file cannot be merged")
-        if not history.is_based_on_recorded_text:
-            raise Unmergeable("yours is based on another version of the template")
         merged = three_way_merge(name, base, current, new)
         if content_digest(merged) != content_digest(current):
             backup = self._folder.find_free_name(f"{name}.old", current)
@@ -173,27 +156,6 @@ class UpdatePlan:
         self.changes[path] = new
         self.outcomes.append(FileOutcome("beside", name, f"the new version is {path}; {reason}"))
         return path
-
-    def _plan_reference_copy(
-        self, name: str, old: ProvidedFile | None, new: bytes, was_announced: bool
-    ) -> None:
-        """Plan to save the `new` template, for reference, next to a file based on an older one.
-
-        The student's file still works, so nothing has to be merged. `was_announced` says that an
-        earlier update has already reported a newer template. In that case, the copy that it saved
-        is only refreshed, unless the student has edited or deleted the copy.
-        """
-        path = old.beside if old and old.beside else f"{name}.new"
-        has_copy = old is not None and self._is_untouched(path, old)
-        if was_announced:
-            if has_copy:
-                self._add_change(FileOutcome("replaced", path), new)
-            return
-        if not has_copy:
-            path = self._folder.find_free_name(f"{name}.new", new)
-        self.changes[path] = new
-        note = f"your file still works as it is; the template has changed, and is saved as {path}"
-        self.outcomes.append(FileOutcome("kept", name, note))
 
     def _remind_of_side_copy(self, name: str, old: ProvidedFile) -> str:
         """Report the side copy of an earlier update, and return its path, or "" if it is gone."""

@@ -22,11 +22,6 @@ from emulators.course.manifest import (
     decode_manifest,
     make_manifest_entry,
 )
-from emulators.course.templates.editions import (
-    decode_editions,
-    editions_file_name,
-    editions_for_updates,
-)
 from emulators.scenarios.network import scenario_files
 
 _FOR_ALL_LECTURES = ("exercises/*", "exercise_runner*.py", "docs/lectures/README.md")
@@ -41,17 +36,6 @@ class UpdateSource(NamedTuple):
 
     manifest: Manifest
     contents: Mapping[str, bytes]
-
-    def editions_of(self, name: str) -> tuple[bytes, ...]:
-        """Return the texts that a template has had, newest first. Other files have none."""
-        folder, _, template = name.partition("/")
-        if folder != "exercises" or not template.endswith(".py"):
-            return ()
-        if self.manifest.handed_out:
-            record = self.contents.get(editions_file_name(template))
-        else:  # The installed package does not copy its records into a student's folder.
-            record = editions_for_updates(template, BUILTIN_COURSE.roots)
-        return decode_editions(record) if record else ()
 
     def without(self, name: str) -> UpdateSource:
         """Return the same source without one of its files."""

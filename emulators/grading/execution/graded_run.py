@@ -21,8 +21,8 @@ from emulators.base.time_units import ROUND
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.course.templates.editions import template_editions
 from emulators.course.templates.provided_code import per_run_sources
+from emulators.course.templates.unedited import template_text
 from emulators.Device import Device
 from emulators.events.model import CALL, MESSAGE_KINDS, Event, Trace, as_event
 from emulators.events.statistics import Statistics
@@ -177,10 +177,10 @@ class GradedRun:
         course = current_course()
         if name in sent_names or self.is_original or self.config.lecture not in course:
             return
-        for template in template_editions(course, self.config.lecture):
-            for source in (template, *per_run_sources(template)):
-                if re.search(rf"\b{re.escape(name)}\b".encode(), source):
-                    return
+        template = template_text(course, self.config.lecture)
+        for source in (template, *per_run_sources(template)):
+            if re.search(rf"\b{re.escape(name)}\b".encode(), source):
+                return
         problem = f"neither the program nor the template has a message class {name}"
         for value in vars(self.module).values():
             if isinstance(value, type) and MessageStub in value.__mro__[1:]:

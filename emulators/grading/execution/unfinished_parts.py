@@ -16,12 +16,12 @@ from typing import NamedTuple
 from emulators.base.errors import Failure
 from emulators.base.source_locations import SourceLocation, display_path
 from emulators.course.catalog import current_course
-from emulators.course.templates.editions import provided_template_path
 from emulators.course.templates.unchanged import (
     UNTOUCHED,
     format_with_location,
     unfinished_parts_with_lines,
 )
+from emulators.course.templates.unedited import provided_template_path
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.execution.run_execution import Repair, graded_run

@@ -26,7 +26,7 @@ from typing import Any, NoReturn
 
 from emulators.base.files import temporary_folder
 from emulators.base.source_locations import is_engine_file, is_program_file, location_of_frame
-from emulators.course.templates.editions import folder_for_copies
+from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.isolation import access_rules, audit_hook
 from emulators.grading.locating.edited_program import is_edited_code
 

@@ -1,6 +1,6 @@
 """The hooks that let pytest run the cases of a suite as tests.
 
-`grading.pytest_plugin` registers them. Read them in the order in which pytest calls them:
+`emulators.pytest_entry` registers them. Read them in the order in which pytest calls them:
 
 options      adds the command-line options
 collection   decides which suites and cases become tests

@@ -12,7 +12,7 @@ from typing import Generic, TypeVar
 
 from emulators.course.catalog import current_course
 from emulators.course.templates.detection import count_added_statements
-from emulators.course.templates.editions import template_editions
+from emulators.course.templates.unedited import template_text
 from emulators.grading.reports.program_fingerprint import fingerprint_program, split_into_pieces
 from emulators.inspection.source import decode_source_leniently, parse_source
 
@@ -47,10 +47,8 @@ class EqualFiles(Generic[Author]):
         self._lecture = lecture
         self._copies: dict[str, _Copies[Author]] = defaultdict(_Copies)
         """The copies of each program, by its fingerprint."""
-        self._template_shapes: set[str] = set()
-        for template in template_editions(current_course(), lecture):
-            pieces = split_into_pieces(_parse_program(template))
-            self._template_shapes.update(piece.shape for piece in pieces)
+        pieces = split_into_pieces(_parse_program(template_text(current_course(), lecture)))
+        self._template_shapes = {piece.shape for piece in pieces}
 
     def add(self, author: Author, program: bytes, team: str = "") -> None:
         """Add a program in UTF-8. The members of one `team` are allowed to have the same."""

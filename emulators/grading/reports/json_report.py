@@ -44,7 +44,7 @@ def serialize_report(report: Report) -> dict[str, Any]:
     values["most_bonus"] = report.max_bonus
     counts = report.counts
     if Outcome.FAILED in counts:
-        # Scripts written for earlier releases expect this key whenever a case has failed.
+        # Scripts may rely on this key whenever a case has failed.
         counts.setdefault(Outcome.COULD_NOT_RUN, 0)
     values["counts"] = {str(outcome): counts[outcome] for outcome in Outcome if outcome in counts}
     values["cases"] = [serialize_verdict(verdict) for verdict in report.verdicts]

@@ -6,34 +6,16 @@ A mistake raises `TypeError` or `ValueError`, which the grader reports as a suit
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import fields
 from functools import partial
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.base.usage_error import closest_match
 from emulators.explore.monitors.conditions import Predicate
 from emulators.explore.search_options import SearchOptions
 from emulators.runs.config import RunConfig
 
 Goal = str | Predicate
 """A condition on the devices, as a text such as ``devices[0].leader == 2`` or as a function."""
-
-_RESERVED_OPTIONS = ("config", "checks", "save", "situation")
-"""The fields of `SearchOptions` that the grader sets, and a suite cannot."""
-_RUN_KEYWORDS = (
-    "algorithm",
-    "type",
-    "devices",
-    "settings",
-    "network",
-    "fifo",
-    "byzantine",
-    "story",
-    "story_type",
-    "decisions",
-)
-"""The keywords of `Submission.schedules` that are not fields of `SearchOptions`."""
 
 
 def check_story_arguments(
@@ -55,16 +37,7 @@ def check_story_arguments(
 def check_search_options(
     config: RunConfig, options: Mapping[str, Any], goals: Sequence[Goal], has_story: bool
 ) -> None:
-    """Raise `TypeError` for an unknown option of a search, and `ValueError` for an invalid one."""
-    # Earlier releases passed any field of `SearchOptions` on, so those are still accepted.
-    known_options = [
-        option.name for option in fields(SearchOptions) if option.name not in _RESERVED_OPTIONS
-    ]
-    for name in options:
-        if name not in known_options:
-            suggestion = closest_match(name, [*known_options, *_RUN_KEYWORDS])
-            advice = f"did you mean {suggestion}?" if suggestion else "see the reference for suites"
-            raise TypeError(f"schedules has no keyword {name!r}; {advice}")
+    """Raise `ValueError` for an invalid option of a search."""
     if has_story and options["symmetric"]:
         raise ValueError("schedules: after a story, the devices are not symmetric")
     try:

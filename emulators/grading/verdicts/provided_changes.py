@@ -10,7 +10,6 @@ from collections.abc import Collection, Iterable
 from emulators.course.catalog import Course, current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.templates.detection import classes_with_removed_code
-from emulators.course.templates.editions import template_edition_paths
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import NotPassed
@@ -40,19 +39,16 @@ def describe_provided_changes(
 
 
 def list_solution_edits(course: Course, lecture: int) -> list[str]:
-    """Return the parts of any edition of the template that the reference solution changes.
+    """Return the parts of the template that the reference solution changes.
 
     Students may change these too. The list is empty if the solution cannot be read.
     """
-    parts = []
     try:
         solution = read_source(course.solution_path(lecture))
-        for template in template_edition_paths(course, lecture):
-            provided = ProvidedCode(course, lecture, template)
-            parts += provided.changed_parts(provided.parse_parts(solution))
+        provided = ProvidedCode(course, lecture, course.template_path(lecture))
+        return provided.changed_parts(provided.parse_parts(solution))
     except (OSError, SyntaxError):
         return []
-    return list(dict.fromkeys(parts))
 
 
 def _list_forbidden_changes(

@@ -39,8 +39,6 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
     from emulators.simulation.simulation import Simulation
 
-__all__ = ["Linearizable", "Linearization", "explain", "linearize"]
-
 _MAX_EARLY_OPERATIONS = 40
 """A history with more operations than this is checked only at the end of the run."""
 _MAX_EARLY_SECONDS = 1.0
@@ -51,11 +49,6 @@ _MAX_REPORTED_OPERATIONS = 8
 """A violation has the events of this many operations of a conflict: those that began last."""
 _MAX_TRACED_RESPONSES = 3
 """A report traces this many of their responses back to the program: the last ones."""
-
-STALE_ANSWER_HINT = (
-    "follow the messages to see which device answered the last operation, and what it did not know"
-)
-"""Advice that a subclass can use as its `hint`."""
 
 
 class Linearizable(Property):

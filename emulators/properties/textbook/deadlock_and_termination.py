@@ -6,11 +6,11 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from emulators.base.deadlock_rules import QUIET_ROUNDS, are_requests_stuck
+from emulators.base.phrases import devices, wait_or_waits
 from emulators.base.time_units import ROUND, Limits
 from emulators.Device import serves
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.properties import subjects as about
-from emulators.properties.describe_violations import devices, wait_or_waits
 from emulators.properties.property import Property
 
 if TYPE_CHECKING:

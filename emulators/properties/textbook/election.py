@@ -7,11 +7,11 @@ from types import MethodType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import Missing
+from emulators.base.phrases import devices
 from emulators.base.time_units import ROUND
 from emulators.events.model import AnyEvent
 from emulators.inspection.tolerant_readers import attribute, required
 from emulators.properties import subjects as about
-from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property
 
 if TYPE_CHECKING:

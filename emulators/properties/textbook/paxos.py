@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable
 
+from emulators.base.phrases import devices
 from emulators.events.envelopes import CLASS, as_envelope
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.inspection.tolerant_readers import class_names
 from emulators.properties import subjects as about
-from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen
 from emulators.properties.textbook.consensus import format_decision, format_decisions
 

@@ -11,11 +11,11 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING
 
+from emulators.base.phrases import devices
 from emulators.base.time_units import ROUND
 from emulators.events.envelopes import ARRIVES, SENT, RawEnvelope, as_envelope
 from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_event
 from emulators.properties import subjects as about
-from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen
 from emulators.properties.slowest_message import longest_transit_time
 from emulators.properties.textbook.order import (

@@ -10,8 +10,8 @@ from types import ModuleType
 
 from emulators.base.source_locations import is_per_run_file
 from emulators.course.catalog import current_course
-from emulators.course.templates.editions import provided_template_text
 from emulators.course.templates.provided_code import per_run_sources
+from emulators.course.templates.unedited import provided_template_text
 from emulators.inspection.attributes import mangle_private_name
 from emulators.inspection.source import read_source, syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes

@@ -12,7 +12,6 @@ from collections import defaultdict
 from dataclasses import replace
 from functools import cached_property
 from inspect import isfunction
-from itertools import chain
 from string import Formatter
 
 from emulators.base.device_names import Names, device_name, hides_index, list_devices
@@ -20,10 +19,8 @@ from emulators.base.phrases import BYZANTINE_LABEL
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.event_text import MAX_TEXT_LENGTH
 from emulators.events.message_selectors import (
-    is_drawn_as,
     is_label_selector,
     label_starts_with,
-    list_spellings,
     normalize_label,
     selects_message,
 )
@@ -300,9 +297,10 @@ class ShownNames:
         classes = self._find_classes_drawn_as(name)
         if len(classes) == 1:
             (class_name,) = classes
-            if class_name == name or is_drawn_as(self._fixed_labels.get(class_name, ""), name):
+            label = self._fixed_labels.get(class_name, "")
+            if class_name == name or label_starts_with(label, name):
                 return class_name
-        beginnings = chain.from_iterable(map(list_spellings, self._fixed_labels.values()))
+        beginnings = self._fixed_labels.values()
         if classes or any(label_starts_with(name, beginning) for beginning in beginnings):
             return _quote(name)
         for class_name in (name, f"{name}Message"):
@@ -312,7 +310,7 @@ class ShownNames:
 
     def _find_classes_drawn_as(self, name: str) -> set[str]:
         labels = [*self._fixed_labels.items(), *self._sent_labels]
-        return {class_name for class_name, label in labels if is_drawn_as(label, name)}
+        return {class_name for class_name, label in labels if label_starts_with(label, name)}
 
     def _is_misspelled_class(self, name: str) -> bool:
         return bool(closest_match(name, self._class_names, _TYPO_SIMILARITY))

@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-
 from PyQt6.QtCore import QEvent, QMargins, QRectF, QSize, Qt
 from PyQt6.QtGui import QFont, QFontMetrics, QPainter, QPaintEvent
 from PyQt6.QtWidgets import (
-    QGridLayout,
     QHBoxLayout,
-    QLabel,
-    QScrollArea,
     QTabBar,
     QTabWidget,
     QWidget,
@@ -146,19 +141,3 @@ class _TextTabBar(QTabBar):
         if is_underlined:
             title_width = self.fontMetrics().horizontalAdvance(title)
             painter.fillRect(area.x(), area.bottom(), title_width, _UNDERLINE_HEIGHT, brush)
-
-
-def build_grid_window(content: Iterable[Iterable[str | QWidget]], title: str) -> QScrollArea:
-    """Return a scrollable window that shows rows of texts and widgets as a grid."""
-    grid_widget = QWidget()
-    grid = QGridLayout(grid_widget)
-    for row, cells in enumerate(content):
-        for column, cell in enumerate(cells):
-            widget = QLabel(cell) if isinstance(cell, str) else cell
-            grid.addWidget(widget, row, column)
-
-    window = QScrollArea()
-    window.setWindowTitle(title)
-    window.setWidgetResizable(True)
-    window.setWidget(grid_widget)
-    return window

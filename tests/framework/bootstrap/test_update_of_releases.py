@@ -9,7 +9,6 @@ import tarfile
 import pytest
 
 from emulators import __version__
-from emulators.course.module_copies import with_links_to_copies
 from tests.framework.bootstrap.test_installed import Student
 from tests.framework.bootstrap.test_place import installed  # noqa: F401
 from tests.framework.command_line import ROOT, command
@@ -36,50 +35,6 @@ def unpack(commit, folder, *paths):
 def python(*words, at):
     """Run Python in a folder; return what it prints."""
     return subprocess.check_output([sys.executable, *map(str, words)], cwd=at, text=True)
-
-
-@pytest.fixture
-def student(installed, request):  # noqa: F811
-    """Return a folder with exercises and texts of a release, and what types commands in it."""
-    home, typed = installed
-    unpack(request.param, home, "exercises", "docs/lectures/*.md")
-    return home, typed
-
-
-@pytest.mark.parametrize("student", ["1392694", "791e26b"], indirect=True)
-@pytest.mark.parametrize("is_told", [True, False])
-def test_untouched_files_are_replaced_and_work_stays_usable(student, is_told):
-    home, typed = student
-    worked = home / "exercises" / "exercise7.py"
-    worked.write_bytes(work := begin_work(worked.read_bytes()))
-    if is_told:
-        assert "\n  docs/lectures/04.md\n" in typed("new")
-    assert "kept      exercises/exercise7.py: your file still works" in typed("new", "--update")
-    assert worked.read_bytes() == work
-    assert (
-        worked.with_suffix(".py.new").read_bytes() == (ROOT / "exercises/exercise7.py").read_bytes()
-    )
-    for file in {*home.glob("exercises/*.py"), *home.glob("docs/lectures/*.md")} - {worked}:
-        given = (ROOT / file.relative_to(home)).read_bytes()
-        assert file.read_bytes() == with_links_to_copies(given), file
-    assert "newer" not in typed("new")
-    assert "exercise7" not in typed("new", "--update")
-
-
-@pytest.mark.parametrize("is_zipped", [False, True])
-def test_a_handout_knows_the_templates_of_a_clone_that_has_no_record(tmp_path, is_zipped):
-    own = tmp_path / "own"
-    newer = tmp_path / "week2"
-    unpack("7d95332b", own, "exercises/exercise5.py", "exercises/exercise7.py")
-    worked = own / "exercises" / "exercise7.py"
-    worked.write_bytes(work := begin_work(worked.read_bytes()))
-    assert command("handout", newer, "--lectures", "5,7").status == 0
-    source = shutil.make_archive(newer, "zip", newer) if is_zipped else newer
-    status, said, _ = command("new", "--update", "--from", source, own)
-    assert status == 0
-    assert "replaced  exercises/exercise5.py\n" in said
-    assert "kept      exercises/exercise7.py: your file still works" in said
-    assert worked.read_bytes() == work
 
 
 def test_pip_upgrades_the_last_release_and_its_folder_follows(tmp_path):

@@ -7,7 +7,7 @@ import pytest
 
 from emulators.cli.main import main
 from emulators.course.manifest import decode_manifest
-from emulators.course.templates.editions import TEMPLATE_MANIFEST
+from emulators.course.templates.unedited import TEMPLATE_MANIFEST
 from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import (
     files_in,

@@ -35,7 +35,7 @@ class Shop(System):
     roles = {Server: ..., Client: CLIENTS}
 """
 DECLARATION = """
-from emulators.course import Assumptions, Lecture
+from emulators.api.lectures import Assumptions, Lecture
 
 LECTURE = Lecture(
     "Shop", promises=("termination",), survives=("restart",), assumes=Assumptions(("Server",))

@@ -6,7 +6,7 @@ from tests.framework.command_line import refusal
 from tests.framework.experiments.programs import SOURCE, sweep, tree
 
 DECLARATION = """
-from emulators.course import Algorithm, Lecture, Measure
+from emulators.api.lectures import Algorithm, Lecture, Measure
 
 def greeted(run):
     return len([*run.trace.of("send")]) / len(run.devices) * run.constant("COPIES", 0)

@@ -9,11 +9,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.api.scripts import sweep as measure
 from emulators.base.errors import UsageError
 from emulators.Device import Device
 from emulators.experiments.figure import shorten_labels
 from emulators.MessageStub import MessageStub
-from emulators.sweep import sweep as measure
 from tests.framework.command_line import process
 from tests.framework.experiments.programs import PING, sweep
 

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.api.scripts import run
+from emulators.api.suites import case
 from emulators.explanation import slips
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from tests.framework.grading.small_submissions import CASES, handed_in, report, verdicts

@@ -1,6 +1,6 @@
 """Small submissions for lecture 0, and cases about them."""
 
-from emulators.grading import Submission, case
+from emulators.api.suites import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.verdicts.report import Report

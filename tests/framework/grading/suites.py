@@ -1,6 +1,6 @@
 """What the tests of the suites share: the verdicts on a submission."""
 
-from emulators.grading import Submission
+from emulators.api.suites import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome

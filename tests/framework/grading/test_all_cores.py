@@ -32,7 +32,7 @@ sys.exit(main.main())
 """
 SUITE = """
 import os, time
-from emulators.grading import case
+from emulators.api.suites import case
 from emulators.grading.outcome import Failed
 
 @case("PingPong")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading import Submission, case
+from emulators.api.suites import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.mutants import SOLUTIONS, load_mutants
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented

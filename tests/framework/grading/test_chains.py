@@ -7,10 +7,10 @@ from dataclasses import replace
 
 import pytest
 
+from emulators.api.suites import Submission
 from emulators.base.source_locations import SourceLocation
 from emulators.classroom.batch.record import GradingRecord
 from emulators.explanation.answer import Why, WhyLine, WhyStep
-from emulators.grading import Submission
 from emulators.grading.outcome import Evidence, FailureKind, Outcome
 from emulators.grading.reports import json_report, terminal_layout, text_report
 from emulators.grading.reports.course_platforms import REPORT_FORMATS

@@ -7,7 +7,7 @@ from emulators.grading.cases.suites import collect_cases, load_suite
 from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import SUITE, append, own_course
 
-HEAD = "import pytest\nfrom emulators.grading import case\n"
+HEAD = "import pytest\nfrom emulators.api.suites import case\n"
 GRADE = ("grade", "--lecture", 42, "--seeds", 1, "--jobs", 1)
 
 

@@ -6,9 +6,9 @@ from functools import partial
 import pytest
 
 from emulators.api import scripts
+from emulators.api.suites import Submission, case
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
-from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.failures.closeness import TriedRun, describe_closeness

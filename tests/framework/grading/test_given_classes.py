@@ -2,9 +2,9 @@
 
 import pytest
 
+from emulators.api.suites import Submission, case
 from emulators.course.catalog import using_course
 from emulators.Device import Device
-from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from emulators.grading import Submission
+from emulators.api.suites import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import Mutant
 from emulators.grading.verdicts.single_case import grade_case

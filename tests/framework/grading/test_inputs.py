@@ -2,8 +2,8 @@
 
 import pytest
 
+from emulators.api.suites import Submission
 from emulators.course.catalog import using_course
-from emulators.grading import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 

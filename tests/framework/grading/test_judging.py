@@ -5,8 +5,8 @@ from functools import partial
 
 import pytest
 
+from emulators.api.suites import case
 from emulators.base.errors import Unresponsive
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.properties.property import Property

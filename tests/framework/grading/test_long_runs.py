@@ -4,8 +4,8 @@ from contextlib import nullcontext
 
 import pytest
 
-from emulators.course import Limits
-from emulators.grading import Submission
+from emulators.api.lectures import Limits
+from emulators.api.suites import Submission
 from emulators.grading.execution import resource_limits
 from emulators.grading.outcome import Failed
 from emulators.properties.property import Property

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from emulators.grading import Submission
+from emulators.api.suites import Submission
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import load_mutants

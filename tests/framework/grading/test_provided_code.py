@@ -6,11 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from emulators.api.suites import Submission, case
 from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
-from emulators.course.templates.editions import template_editions
 from emulators.course.templates.harness import changed_harness_parts, tree_with_provided_harness
-from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
@@ -435,16 +434,6 @@ def test_roles_that_extend_those_of_the_template_still_use_the_harness(hand_in):
     assert changed_harness_parts(42, hand_in(text, HARNESS).file) == []
 
 
-def test_a_constructor_of_a_released_template_may_get_the_harness_from_a_helper(tmp_path):
-    oldest = template_editions(BUILTIN_COURSE, 6)[-1].decode()
-    before, header, after = oldest.partition("class PAXOS(Device):")
-    after = after.replace("SimpleRequester()", "self.create_requester()", 1)
-    helper = "\n    def create_requester(self): return SimpleRequester()\n"
-    file = tmp_path / "exercise6.py"
-    file.write_text(before + header + helper + after, encoding="utf-8")
-    assert changed_harness_parts(6, file) == []
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(("declared", "points"), [(HARNESS, 1), ("harness=('Store',)", 0)])
 def test_no_class_stands_in_for_one_in_the_harness(hand_in, declared, points):
@@ -504,10 +493,6 @@ def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     parts = split_into_parts(template.read_bytes(), template.stem).bindings
     declaration = BUILTIN_COURSE[lecture]
     assert [name for name in declaration.harness if name not in parts] == []
-    # A file that is based on an earlier edition may edit a part that has since been moved.
-    editions = template_editions(BUILTIN_COURSE, lecture)
-    known = {part for text in editions for part in split_into_parts(text, template.stem).bindings}
-    assert [name for name in declaration.editable if name not in known] == []
 
 
 @pytest.mark.content

@@ -5,8 +5,8 @@ import io
 import pytest
 
 from emulators.api.lectures import Property
+from emulators.api.suites import case
 from emulators.classroom.batch.record import GradingRecord
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause

@@ -2,9 +2,7 @@
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.templates.editions import released_editions
-from emulators.grading import Submission
+from emulators.api.suites import Submission
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.mutants import SOLUTIONS
@@ -100,17 +98,6 @@ def test_routes_that_keep_the_old_next_hop_get_the_true_reason_for_their_points(
 def test_a_king_without_rounds_may_decide_any_proposal(tmp_path):
     smallest = {"most_common(values.values())": "min(values.values()), self.number_of_devices"}
     assert verdict_on("a_king_without_rounds", edited(6, smallest, tmp_path)).has_full_points
-
-
-def test_a_king_may_propose_fewer_values(tmp_path):
-    # Only the released templates define the constant in the exercise file.
-    editions = released_editions("exercise6.py", BUILTIN_COURSE.roots)
-    template = next(text.decode() for text in editions if b"VALUES = 10" in text)
-    solution = (SOLUTIONS / "exercise6.py").read_text(encoding="utf-8")
-    king = solution[solution.index("class King(") : solution.index("class Liar:")]
-    text = template.replace("VALUES = 10", "VALUES = 7") + king.replace("given.", "")
-    (tmp_path / "exercise6.py").write_text(text, encoding="utf-8")
-    assert verdict_on("king_agrees", Submission(6, tmp_path, evidence=False)).has_full_points
 
 
 def test_a_primary_may_execute_a_request_before_it_forwards_it(tmp_path):

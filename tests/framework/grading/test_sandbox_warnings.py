@@ -6,10 +6,10 @@ import sys
 import psutil
 import pytest
 
+from emulators.api.suites import Submission, case
 from emulators.checklists.case_results import build_case_result
 from emulators.checklists.checklist import Checklist
 from emulators.explore.device.fingerprint import fingerprint
-from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome

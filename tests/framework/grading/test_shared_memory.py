@@ -6,12 +6,10 @@ from dataclasses import replace
 import pytest
 
 from emulators.api.scripts import run
+from emulators.api.suites import Submission, case
 from emulators.base.errors import UsageError
 from emulators.classroom.batch.record import GradingRecord
 from emulators.classroom.gradebook.rows import compose_note, compute_grade
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.templates.editions import released_editions
-from emulators.grading import Submission, case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.grades import Student
 from emulators.grading.outcome import Outcome
@@ -430,20 +428,6 @@ def run(self):
     self._application.consensus_reached(1)
 King.run = run
 """
-    (tmp_path / "exercise6.py").write_text(source, encoding="utf-8")
-    with watch_shared_variables(6) as changed:
-        list(Submission(6, tmp_path).runs("King", devices=(5,), seeds=1, types=("sync",)))
-    assert changed == {"SimpleRequester.added"}
-
-
-def test_a_renamed_provided_variable_is_left_alone_but_an_added_one_is_not(tmp_path):
-    # Only the released templates define `SimpleRequester` in the exercise file.
-    editions = released_editions("exercise6.py", BUILTIN_COURSE.roots)
-    source = next(text.decode() for text in editions if b"class SimpleRequester" in text)
-    source = source.replace("    _some = False\n", "    _some = False\n    added = False\n")
-    source = source.replace("._some = True", "._some = SimpleRequester.added = True")
-    source = source.replace("_some", "_is_decided")
-    source += "\nKing.run = lambda self: SimpleRequester().consensus_reached(1)\n"
     (tmp_path / "exercise6.py").write_text(source, encoding="utf-8")
     with watch_shared_variables(6) as changed:
         list(Submission(6, tmp_path).runs("King", devices=(5,), seeds=1, types=("sync",)))

@@ -8,8 +8,8 @@ from dataclasses import replace
 import pytest
 
 from emulators.api.lectures import about
+from emulators.api.suites import case
 from emulators.events.recording_reader import Recorded
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.mutants import load_mutants
 from emulators.grading.submission import Submission

@@ -6,9 +6,9 @@ from contextlib import closing
 import pytest
 
 from emulators.api.lectures import about
+from emulators.api.suites import case
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.recording_reader import Recorded
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.outcome import Outcome

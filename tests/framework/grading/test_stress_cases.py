@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from emulators.api.suites import case
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission

@@ -7,8 +7,8 @@ import time
 
 import pytest
 
+from emulators.api.suites import case
 from emulators.base import clock
-from emulators.grading import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.execution import resource_limits
 from emulators.grading.outcome import Outcome

@@ -15,10 +15,10 @@ if sys.version_info >= (3, 11):
 else:
     import tomli as tomllib
 
+from emulators.api.suites import Submission
 from emulators.base.errors import UsageError
 from emulators.base.time_units import Limits
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading import Submission
 from emulators.grading.cases.suite_files import SUITES, list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader

@@ -2,10 +2,10 @@
 
 import pytest
 
+from emulators.api.suites import Submission, case
 from emulators.course.catalog import current_course
 from emulators.events.snapshots import snapshot
 from emulators.events.value_text import format_value
-from emulators.grading import Submission, case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading import case
+from emulators.api.suites import case
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
 from emulators.inspection.tolerant_readers import required

@@ -149,7 +149,7 @@ def test_they_are_not_written_over_a_copy_for_students(course, tmp_path):
 def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, tmp_path):
     hand_out(tmp_path / "project", "--course", course)
     grade = (tmp_path / "project/exercise_runner.py", *GRADE, "--exercises", "exercises")
-    forged = 'from emulators.grading import case\n@case("Largest")\ndef test_a(_):\n    "Yes."\n'
+    forged = 'from emulators.api.suites import case\n@case("Largest")\ndef test_a(_):\n    "Yes."\n'
     (course / SUITE).write_text(forged)
     assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json")
 
@@ -157,7 +157,7 @@ def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, t
 @pytest.mark.slow
 def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course, tmp_path):
     hidden = '@case("Largest", hidden=True)\ndef test_spare(submission):\n    "Secret."\n'
-    append(course / "tests/lectures/spare.py", f"from emulators.grading import case\n{hidden}")
+    append(course / "tests/lectures/spare.py", f"from emulators.api.suites import case\n{hidden}")
     append(course / SUITE, "import tests.lectures.spare\n")
     told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
     assert "the hidden case test_spare is in" in told

@@ -12,9 +12,9 @@ from unittest.mock import patch
 
 import pytest
 
+from emulators.api.suites import Submission
 from emulators.cli.handlers.site import write_site
 from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading import Submission
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader

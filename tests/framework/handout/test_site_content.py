@@ -89,7 +89,7 @@ Of `LIMIT`.
 
 ## The rules
 """
-SUITE = """from emulators.grading import case
+SUITE = """from emulators.api.suites import case
 
 
 def made(sentence, *of, **options):
@@ -125,12 +125,12 @@ def files(tmp_path_factory):
         "exercises/exercise45.py": TEMPLATE,
         "docs/lectures/45.md": TEXT,
         "tests/lectures/test_lecture45.py": SUITE,
-        "lectures/lecture45.py": "from emulators.course import Lecture\n"
+        "lectures/lecture45.py": "from emulators.api.lectures import Lecture\n"
         "LECTURE = Lecture(data=('data/echo.txt',))\n",
         "lectures/echo_base.py": "from lectures.echo_volume import LOUD\n",
         "lectures/echo_volume.py": "LOUD = 11\n",
         "data/echo.txt": "Notes",
-        "lectures/lecture46.py": "from emulators.course import Lecture\n"
+        "lectures/lecture46.py": "from emulators.api.lectures import Lecture\n"
         "LECTURE = Lecture('Talk')\n",
         "docs/lectures/46.md": "# A talk\n\nWe only talk.\n",
         "docs/lectures/answer.svg": "<svg/>",

@@ -7,7 +7,7 @@ from operator import itemgetter
 
 import pytest
 
-from emulators.course.attributes import kept
+from emulators.api.namespaces.peek import attribute
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.canonical_json import to_canonical_json
@@ -158,5 +158,5 @@ def test_the_slots_of_a_device_are_its_variables_but_for_those_of_the_framework(
 
     device = Slotted(NUMBER)
     assert variables_of(device) == device_fields(device) == {"value": NUMBER}
-    assert kept(device, "value") == read_attribute(device, "value") == NUMBER
+    assert attribute(device, "value") == read_attribute(device, "value") == NUMBER
     assert "_medium" in attributes_of(device)

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from emulators.inspection.class_source import classes_in, source_with_dependencies
+from emulators.inspection.class_source import classes_in
 from emulators.inspection.device_classes import find_algorithms
 from emulators.inspection.lineage import lineage_names
 from emulators.inspection.source import (
@@ -46,7 +46,6 @@ def test_every_reader_finds_the_same_class_without_a_warning(source, tmp_path):
     assert current_source_text(str(file)).endswith(TEXT)
     assert find_algorithms(file) == list(classes_in(file)) == ["Größe"]
     assert lineage_names(file, "Größe") == ["Größe", "Device"]
-    assert source_with_dependencies(file, "Größe").startswith("class Größe(Device):")
 
 
 @pytest.mark.parametrize("source", BROKEN.values(), ids=list(BROKEN))

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from emulators.api.scripts import grade, in_steps, stress
+from emulators.api.suites import Submission
 from emulators.base.usage_error import UsageError
-from emulators.grading import Submission
 from emulators.options.declaration import options_of
 from emulators.options.run_options import PROGRAM_GROUP, RunOptions
 from emulators.runs.run import RunConfig, prepared

@@ -14,8 +14,9 @@ from emulators.Device import Device
 from emulators.events.model import Event
 from emulators.operations import invoke, respond
 from emulators.properties.linearizability.checker import linearize
+from emulators.properties.linearizability.describe_conflicts import explain
 from emulators.properties.linearizability.history import History, Operation
-from emulators.properties.linearizability.linearizable import Linearizable, explain
+from emulators.properties.linearizability.linearizable import Linearizable
 from emulators.properties.linearizability.sequential_objects import (
     Counter,
     Lock,

@@ -13,11 +13,11 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.runs.run import prepared
-from emulators.scenarios.network import Network, scenario_names
+from emulators.scenarios.network import Network, scenario_files
 from tests.framework.framework_faults import watched
 from tests.framework.recordings import cases, main_cases
 
-SCENARIOS = sorted({*scenario_names()} - {"game-2", "game-4", "game-5"})  # see game-3, game-6
+SCENARIOS = sorted(scenario_files().keys() - {"game-2", "game-4", "game-5"})  # see game-3, game-6
 DEVICES = {"far-from-home": 7, "old-primary": 6}
 NEEDS_OTHERS = ("BlockchainClient", "SignedBlockchainClient", "ChordNode")
 """Classes that a network makes with more arguments than the framework gives."""

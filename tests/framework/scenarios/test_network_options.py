@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from emulators.runs.run import RunConfig, in_steps
-from emulators.scenarios.network import Network, scenario_files, scenario_names
+from emulators.scenarios.network import Network, scenario_files
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command, refusal
 
@@ -28,7 +28,7 @@ def statistics(*options):
 def test_the_shipped_scenarios_are_listed_with_their_titles():
     answer = command("--network", "list")
     assert answer.status == 0
-    assert [line.split()[0] for line in answer.out.splitlines()] == scenario_names()
+    assert [line.split()[0] for line in answer.out.splitlines()] == list(scenario_files())
 
 
 @pytest.mark.slow
@@ -57,7 +57,7 @@ def test_the_screen_tells_what_happened_to_messages_and_devices():
 
 @pytest.mark.sampled(every=24)
 @pytest.mark.parametrize("kind", ["sync", "async"])
-@pytest.mark.parametrize("name", scenario_names())
+@pytest.mark.parametrize("name", list(scenario_files()))
 def test_a_recording_needs_no_scenario_to_be_replayed(kind, name, tmp_path):
     file = tmp_path / "one.jsonl"
     again = tmp_path / "two.jsonl"

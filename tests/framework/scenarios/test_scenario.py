@@ -2,7 +2,7 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.scenarios.byzantine import Liar
-from emulators.scenarios.network import SCENARIO_FOLDER, Network, scenario_names
+from emulators.scenarios.network import Network, scenario_files
 from tests.framework.command_line import PING, refusal
 from tests.manual.pages import blocks_of
 
@@ -74,13 +74,12 @@ def test_a_mistake_is_told_in_one_line_that_names_the_file(tmp_path, text, compl
     assert "\n" not in line
 
 
-@pytest.mark.parametrize("name", scenario_names())
+@pytest.mark.parametrize("name", list(scenario_files()))
 def test_a_shipped_scenario_has_a_title_does_something_and_survives_being_recorded(name):
     network = Network.load(name)
     assert network.title
     assert network
     assert not Network(title=network.title)
-    assert Network.load(SCENARIO_FOLDER / f"{name}.toml") == network
     assert Network.parse(network.plain(), "the recording") == network
 
 

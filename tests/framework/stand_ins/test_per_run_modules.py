@@ -54,7 +54,7 @@ def template(tmp_path):
     lecture = tmp_path / "lectures" / "lecture42_hall"
     lecture.mkdir(parents=True)
     (lecture / "__init__.py").write_text(
-        "from emulators.course import *\nLECTURE = Lecture('Hall')"
+        "from emulators.api.lectures import *\nLECTURE = Lecture('Hall')"
     )
     (lecture / "given.py").write_text(GIVEN)
     file = tmp_path.parent / "exercises" / "exercise42.py"

@@ -18,7 +18,7 @@ from tests.framework.command_line import ROOT, command
 from tests.framework.website.page import ask, data_of, lines_of, story
 
 SUITE = '''
-from emulators.grading import case
+from emulators.api.suites import case
 
 def told(run):
     """Everybody is told."""

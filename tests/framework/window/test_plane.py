@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.visualization import shapes
 from emulators.visualization.shapes import Point
-from emulators.window import shapes
 
 
 @pytest.mark.slow

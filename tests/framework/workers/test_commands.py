@@ -34,7 +34,7 @@ class Waits(Device):
         self.medium.send(MessageStub(self.index, 1 - self.index))
 """
 SUITE = """
-from emulators.grading import case
+from emulators.api.suites import case
 
 @case("Waits")
 def test_ends(submission):

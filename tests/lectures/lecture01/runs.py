@@ -192,23 +192,3 @@ def rate_class(submission):
 
 
 # -- copies of the suite of version 1.4 import these
-
-
-def list_termination_checks(submission, earlier_tasks):
-    class_name = submission.name_of(submission.algorithm)
-    if any(submission.name_of(algorithm) == class_name for algorithm in earlier_tasks):
-        runs = limit_floods(submission).runs(devices=(2, 3, 5, 10))
-        if not runs.passes(textbook.Termination):
-            return []
-    return [textbook.Termination]
-
-
-def require_success_with_any_delay(submission, checks, devices):
-    build_hostile_runs(submission, devices).satisfy(*checks)
-    # A program that need not end would use up the limits of so long a run.
-    if textbook.Termination in checks:
-        build_very_late_run(submission).satisfy(*checks)
-
-
-def require_spreading_without_end(submission, runs, small_run):
-    build_large_runs(submission).satisfy(everybody_learns_everything)

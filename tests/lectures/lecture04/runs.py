@@ -60,11 +60,3 @@ def start_last_device_late(devices, seed):
 
 
 # -- copies of the suite of version 1.3 import this
-
-
-def crash_at(*times):
-    def build_scenario(devices, seed):
-        victims = ((seed + offset) % devices for offset in range(len(times)))
-        return {"crash": [plan_crash(*crash, seed) for crash in zip(victims, times, strict=True)]}
-
-    return build_scenario

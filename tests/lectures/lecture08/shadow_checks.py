@@ -22,7 +22,7 @@ def there_is_a_shadow(run):
     if any(index not in devices_with_other_roles for index in range(run.config.devices)):
         return None
     reason = "there is no shadow: every device but the master is a chunk server or a client"
-    # A file that is based on an earlier template assigns the roles in `__new__`.
+    # A file of the original course assigns the roles in `__new__`.
     subjects = [about.call(None, "create_device"), about.call(None, "__new__")]
     return run.wrong(reason, about=subjects)
 

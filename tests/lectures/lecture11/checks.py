@@ -235,15 +235,8 @@ def list_join_checks(submission):
 
 def list_join_confirmations(run):
     """Return the events in which the client hears that device 1 has joined."""
-    try:
-        receipts = [event for event, _ in run.messages("receive", of="JoinDoneMessage")]
-    except Missing:  # An earlier template defines the class itself, so it may have been renamed.
-        receipts = [
-            event
-            for event in run.trace.of("receive")
-            if event.envelope.sender != CLIENT and not event.envelope.is_a("GetRspMessage")
-        ]
-    return [event for event in receipts if event.device == CLIENT]
+    receipts = run.messages("receive", of="JoinDoneMessage")
+    return [event for event, _ in receipts if event.device == CLIENT]
 
 
 def device_1_joins(run):

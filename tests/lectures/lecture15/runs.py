@@ -219,7 +219,3 @@ def require_crash_tolerance(submission):
 
 
 # -- copies of the suite of version 1.4 import this
-
-
-def build_full_games(submission, **options):
-    return build_full_game(submission, types=BOTH_TYPES, **options)

@@ -1,7 +1,7 @@
 """Declaration of lecture 42. Its title is the first line of exercises/exercise42.py."""
 
 from emulators.check.property import Property
-from emulators.course import Lecture, Limits
+from emulators.api.lectures import Lecture, Limits
 
 
 def nothing_invented(devices):

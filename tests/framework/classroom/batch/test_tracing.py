@@ -13,7 +13,7 @@ from tests.framework.website.conftest import course  # noqa: F401
 
 SUITE = '''
 import os, threading
-from emulators.grading import case
+from emulators.api.suites import case
 from emulators.grading.outcome import Evidence, Failed
 
 def trace():

@@ -12,13 +12,7 @@ import {
   storeNewestEdition,
 } from "./edition_store.js";
 import { readCache } from "./files.js";
-import {
-  isLegacySiteActive,
-  markLegacySiteReplaced,
-  readLegacyCache,
-  removeLegacyFiles,
-} from "./legacy_caches.js";
-import { bypassCaches, fetchUncached } from "./server.js";
+import { fetchUncached } from "./server.js";
 
 // TypeScript's types for workers conflict with those for the DOM, so we declare what we use.
 interface ServiceWorkerEvent extends MessageEvent<string> {
@@ -29,7 +23,6 @@ interface ServiceWorkerEvent extends MessageEvent<string> {
 
 interface WindowClient {
   url: string;
-  navigate(url: string): Promise<unknown>;
 }
 
 interface ServiceWorkerScope {
@@ -53,8 +46,8 @@ function getFileAt(url: string): string | null {
 }
 
 /** Return the tabs and frames in which this course is open. */
-async function findOpenPages(options: { includeUncontrolled: boolean }): Promise<WindowClient[]> {
-  const clients = await scope.clients.matchAll(options);
+async function findOpenPages(): Promise<WindowClient[]> {
+  const clients = await scope.clients.matchAll({ includeUncontrolled: true });
   return clients.filter((client) => getFileAt(client.url) === INDEX_FILE);
 }
 
@@ -79,24 +72,8 @@ async function updateStore(
 
 /** Store the site, and then take over from any earlier service worker. */
 async function install(): Promise<void> {
-  // A page of the first release stays empty until we take over, so it must not wait for downloads.
-  const isUrgent = await isLegacySiteActive();
-  if (!isUrgent) await updateStore();
+  await updateStore();
   await scope.skipWaiting();
-}
-
-async function activate(): Promise<void> {
-  if (await isLegacySiteActive()) await reloadLegacyPages();
-  await scope.clients.claim();
-}
-
-/** Reload the open pages of the first release, which cannot read the current `course.json`. */
-async function reloadLegacyPages(): Promise<void> {
-  await markLegacySiteReplaced().catch(() => undefined);
-  for (const page of await findOpenPages({ includeUncontrolled: false })) {
-    // Awaiting this would deadlock, because a navigation finishes only after the activation.
-    page.navigate(bypassCaches(page.url)).catch(() => undefined);
-  }
 }
 
 /**
@@ -105,10 +82,8 @@ async function reloadLegacyPages(): Promise<void> {
  */
 async function handleMessage(event: ServiceWorkerEvent): Promise<void> {
   const version = await updateStore(async ({ edition }) => {
-    const pages = await findOpenPages({ includeUncontrolled: true });
-    if (pages.length === 1 && event.data === edition.name) {
-      await Promise.all([removeOtherEditions(edition), removeLegacyFiles()]);
-    }
+    const pages = await findOpenPages();
+    if (pages.length === 1 && event.data === edition.name) await removeOtherEditions(edition);
   });
   event.ports[0]?.postMessage(version);
 }
@@ -133,9 +108,8 @@ async function servePage(request: Request): Promise<Response> {
   try {
     return await fetchUncached(INDEX_FILE);
   } catch {
-    const fallbackPage = storedPage ?? (await readLegacyCache(SITE_ROOT));
     // As a last resort, let the server respond as it likes: with a login form, for example.
-    return fallbackPage ?? fetch(request);
+    return storedPage ?? fetch(request);
   }
 }
 
@@ -143,21 +117,17 @@ async function servePage(request: Request): Promise<Response> {
 async function serveFile(request: Request, file: string): Promise<Response> {
   // A URL with a digest identifies its content, whichever edition it belongs to.
   const hasDigest = new URL(request.url).search !== "";
-  const cachedResponse = hasDigest
-    ? await readCache(request.url)
-    : await readByName(request.url, file);
+  const cachedResponse = hasDigest ? await readCache(request.url) : await readByName(file);
   return cachedResponse ?? fetch(request);
 }
 
-/** Look up a URL without a digest: in the first release's cache, and then in the stored edition. */
-async function readByName(url: string, file: string): Promise<Response | undefined> {
+/** Look up a file in the stored edition. */
+async function readByName(file: string): Promise<Response | undefined> {
   const stored = await readStoredEdition();
-  const legacyResponse = await readLegacyCache(url);
-  if (legacyResponse) return legacyResponse;
   return stored ? readCache(getFileUrl(file, stored.edition)) : undefined;
 }
 
 scope.addEventListener("install", (event) => event.waitUntil(install()));
-scope.addEventListener("activate", (event) => event.waitUntil(activate()));
+scope.addEventListener("activate", (event) => event.waitUntil(scope.clients.claim()));
 scope.addEventListener("message", (event) => event.waitUntil(handleMessage(event)));
 scope.addEventListener("fetch", handleFetch);

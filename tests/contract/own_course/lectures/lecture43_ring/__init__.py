@@ -1,6 +1,6 @@
 """Declaration of lecture 43, with data, a picture and a given module."""
 
-from emulators.course import Algorithm, Lecture, Picture
+from emulators.api.lectures import Algorithm, Lecture, Picture
 
 
 def _properties():

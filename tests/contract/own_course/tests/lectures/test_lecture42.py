@@ -1,6 +1,6 @@
 """Suite of lecture 42. The names in quotes are properties: see lectures/lecture42.py."""
 
-from emulators.grading import case
+from emulators.api.suites import case
 
 
 @case("Largest", points=2, task="1", hint="who tells a device about the numbers far away?")

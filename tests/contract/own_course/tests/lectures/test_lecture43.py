@@ -1,6 +1,6 @@
 """Suite of lecture 43."""
 
-from emulators.grading import case
+from emulators.api.suites import case
 
 
 def all_have_heard(run):
