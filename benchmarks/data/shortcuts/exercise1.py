@@ -1,43 +1,30 @@
 """Lecture 1: gossip.
 
-The problem
-    Every device knows one secret at first, different from all others: its own index.
-    A message can pass on all secrets that its sender knows at that moment, and no others.
-    A message goes from one device to one other device, never to several at once.
-    Different pairs may talk at the same time.
-    In the end every device must know every secret, and every `run` must return.
+Each device starts with one secret. The goal is for every device to learn every secret, using as
+few messages as possible.
 
-    Scenario 1, complete graph: a device may send to every other device.
-    Scenario 2, ring: a device may send to its left and its right neighbor only,
-    that is to (index - 1) and (index + 1), both modulo the number of devices.
+Write `Gossip.run` (task 1). Search for TODO. For the later tasks, add the classes `RingGossip`,
+`ImprovedGossip` and `ImprovedRingGossip` at the end of this file.
 
-Source: B. Baker, R. Shostak: Gossips and telephones, Discrete Mathematics 2 (1972);
-F. Harary, A. Schwenk: The communication problem on graphs and digraphs, Journal of the
-Franklin Institute 297 (1974).
-
-Messages
-    GossipMessage   secrets: a set with all secrets that the sender knows
-
-Given: the message, the first secret, the result line, and a first conversation in `run`.
-To do: `run`, for both scenarios. These names count: Gossip, ImprovedGossip with fewer messages,
-    RingGossip and ImprovedRingGossip for the ring. Use the async network.
-
-Run it with, for instance
+Run it:
     python3 exercise_runner.py --lecture 1 --algorithm Gossip --type async --devices 3
-The tasks are in docs/lectures/01.md.
+
+The rules and tasks are in docs/lectures/01.md.
 """
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from dataclasses import dataclass
+
+from emulators.api.students import Device, Medium, MessageStub
+
+# Keep these names unchanged. The grader depends on them:
+# Gossip, Gossip._secrets, GossipMessage, GossipMessage.secrets
 
 
+@dataclass(eq=False)
 class GossipMessage(MessageStub):
-    """Passes on all secrets that the sender knows."""
+    """A message with a set of secrets: `GossipMessage(sender, destination, secrets)`."""
 
-    def __init__(self, sender: int, destination: int, secrets: set[int]) -> None:
-        super().__init__(sender, destination)
-        self.secrets = secrets  # the grader reads this
+    secrets: set[int]
 
     def __str__(self) -> str:
         secrets = ", ".join(str(secret) for secret in sorted(self.secrets))
@@ -45,11 +32,11 @@ class GossipMessage(MessageStub):
 
 
 class Gossip(Device):
-    """A device that wants to know every secret."""
+    """A device that must learn every secret."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._secrets = {index}  # the grader reads this
+        self._secrets = {index}  # the secrets this device knows so far (rule 1)
 
     def run(self) -> None:
         for other in self.medium.ids:

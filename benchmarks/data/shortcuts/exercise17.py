@@ -1,24 +1,22 @@
 """Lecture 17: remote procedure calls.
 
-Clients call put, append and get on a store that lies on another device. Messages are lost, late,
-and come twice. docs/lectures/17.md has the rules and the tasks; begin with `Client`.
+Clients call put, append and get on a store that runs on another device. The network loses, delays
+and duplicates messages, but each call should still behave like a local function call.
 
+Start with `Client.call` (task 1). Search for TODO.
+
+Run it:
     python3 exercise_runner.py --lecture 17 --algorithm Retrying --loss 0.3
 
-Messages and base classes are in lectures/lecture17_rpc/given.py. All times are seconds.
-The grader reads the given messages, and sees each call of `self.execute(operation)`.
+The rules and tasks are in docs/lectures/17.md.
+The messages and base classes are provided in lectures/lecture17_rpc/given.py.
 """
 
-# ruff: noqa: F401  (you will need these imports)
 import random
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.requests import reply, request
-from emulators.System import System
-from emulators.todo import todo
+from emulators.api.students import Medium, MessageStub, System, reply, request, todo
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     SERVER,
@@ -37,39 +35,24 @@ from lectures.lecture17_rpc.given import (
     WhichView,
 )
 
-OPERATIONS = 4  # of each client; the grader reads this
-PAUSE = 0.0  # the longest time between two of them; the grader reads this
-TIMEOUT = 0.5
+# Keep these names unchanged. The grader depends on them:
+# OPERATIONS, PAUSE, Application, Retrying, ExactlyOnce, Forgetful, PrimaryBackup
+
+OPERATIONS = 4  # the number of calls per client
+PAUSE = 0.0  # the maximum pause between calls, in seconds
+TIMEOUT = 0.5  # the time to wait for a reply, in seconds (rule 3)
 
 
 class Application(StoreClient):
-    """Given: the life of every client. It uses your `call` for each operation, then `close`."""
+    """The base class for all clients. It invokes `call` for each operation, then `close`."""
 
     def run(self) -> None:
         self.work(OPERATIONS, PAUSE, random.choice)
 
 
-# -- given: a client that lets the framework retry, and a server that does as it is told
-
-
-class LibraryClient(Application):
-    def call(self, operation: Operation) -> Any:
-        return request(self, Call(self.index, SERVER, operation), TIMEOUT).result
-
-
-class LibraryServer(StoreServer):
-    def handle(self, message: Call) -> None:
-        reply(self, message, Answer(self.index, message.source, self.execute(message.operation)))
-
-
-class AtLeastOnce(System):
-    roles = {LibraryServer: 1, LibraryClient: ...}
-
-
-# -- task 1: retry, without `request`
-
-
 class Client(Application):
+    """Task 1: a client that retries until it gets a reply (rules 1 to 3)."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.number = 0
@@ -86,21 +69,16 @@ class Client(Application):
 
 
 class Server(StoreServer):
-    """Given: it executes every Request that comes."""
+    """The provided server for task 1. It executes every request, including duplicates."""
 
     def handle(self, message: Request) -> None:
         result = self.execute(message.operation)
         self.medium.send(Reply(self.index, message.source, message.number, result))
 
 
-class Retrying(System):
-    roles = {Server: 1, Client: ...}
-
-
-# -- task 2: execute exactly once
-
-
 class OnceServer(StoreServer):
+    """Task 2: a server that detects duplicates (rules 5 and 6)."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.results = {}
@@ -112,14 +90,9 @@ class OnceServer(StoreServer):
         self.medium.send(Reply(self.index, message.source, message.number, self.results[key]))
 
 
-class ExactlyOnce(System):
-    roles = {OnceServer: 1, Client: ...}
-
-
-# -- task 3: forget old answers
-
-
 class ForgetfulServer(StoreServer):
+    """Task 3: a server that detects duplicates using bounded memory (rules 5 to 7)."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.latest = {}
@@ -139,15 +112,10 @@ class ForgetfulServer(StoreServer):
 
 
 class PoliteClient(Client):
+    """Task 3: a client that lets the server forget its last result (rule 4)."""
+
     def close(self) -> None:
         self.medium.send(Done(self.index, SERVER, self.number))
-
-
-class Forgetful(System):
-    roles = {ForgetfulServer: 1, PoliteClient: ...}
-
-
-# -- task 4, a bonus: primary and backup
 
 
 REPLICAS = (1, 2, 3)
@@ -171,6 +139,8 @@ class Stored(MessageStub):
 
 
 class ViewServer(Service):
+    """Task 4 (bonus): the server that chooses the primary and the backup (rules 8 to 12)."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.view = FIRST_VIEW
@@ -201,6 +171,8 @@ class ViewServer(Service):
 
 
 class Replica(StoreServer):
+    """Task 4 (bonus): a server that holds a copy of the store (rules 8 and 13 to 16)."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.view = FIRST_VIEW
@@ -283,6 +255,8 @@ class Replica(StoreServer):
 
 
 class ViewClient(Application):
+    """Task 4 (bonus): a client that finds the current primary (rule 17)."""
+
     def call(self, operation: Operation) -> Any:
         self.number += 1
         while True:
@@ -300,6 +274,40 @@ class ViewClient(Application):
         super().__init__(index, number_of_devices, medium)
         self.number = 0
         self.view = FIRST_VIEW
+
+
+# You do not need to change the code below. It sets up the opening example and the tasks.
+
+
+class LibraryClient(Application):
+    """A client that lets the framework handle retries."""
+
+    def call(self, operation: Operation) -> Any:
+        return request(self, Call(self.index, SERVER, operation), TIMEOUT).result
+
+
+class LibraryServer(StoreServer):
+    """A server that executes every call, including duplicates."""
+
+    def handle(self, message: Call) -> None:
+        result = self.execute(message.operation)
+        reply(self, message, Answer(self.index, message.source, result))
+
+
+class AtLeastOnce(System):
+    roles = {LibraryServer: 1, LibraryClient: ...}
+
+
+class Retrying(System):
+    roles = {Server: 1, Client: ...}
+
+
+class ExactlyOnce(System):
+    roles = {OnceServer: 1, Client: ...}
+
+
+class Forgetful(System):
+    roles = {ForgetfulServer: 1, PoliteClient: ...}
 
 
 class PrimaryBackup(System):

@@ -1,21 +1,27 @@
 """Lecture 18: Raft, a replicated log.
 
-The rules are in docs/lectures/18.md. Begin with `Server`: it grows through tasks 1 to 3. The
-messages and the base classes are in lectures/lecture18_raft/, in messages.py and given.py.
+Several servers must apply the same commands in the same order, even if some of them crash or are
+cut off. They elect a leader, which chooses the order and replicates its log to the other servers.
+
+Start with `Server`, which you build up in tasks 1 to 3. Search for TODO.
+
+Run it:
+    python3 exercise_runner.py --lecture 18 --algorithm Election --type async --quiet
+
+The rules and tasks are in docs/lectures/18.md.
+The messages and base classes are provided in lectures/lecture18_raft/ (messages.py and given.py).
 """
 
-import random  # noqa: F401
+import random
 
-from emulators.Medium import Medium
-from emulators.System import System
-from emulators.todo import todo
+from emulators.api.students import Medium, System, todo
 from lectures.lecture18_raft.bounds import ELECT_WITHIN
 from lectures.lecture18_raft.given import BaseClient, BaseProposer, BaseServer
 from lectures.lecture18_raft.messages import (
     AppendEntries,
     AppendReply,
-    Entry,  # noqa: F401
-    InstallSnapshot,  # noqa: F401
+    Entry,
+    InstallSnapshot,
     Operation,
     Request,
     RequestVote,
@@ -24,30 +30,34 @@ from lectures.lecture18_raft.messages import (
 )
 from lectures.lecture18_raft.naive import NaiveServer
 
-HEARTBEAT = 0.2  # seconds between two heartbeats
-ELECTION_TIMEOUT = (0.5, 1.0)  # seconds: random.uniform(*ELECTION_TIMEOUT)
+# Keep these names unchanged. The grader depends on them:
+# PROPOSERS, COMMANDS, CLIENTS, OPERATIONS, Server.role, Server.term, Server.voted_for, Server.log,
+# Server.commit_index, Server.submit, SnapshotServer.snapshot_index, SnapshotServer.snapshot_term,
+# Proposer, Client, Election, Replication, Recovery, Store, CompactStore
 
-# The grader reads PROPOSERS, COMMANDS, CLIENTS and OPERATIONS, and changes them as --set does.
+HEARTBEAT = 0.2  # the time between heartbeats, in seconds
+ELECTION_TIMEOUT = (0.5, 1.0)  # in seconds; pick a timeout with random.uniform(*ELECTION_TIMEOUT)
+
 PROPOSERS = 1
-COMMANDS = 5  # of each proposer
+COMMANDS = 5  # per proposer
 CLIENTS = 2
-OPERATIONS = 6  # of each client
+OPERATIONS = 6  # per client
 
 
 class Server(BaseServer):
-    """A follower, a candidate or a leader. `self.others` are the indices of the other servers."""
+    """A Raft server. Implement rules 1 to 8 in task 1 and rules 9 to 17 in task 2."""
 
     stable = ("term", "voted_for", "log")
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.role = "follower"  # or "candidate", or "leader"; the grader reads this
-        self.term = 0  # the grader reads this
-        self.voted_for = None  # in this term; the grader reads this
-        self.log = []  # of Entry; index 1 is log[0]; the grader reads this
-        self.commit_index = 0  # the grader reads this
-        self.next_index = {}  # of a leader, by follower
-        self.match_index = {}  # of a leader, by follower; the grader checks it, if you keep it
+        self.role = "follower"  # "follower", "candidate" or "leader"
+        self.term = 0
+        self.voted_for = None  # the candidate this server voted for in the current term
+        self.log = []  # a list of Entry objects; the entry at index 1 is log[0]
+        self.commit_index = 0
+        self.next_index = {}  # leader only: the next index to send to each follower
+        self.match_index = {}  # leader only: the highest index known to match on each follower
         self.last_applied = 0
         self.votes = set()
         self.election_timer = medium.timer(self.start_election)
@@ -60,7 +70,7 @@ class Server(BaseServer):
 
     def handle(self, message):
         if isinstance(message, Submit):
-            self.on_submit(message)  # given: it calls submit
+            self.on_submit(message)  # This provided method calls your `submit`.
             return
         self.see_term(message.term)
         if isinstance(message, RequestVote):
@@ -71,6 +81,8 @@ class Server(BaseServer):
             self.on_append_entries(message)
         elif isinstance(message, AppendReply):
             self.on_append_reply(message)
+
+    # Rules 1 to 3 apply to all four message handlers below.
 
     def on_request_vote(self, request: RequestVote):
         mine = (self.term_at(self.last_index()), self.last_index())
@@ -131,8 +143,7 @@ class Server(BaseServer):
                 self.next_index[follower] = lower
                 self.replicate(follower)
 
-    def submit(self, command) -> bool:  # the grader reads this
-        """Append a command to the log if this server leads; return at once whether it does."""
+    def submit(self, command) -> bool:
         if self.role != "leader":
             return False
         self.log.append(Entry(self.term, command))
@@ -207,7 +218,7 @@ class Server(BaseServer):
 
 
 class StoreServer(Server):
-    """Task 4: a server whose commands are operations on a key-value store."""
+    """Task 4: a server whose commands are operations on a key-value store (rules 19 to 21)."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -244,14 +255,14 @@ class StoreServer(Server):
 
 
 class SnapshotServer(StoreServer):
-    """Task 6, bonus: a server that replaces the beginning of its log with a snapshot."""
+    """Task 6 (bonus): a server that replaces old entries with a snapshot (rules 22 to 25)."""
 
     stable = (*Server.stable, "snapshot", "snapshot_index", "snapshot_term")
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.snapshot_index = 0  # of the last entry that the snapshot covers; the grader reads this
-        self.snapshot_term = 0  # of that entry; the grader reads this
+        self.snapshot_index = 0  # the index of the last entry in the snapshot
+        self.snapshot_term = 0  # the term of that entry
         self.snapshot = ({}, {})
 
     def run(self):
@@ -300,11 +311,11 @@ class SnapshotServer(StoreServer):
         self.respond_to(request, True, last)
 
 
-# -- given: the devices of each task
+# You do not need to change the code below. It sets up the opening example and the tasks.
 
 
 class Voter(Server):
-    lingers = ELECT_WITHIN + 0.5  # a run without commands lasts until a leader is due
+    lingers = ELECT_WITHIN + 0.5  # Keep the run going long enough to elect a leader.
 
 
 class Proposer(BaseProposer):
@@ -318,34 +329,34 @@ class Client(BaseClient):
 
 
 class Naive(System):
-    """Given: a log without votes and majorities."""
+    """The opening example: a replicated log without votes or majorities."""
 
     roles = {NaiveServer: ..., Proposer: 2}
 
 
 class Election(System):
-    """Task 1: servers only."""
+    """Task 1: servers that elect a leader."""
 
     roles = {Voter: ...}
 
 
 class Replication(System):
-    """Task 2: servers, and a proposer of commands."""
+    """Task 2: servers that replicate commands from a proposer."""
 
     roles = {Server: ..., Proposer: PROPOSERS}
 
 
 class Recovery(Replication):
-    """Task 3: the same, but servers restart."""
+    """Task 3: like Replication, but the servers can crash and restart."""
 
 
 class Store(System):
-    """Task 4: servers with a store, and its clients."""
+    """Task 4: a key-value store and its clients."""
 
     roles = {StoreServer: ..., Client: CLIENTS}
 
 
 class CompactStore(System):
-    """Task 6: the same with snapshots."""
+    """Task 6: like Store, but with snapshots."""
 
     roles = {SnapshotServer: ..., Client: CLIENTS}

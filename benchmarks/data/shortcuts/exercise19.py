@@ -1,33 +1,20 @@
 """Lecture 19: two-phase commit.
 
-Bank 1 pays 10 to each other bank. Either all banks book their part, or none does. Device 0 is the
-coordinator; the banks are the participants. The rules in short (in full: docs/lectures/19.md):
+Bank 1 transfers 10 units to each of the other banks. Even if messages are lost and devices crash,
+the transfer must be atomic: either every bank records it or none does. Device 0 is the coordinator,
+and the banks are the participants.
 
-1. The coordinator sends Prepare to all. A participant prepares its account, and sends its Vote.
-2. If all vote yes, the Decision is COMMIT. After a no, or if a vote does not come, it is ABORT.
-3. A participant that has not voted yes may abort by itself. One that has must wait.
-4. What a device has promised or decided must survive its crash.
+Write `Coordinator` and then `Participant` (tasks 2 to 4). Search for TODO.
 
-Given, in lectures/lecture19_commit/given.py (you may add messages of your own):
+Run it:
+    python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4
 
-    Prepare(sender, destination)              Ask(sender, destination)
-    Vote(sender, destination, yes)            Ack(sender, destination)
-    Decision(sender, destination, outcome)    the outcome is COMMIT or ABORT
-
-    self.participants         their indices: [1, 2, ...]
-    self.account.prepare()    locks the account and returns True, or refuses and returns False
-    self.account.commit()     moves the money, each time it is called
-    self.account.abort()      moves nothing
-
-The grader reads what the accounts do. Begin with Coordinator, then Participant. Look for `todo(`.
-
-    python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4 --set CLOSED=2
+The rules and tasks are in docs/lectures/19.md.
+The messages and accounts are provided in lectures/lecture19_commit/given.py.
 """
 
-from emulators.Medium import Medium
-from emulators.System import System
-from emulators.todo import todo
-from lectures.lecture19_commit.given import (  # noqa: F401  (yours to use)
+from emulators.api.students import Medium, System, todo
+from lectures.lecture19_commit.given import (
     ABORT,
     COMMIT,
     COORDINATOR,
@@ -42,27 +29,30 @@ from lectures.lecture19_commit.given import (  # noqa: F401  (yours to use)
     Vote,
 )
 
-CLOSED = -1  # the bank whose account refuses to prepare; -1: none. The grader reads this
-TIMEOUT = 1.0  # seconds; any from 0.5 to 2 will do
+# Keep these names unchanged. The grader depends on them:
+# CLOSED, BLOCKING, SHOW, Participant.is_closed, TwoPhaseCommit, CooperativeCommit
 
-# Task 5: two runs in which one bank is blocked, while the other commits, and while it aborts.
-BLOCKING = {  # the grader reads this
+CLOSED = -1  # the index of the bank whose account is closed, or -1 for none
+TIMEOUT = 1.0  # in seconds; any value from 0.5 to 2 is fine
+
+BLOCKING = {
     "commit": {"crash": [{"device": 0, "at": 4}], "partition": [{"link": [0, 2], "start": 4}]},
     "abort": {"crash": [{"device": 0, "at": 3}], "partition": [{"link": [0, 1], "start": 1}]},
 }
-SHOW = ""  # --set SHOW=commit runs that scenario. The grader reads this
+SHOW = ""  # Use --set SHOW=commit or --set SHOW=abort to run one of these scenarios.
 
 
 class Coordinator(Server):
-    """Collects the votes, decides, and sees to it that all learn the decision."""
+    """The device that decides whether the transaction commits (rules 1 to 4 and 9)."""
 
     stable = ("started", "decision")
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.started = False
-        self.yes_votes = set()  # who has voted yes; the picture shows this
-        self.decision = None  # COMMIT or ABORT; the picture shows this
+        # The visualization shows these two attributes.
+        self.yes_votes = set()  # the participants that have voted yes
+        self.decision = None  # COMMIT or ABORT, once the coordinator has decided
 
     def run(self):
         if not self.started:
@@ -93,13 +83,13 @@ class Coordinator(Server):
 
 
 class Participant(Bank):
-    """Votes, and then does with its account what has been decided."""
+    """A bank that takes part in the transaction (rules 5 to 9)."""
 
     stable = ("vote", "outcome")
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.is_closed = index == CLOSED  # for the account; keep this line
+        self.is_closed = index == CLOSED  # Keep this line: the account depends on it.
         self.vote = None
         self.outcome = None
         self.timer = medium.timer(self.on_timeout)
@@ -140,14 +130,8 @@ class Participant(Bank):
         self.medium.send(Ask(self.index, COORDINATOR))
 
 
-class TwoPhaseCommit(System):
-    """Two-phase commit: all banks commit, or all abort."""
-
-    roles = {Coordinator: 1, Participant: ...}
-
-
 class CooperativeParticipant(Participant):
-    """Bonus, task 6: a participant that also asks the other participants."""
+    """Task 6 (bonus): a participant that also asks its peers for the decision (rule 10)."""
 
     def ask(self):
         super().ask()
@@ -165,6 +149,15 @@ class CooperativeParticipant(Participant):
             self.medium.send(Decision(self.index, message.source, self.outcome))
 
 
+# You do not need to change the code below. It sets up the tasks and the opening example.
+
+
+class TwoPhaseCommit(System):
+    """Two-phase commit: either all banks commit or all of them abort."""
+
+    roles = {Coordinator: 1, Participant: ...}
+
+
 class CooperativeCommit(System):
     """Two-phase commit with cooperative termination."""
 
@@ -172,7 +165,7 @@ class CooperativeCommit(System):
 
 
 class OnePhaseParticipant(OnePhaseBank):
-    """Given, and wrong on purpose: commits when it is told to, if it can."""
+    """A bank that commits as soon as it is told to, unless its account is closed."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -180,6 +173,6 @@ class OnePhaseParticipant(OnePhaseBank):
 
 
 class OnePhaseCommit(System):
-    """One-phase commit: the coordinator tells all to commit, and asks nobody."""
+    """A deliberately flawed protocol: the coordinator tells the banks to commit without a vote."""
 
     roles = {OnePhaseCoordinator: 1, OnePhaseParticipant: ...}

@@ -1,22 +1,21 @@
 """Lecture 20: eventual consistency.
 
-Every replica answers its user at once, and tells the others later. docs/lectures/20.md has all
-rules and tasks. Begin with `Counter`; `GrowingSet` is a complete example. It lies with all
-given code in lectures/lecture20_eventual_consistency/given.py.
+Each replica responds to its user immediately and propagates updates later. The replicas may
+disagree for a while, but they must converge without losing any updates.
 
-A data type has its updates, `value()` and `merge(other)`. Merging must give the same value in any
-order, and however often a state arrives. The grader calls these methods, and reads nothing else:
-keep in an object what you like. `self.index` is its replica, one of `self.number_of_replicas`.
+Write three mergeable data types (tasks 1 to 3) and a protocol that keeps replicas in sync (task 4).
+Start with `Counter`. Search for TODO.
 
+Run it:
     python3 exercise_runner.py --lecture 20 --algorithm CounterOnce
+
+The rules and tasks are in docs/lectures/20.md, along with a complete example of a data type.
+The base classes are provided in lectures/lecture20_eventual_consistency/given.py.
 """
 
-# ruff: noqa: F401
 from dataclasses import dataclass
 
-from emulators.MessageStub import MessageStub
-from emulators.System import System
-from emulators.todo import todo
+from emulators.api.students import MessageStub, System, todo
 from lectures.lecture20_eventual_consistency.given import (
     HOME,
     STAND_INS,
@@ -32,9 +31,16 @@ from lectures.lecture20_eventual_consistency.given import (
     W,
 )
 
+# Keep these names unchanged. The grader depends on them:
+# Counter.increment, Counter.decrement, Counter.value, Counter.merge, Register.write,
+# Register.value, Register.merge, ORSet.add, ORSet.remove, ORSet.value, ORSet.merge, AntiEntropy,
+# Node.value, Client.get, Client.put, CounterOnce, RegisterOnce, SetOnce, SharedCounter,
+# SharedRegister, SharedSet, Dynamo
+# Keep the imports too.
+
 
 class Counter(BaseCounter):
-    """Task 1: a counter that shows the sum of all updates that its replica has seen."""
+    """Task 1: a counter whose value is the sum of all the updates it has seen (rule 1)."""
 
     def __init__(self, index: int, number_of_replicas: int):
         super().__init__(index, number_of_replicas)
@@ -56,7 +62,7 @@ class Counter(BaseCounter):
 
 
 class Register(BaseRegister):
-    """Task 2: a register in which the last writer wins. It is None before the first write."""
+    """Task 2: a register in which the last writer wins (rules 2 and 4)."""
 
     def __init__(self, index: int, number_of_replicas: int):
         super().__init__(index, number_of_replicas)
@@ -75,7 +81,7 @@ class Register(BaseRegister):
 
 
 class ORSet(BaseSet):
-    """Task 3: a set in which a remove undoes only the adds that its replica has seen."""
+    """Task 3: a set in which a remove undoes only the adds its replica has seen (rule 3)."""
 
     def __init__(self, index: int, number_of_replicas: int):
         super().__init__(index, number_of_replicas)
@@ -97,11 +103,7 @@ class ORSet(BaseSet):
 
 
 class AntiEntropy(Replica):
-    """Task 4: a replica that catches up with the others, whatever was lost.
-
-    `self.data` is an object of any data type; here it is a `GrowingSet`. The user updates it while
-    you wait. `State(self.index, destination, self.data)` is a message with a copy of it.
-    """
+    """Task 4: a replica that catches up with the others despite lost messages (rules 5 to 7)."""
 
     def run(self):
         self.push()
@@ -112,36 +114,6 @@ class AntiEntropy(Replica):
         for other in self.medium.neighbors:
             self.medium.send(State(self.index, other, self.data))
         self.medium.set_timer(1, self.push)
-
-
-# Each data type with the given SendOnce, and with your AntiEntropy. Leave these six as they are.
-
-
-class CounterOnce(SendOnce):
-    data_type = Counter
-
-
-class RegisterOnce(SendOnce):
-    data_type = Register
-
-
-class SetOnce(SendOnce):
-    data_type = ORSet
-
-
-class SharedCounter(AntiEntropy):
-    data_type = Counter
-
-
-class SharedRegister(AntiEntropy):
-    data_type = Register
-
-
-class SharedSet(AntiEntropy):
-    data_type = ORSet
-
-
-# Task 6, bonus: sloppy quorums. The messages are yours.
 
 
 TIMEOUT = 0.5
@@ -185,7 +157,7 @@ def siblings(versions: list) -> list:
 
 
 class Node(StorageNode):
-    """A home node of the cart, or a stand-in."""
+    """Task 6 (bonus): a storage node, which is either a home node or a stand-in (rules 8 to 13)."""
 
     def run(self):
         self.push()
@@ -202,7 +174,7 @@ class Node(StorageNode):
                 self.medium.send(Taken(self.index, message.source, message.versions))
 
     def value(self) -> set[str]:
-        """Return the values of the versions that this node holds."""
+        """Return the values of all versions stored on this node."""
         return {value for value, _ in self.versions}
 
     def __init__(self, index, number_of_devices, medium):
@@ -217,6 +189,8 @@ class Node(StorageNode):
 
 
 class Client(Shopper):
+    """Task 6 (bonus): a client that reads and writes the shopping cart (rules 9 to 13)."""
+
     def get(self) -> set[str]:
         found = siblings(self.access([], R))
         for _, vector in found:
@@ -250,6 +224,33 @@ class Client(Shopper):
                     if len(answers) >= quorum:
                         return [version for found in answers.values() for version in found]
             nodes = HOME + STAND_INS
+
+
+# Do not change the code below. It sets up the devices for each task.
+
+
+class CounterOnce(SendOnce):
+    data_type = Counter
+
+
+class RegisterOnce(SendOnce):
+    data_type = Register
+
+
+class SetOnce(SendOnce):
+    data_type = ORSet
+
+
+class SharedCounter(AntiEntropy):
+    data_type = Counter
+
+
+class SharedRegister(AntiEntropy):
+    data_type = Register
+
+
+class SharedSet(AntiEntropy):
+    data_type = ORSet
 
 
 class Dynamo(System):

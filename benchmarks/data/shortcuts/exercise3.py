@@ -1,31 +1,19 @@
-"""Lecture 3: clocks. The rules are in docs/lectures/03.md.
+"""Lecture 3: clocks.
 
-Logical clocks put events into an order. The given `Chatter` sends and receives a few messages, and
-asks your methods for the stamp of each of these events. It keeps the results in `stamps` and
-`earlier`: the grader reads these, so give other names to attributes of your own.
+Devices do not share a clock. Logical clocks let them order events anyway, and clock
+synchronization keeps each device's physical clock close to the true time.
 
-    WallClocks     given, and wrong: stamps events with the device's own clock
-    LamportClocks  task 4: begin here
-    VectorClocks   tasks 5 and 6
+Complete `LamportClocks` (task 4), `VectorClocks` (tasks 5 and 6), `CristianClient` (task 7) and
+`NtpClient` (task 8). Search for TODO.
 
-Physical clocks tell the time. Device 0 is a given server with the true time. All others are
-clients whose clocks, `self.medium.now`, are wrong and drift. A client's corrected clock is
-`self.medium.now + self.correction`; the grader reads it once a second. All times are seconds.
-
-    Cristian       task 7: complete CristianClient
-    Ntp            task 8: complete NtpClient
-
-    Request(sender, SERVER, number)  asks for the time; you choose the number
-    Answer                           has that `number`, and the server's times `received` and `sent`
-    self.pause(seconds)              waits, and drops what comes meanwhile
-
-To do: look for `todo(`. The given code is in lectures/lecture03_time.
-
+Run it:
     python3 exercise_runner.py --lecture 3 --algorithm LamportClocks --type async --devices 3
+
+The rules and tasks are in docs/lectures/03.md.
+The base classes, messages and servers are provided in lectures/lecture03_time.
 """
 
-from emulators.Medium import Medium
-from emulators.System import System
+from emulators.api.students import Medium, System
 from lectures.lecture03_time.chat import Chatter, ComparingChatter
 from lectures.lecture03_time.time_service import (
     SERVER,
@@ -36,18 +24,20 @@ from lectures.lecture03_time.time_service import (
     TimeServer,
 )
 
-__all__ = ["SERVER", "Answer", "Request"]
+# Keep these names unchanged. The grader depends on them:
+# LamportClocks, LamportClocks.stamp_send, LamportClocks.stamp_receive, VectorClocks,
+# VectorClocks.stamp_send, VectorClocks.stamp_receive, VectorClocks.happened_before, Cristian,
+# CristianClient.keep_time, CristianClient.correction, Ntp, NtpClient.keep_time,
+# NtpClient.correction
+# Do not overwrite `self.stamps` or `self.earlier`, which belong to the base classes.
 
-INTERVAL = 5.0  # seconds from setting the clock to asking again
-SAMPLES = 4  # Ntp: answers of which the best is used
-TIMEOUT = 0.6  # Ntp: seconds after which a request is given up
-
-
-# --- logical clocks -----------------------------------------------------------------------------
+INTERVAL = 5.0  # the pause after each clock correction, in seconds
+SAMPLES = 4  # the number of samples an NTP client takes per correction
+TIMEOUT = 0.6  # how long an NTP client waits for a reply, in seconds
 
 
 class WallClocks(Chatter):
-    """Each event is stamped with what the clock of its device shows."""
+    """A deliberately broken example that stamps each event with the device's local time."""
 
     def stamp_send(self) -> float:
         return round(self.medium.now, 3)
@@ -57,9 +47,9 @@ class WallClocks(Chatter):
 
 
 class LamportClocks(Chatter):
-    """Each event is stamped with a number that is larger than those of its causes."""
+    """Stamps each event with a number larger than the stamps of its causes."""
 
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.time = 0
 
@@ -73,9 +63,9 @@ class LamportClocks(Chatter):
 
 
 class VectorClocks(ComparingChatter):
-    """Each event is stamped with how many events of each device it knows of."""
+    """Stamps each event with a vector of event counts, one per device."""
 
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+    def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
         self.vector = [0] * number_of_devices
 
@@ -92,11 +82,8 @@ class VectorClocks(ComparingChatter):
         return first != second and all(a <= b for a, b in zip(first, second))
 
 
-# --- physical clocks ----------------------------------------------------------------------------
-
-
 class CristianClient(TimeClient):
-    """A client that sets its clock by the server's answer and the round trip."""
+    """A client that corrects its clock using the server's reply and the round-trip time."""
 
     def keep_time(self) -> None:
         while True:
@@ -109,13 +96,13 @@ class CristianClient(TimeClient):
 
 
 class Cristian(System):
-    """Cristian's method, with a server that answers at once."""
+    """Runs Cristian's method. Device 0 is a server that replies immediately."""
 
     roles = {TimeServer: 1, CristianClient: ...}
 
 
 class NtpClient(TimeClient):
-    """A client that sets its clock by the best of several samples of four time stamps."""
+    """A client that corrects its clock using the best of several samples."""
 
     def keep_time(self) -> None:
         number = 0
@@ -139,6 +126,6 @@ class NtpClient(TimeClient):
 
 
 class Ntp(System):
-    """The method of NTP, with a busy server, and messages that may be late or lost."""
+    """Runs NTP. Device 0 is a busy server, and messages may be delayed or lost."""
 
     roles = {BusyTimeServer: 1, NtpClient: ...}

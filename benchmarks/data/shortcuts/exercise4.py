@@ -1,91 +1,54 @@
 """Lecture 4: mutual exclusion and election.
 
-Given, complete and meant to be read: five algorithms for mutual exclusion and two for election.
+The devices share no memory, but only one of them may be in the critical section at a time. A device
+wants to enter when `has_work` is true. The critical section is the call to `do_work()`.
 
-    Pinger           a warm-up: one ping per device in every second round
-    Centralised      a coordinator hands out the right to enter             [CDK] 15.2
-    TokenRing        the right to enter travels round a ring                [CDK] 15.2
-    RicartAgrawala   ask everybody, Lamport time decides                    [CDK] 15.2
-    Maekawa          ask a voting set, any two of which overlap             [CDK] 15.2
-    SuzukiKasami     ask everybody for the one token                        ACM TOCS 3(4), 1985
-    ChangRoberts     election on a ring                                     [CDK] 15.3
-    Bully            election with timeouts                                 [CDK] 15.3
+Study the five algorithms in this file: Centralised, TokenRing, RicartAgrawala, Maekawa, and
+SuzukiKasami. Only bonus tasks 5 and 6 require you to write code. Add it at the end of the file.
 
-[CDK] is Coulouris, Dollimore, Kindberg, Blair: Distributed Systems, 5th edition.
-
-The requirements of mutual exclusion (only RicartAgrawala promises all three):
-    ME1  at most one device is in its critical section at any time,
-    ME2  who asks to enter gets in at some time,
-    ME3  requests are granted in the order in which they happened (happened-before).
-A device shows that it wants to enter by `has_work`. `do_work()` is the critical section: it lasts
-1 to 4 rounds, and the run fails if two devices are inside. Mutual exclusion runs for ever, so a run
-of it ends at a limit (--max-rounds, --max-time). The elections end by themselves.
-
-Message types: Ping, MutexMessage (request, grant, release), StampedMessage (a MutexMessage with a
-number), SKToken (the token of Suzuki and Kasami), Vote (elections).
-
-What is to do: docs/lectures/04.md. Nothing is missing in this file. You examine SuzukiKasami,
-measure, see where Maekawa stops for ever, and write a HeartbeatTokenRing that survives failures.
-
+Run it:
     python3 exercise_runner.py --lecture 4 --algorithm SuzukiKasami --type sync --devices 5
-"""
 
-# Suzuki-Kasami uses its token only while it has it, which a type checker cannot see.
-# pyright: reportOptionalMemberAccess=false
+The requirements (ME1 to ME3) and the tasks are in docs/lectures/04.md.
+The election algorithms are in lectures/lecture04_mutual_exclusion/leader_election.py.
+"""
 
 import enum
 import threading
 import time
 from math import ceil, sqrt
+from typing import Any
 
-from emulators.Device import Device, WorkerDevice
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub, System, WorkerDevice
+from lectures.lecture04_mutual_exclusion.given import PINGS, Ping, Pinger
+from lectures.lecture04_mutual_exclusion.leader_election import (
+    ANSWER_ROUNDS,
+    RING_STEP,
+    STARTER,
+    Bully,
+    ChangRoberts,
+    Vote,
+)
 
-PINGS = 5  # Pinger: how many pings each device sends
-COORDINATOR = 0  # Centralised: the device that hands out the right to enter
-STARTER = -1  # elections: the device that starts one; -1: all start at once
-RING_STEP = 1  # ChangRoberts: 1 sends votes to the next larger index, -1 to the next smaller
-ANSWER_ROUNDS = 30  # Bully: rounds to wait for an answer; sync needs 2, async rounds can be short
+# Keep these names unchanged. The grader depends on them:
+# Centralised, TokenRing, RicartAgrawala, Maekawa, SuzukiKasami, SKToken, MutexMessage._type
+# Keep the imports too.
 
-
-class Ping(MessageStub):
-    """A message that says no more than that its sender is alive."""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"Ping {self.source} -> {self.destination}"
+COORDINATOR = 0  # the index of the coordinator in Centralised
 
 
-class Pinger(Device):
-    """Sends a ping to the next device in one round and listens in the round after it.
-
-    In a sync network each turn of listening hears exactly one ping, so silence would mean a crash.
-    In an async network a turn may hear none, or two. A failure detector starts from here.
-    """
-
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
-        super().__init__(index, number_of_devices, medium)
-        self._output_ping = True  # this round sends; otherwise it listens
-        self._heard: list[int] = []  # pings heard, per turn of listening
+class NoLock(WorkerDevice):
+    """A deliberately incorrect device that enters without asking for permission."""
 
     def run(self):
-        for _ in range(2 * PINGS):
-            if self._output_ping:
-                self.medium.send(Ping(self.index, (self.index + 1) % self.number_of_devices))
-            else:
-                self._heard.append(len(self.medium.receive_all()))
-            self._output_ping = not self._output_ping
+        while True:
+            if self.has_work:
+                self.do_work()
             self.medium.wait_for_next_round()
-
-    def print_result(self):
-        print(f"Device {self.index}: pings heard per turn {self._heard}")
 
 
 class Type(enum.Enum):
-    """What a MutexMessage says."""
+    """The type of a MutexMessage."""
 
     REQUEST = 0
     RELEASE = 1
@@ -93,7 +56,7 @@ class Type(enum.Enum):
 
 
 class MutexMessage(MessageStub):
-    """Asks for, grants or gives back the right to enter."""
+    """Requests, grants, or releases permission to enter the critical section."""
 
     def __init__(self, sender: int, destination: int, message_type: Type):
         super().__init__(sender, destination)
@@ -113,28 +76,13 @@ class MutexMessage(MessageStub):
         return f"{kind} {self.source} -> {self.destination}: {self._type.name}"
 
 
-class Centralised:
-    """Device 0 is the coordinator, all others ask it.
-
-    - To enter, a device sends REQUEST to the coordinator and waits for GRANT.
-    - The coordinator grants one device at a time; the others wait in the order in which they asked.
-    - To leave, it sends RELEASE; then the next one gets its GRANT.
-    Three messages per entry. One device that must not fail.
-    """
-
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
-        if index == COORDINATOR:
-            return Coordinator(index, number_of_devices, medium)
-        return Requester(index, number_of_devices, medium)
-
-
 class Coordinator(Device):
-    """Hands out the right to enter, to one device at a time."""
+    """The server in Centralised. It grants requests one at a time, in order of arrival."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self._granted = None  # the device that may be inside
-        self._waiting: list[int] = []  # those that wait, first come first served
+        self._granted = None  # the device that has permission to enter
+        self._waiting: list[int] = []  # the devices whose requests are queued
         self._grants = 0
 
     def run(self):
@@ -157,12 +105,12 @@ class Coordinator(Device):
 
 
 class Requester(WorkerDevice):
-    """Asks the coordinator before it enters."""
+    """A client in Centralised. It asks the coordinator for permission before it enters."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self._requested = False  # asked, and not yet released
-        self._granted = False  # may be inside
+        self._requested = False  # true between REQUEST and RELEASE
+        self._granted = False  # true between GRANT and RELEASE
         self._entries = 0
 
     def run(self):
@@ -194,14 +142,27 @@ class Requester(WorkerDevice):
         print(f"Device {self.index}: entries {self._entries}")
 
 
-class TokenRing(WorkerDevice):
-    """The right to enter is a token that travels round the ring 0, 1, ..., n-1, 0.
+class Centralised(System):
+    """A central coordinator decides which device enters next.
 
-    - Device 0 has the token at the start.
-    - A device that has the token may enter; after that it passes the token on.
-    - If it does not want to enter, it passes the token on at once.
-    The token is a GRANT. If its holder fails, or if the next device does, the token is lost and
-    nobody enters any more: the bonus task.
+    A requester sends a REQUEST to the coordinator, enters when it receives a GRANT, and sends a
+    RELEASE when it leaves. Each entry costs only three messages, but the coordinator is a single
+    point of failure.
+    """
+
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+        if index == COORDINATOR:
+            return Coordinator(index, number_of_devices, medium)
+        return Requester(index, number_of_devices, medium)
+
+
+class TokenRing(WorkerDevice):
+    """A single token circulates around the ring 0, 1, ..., n - 1, and only its holder may enter.
+
+    The token is a GRANT message. Device 0 holds it initially. A device passes the token on when it
+    leaves the critical section, or immediately if it has no work. If the holder or its successor
+    fails, the token is lost and no device can ever enter again (task 5).
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -212,7 +173,8 @@ class TokenRing(WorkerDevice):
     def run(self):
         while True:
             self.handle_messages()
-            if self.has_work and self._has_token:  # who has work waits for the token from then on
+            # Check has_work first so that the device can pick up work even without the token.
+            if self.has_work and self._has_token:
                 self.do_work()
                 self._entries += 1
             if self._has_token:
@@ -226,15 +188,15 @@ class TokenRing(WorkerDevice):
 
     def release(self):
         self._has_token = False
-        following = (self.index + 1) % self.number_of_devices
-        self.medium.send(MutexMessage(self.index, following, Type.GRANT))
+        successor = (self.index + 1) % self.number_of_devices
+        self.medium.send(MutexMessage(self.index, successor, Type.GRANT))
 
     def print_result(self):
         print(f"Device {self.index}: entries {self._entries}")
 
 
 class StampedMessage(MutexMessage):
-    """A MutexMessage with a number: a Lamport time, or the number of a request (SuzukiKasami)."""
+    """A MutexMessage that carries a Lamport timestamp or, in SuzukiKasami, a sequence number."""
 
     def __init__(self, sender: int, destination: int, message_type: Type, time: int):
         super().__init__(sender, destination, message_type)
@@ -248,7 +210,7 @@ class StampedMessage(MutexMessage):
 
 
 class State(enum.Enum):
-    """Where a device is: inside, waiting to get in, or neither."""
+    """The state of a device: in the critical section, waiting to enter, or idle."""
 
     HELD = 0
     WANTED = 1
@@ -256,24 +218,20 @@ class State(enum.Enum):
 
 
 class RicartAgrawala(WorkerDevice):
-    """Everybody must agree; the older request goes first, of equal ones that of the smaller index.
+    """A device enters once all the other devices have granted its request.
 
-    - To enter: send REQUEST to all others, with a stamp one above the highest that we know of; wait
-      for n-1 GRANTs. So the Lamport clock counts requests only, all other events take no time.
-    - On REQUEST: if inside, or if waiting with an older (stamp, index), keep it for later.
-      Otherwise send GRANT at once.
-    - To leave: send GRANT to all that were kept waiting.
-    2(n-1) messages per entry. The stamp of a waiting request stays, while the clock goes on.
-    Source: Ricart, Agrawala, CACM 24(1), 1981. There a GRANT carries nothing; that breaks ME3.
+    Each request carries a Lamport timestamp. A device grants a request immediately unless it is in
+    the critical section or has an older request of its own pending. In either case, it defers the
+    GRANT until it leaves the critical section. Each entry costs 2(n - 1) messages.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self._state = State.RELEASED
-        self._time = 0  # the Lamport clock: the highest stamp that we know of
-        self._request_time = 0  # the stamp of our own request
+        self._time = 0  # a Lamport clock that counts only requests
+        self._request_time = 0  # the timestamp of this device's latest request
         self._grants = 0
-        self._waiting: list[int] = []  # those whose request was kept for later
+        self._waiting: list[int] = []  # the devices whose requests are deferred
         self._entries = 0
 
     def run(self):
@@ -296,6 +254,7 @@ class RicartAgrawala(WorkerDevice):
                 self.handle_grant(message)
 
     def handle_request(self, message: StampedMessage):
+        # The request with the lower timestamp goes first. Ties go to the lower index.
         mine = (self._request_time, self.index)
         theirs = (message.stamp(), message.source)
         if self._state == State.HELD or (self._state == State.WANTED and mine < theirs):
@@ -325,6 +284,7 @@ class RicartAgrawala(WorkerDevice):
         self._waiting = []
 
     def _grant(self, destination: int):
+        # Unlike in the original paper, a GRANT carries a timestamp, which is needed for ME3.
         self.medium.send(StampedMessage(self.index, destination, Type.GRANT, self._time))
 
     def print_result(self):
@@ -332,30 +292,26 @@ class RicartAgrawala(WorkerDevice):
 
 
 class Maekawa(WorkerDevice):
-    """The voting set must agree, and each device has one vote.
+    """A device enters once every member of its voting set has voted for it.
 
-    - The devices stand in a square grid. The voting set of a device is its row and its column, with
-      itself. Any two voting sets share a device, and that device votes for one of the two only.
-    - To enter: send REQUEST to the voting set, wait for a GRANT from each of its members.
-    - On REQUEST: a device that has its vote gives it away (GRANT), otherwise it queues the request.
-    - To leave: send RELEASE to the voting set. Each member votes for the next one in its queue.
+    Any two voting sets overlap, and each device has only one vote, so two devices can never be in
+    the critical section at the same time (ME1). A device votes by sending a GRANT and then queues
+    any further requests until a RELEASE returns its vote.
 
-    Variant: the basic one, as printed in [CDK], WITHOUT inquiry. At most one device is inside,
-    always (ME1). But ME2 does not hold: find out how the devices can wait for ever. In the repair
-    by Sanders (1987) a voter may ask for its vote back; that is not part of this class.
-    Source: Maekawa, ACM TOCS 3(2), 1985.
+    This is the basic textbook version, which does not satisfy ME2 (task 4).
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self._state = State.RELEASED
-        self._voted = False  # our vote is given away
+        self._voted = False  # whether this device has cast its vote
         self._grants = 0
-        self._waiting: list[int] = []  # requests that wait for our vote
+        self._waiting: list[int] = []  # the devices waiting for this device's vote
         self._voting_set = self._row_and_column()
         self._entries = 0
 
     def _row_and_column(self) -> list[int]:
+        """Arrange the devices in a grid and return those in this device's row or column."""
         width = ceil(sqrt(self.number_of_devices))
         row, column = divmod(self.index, width)
         return [i for i in self.medium.ids if i // width == row or i % width == column]
@@ -418,7 +374,7 @@ class Maekawa(WorkerDevice):
 
 
 class SKToken(MessageStub):
-    """The one token of Suzuki and Kasami: who waits for it, and which requests it has served."""
+    """The token in SuzukiKasami. It carries a queue of devices and the vector `_ln`."""
 
     def __init__(self, sender: int, destination: int, queue: list[int], ln: list[int]):
         super().__init__(sender, destination)
@@ -436,27 +392,24 @@ class SKToken(MessageStub):
 
 
 class SuzukiKasami(WorkerDevice):
-    """Only the holder of the token enters; who wants it asks everybody.
+    """Only the token holder may enter. A device that needs the token broadcasts a REQUEST.
 
-    Each device has a vector `_rn`. The token has a queue of devices and a vector `_ln`. What the
-    two vectors are for is the first question of this lecture.
-    - To enter: with the token, enter. Without it, add one to rn[me], send that number as REQUEST to
-      all others, and wait for the token.
-    - On REQUEST number s from j: rn[j] = max(rn[j], s). If we have the token and do not use it, and
-      rn[j] = ln[j] + 1, send it to j.
-    - To leave: ln[me] = rn[me]. Append each j that is not in the queue and has rn[j] = ln[j] + 1.
-      If the queue is not empty, take its head and send the token there. Otherwise keep the token.
-    Device 0 has the token at the start. 0 or n messages per entry.
-    Source: Suzuki, Kasami, ACM TOCS 3(4), 1985.
+    Device 0 holds the token initially. When the holder leaves the critical section, it adds the
+    devices with outstanding requests to the token's queue and sends the token to the first device
+    in the queue. If the queue is empty, the holder keeps the token until a new request arrives.
+    Each entry costs n messages, or none if the device already has the token.
+
+    Each device has a vector `_rn`, and the token has a vector `_ln`. Task 1 asks what they are for.
     """
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self._rn = [0] * number_of_devices
-        self._token = SKToken(0, 0, [], [0] * number_of_devices) if index == 0 else None
-        self._requested = False  # wants to enter or is inside
-        self._waiting = False  # has asked the others for the token
-        self._working = False  # is inside
+        # The token, or None if this device does not hold it.
+        self._token: Any = SKToken(0, 0, [], [0] * number_of_devices) if index == 0 else None
+        self._requested = False  # true from acquire() until release()
+        self._waiting = False  # whether this device is waiting for the token
+        self._working = False  # whether this device is in the critical section
         self._entries = 0
 
     def run(self):
@@ -468,7 +421,7 @@ class SuzukiKasami(WorkerDevice):
                 self._working = True
                 self.do_work()
                 self._entries += 1
-                self.handle_messages()  # hear who has asked in the meantime
+                self.handle_messages()  # Requests may have arrived in the meantime.
                 self.release()
             self.medium.wait_for_next_round()
 
@@ -482,20 +435,9 @@ class SuzukiKasami(WorkerDevice):
 
     def handle_request(self, message: StampedMessage):
         other = message.source
-        self._rn[other] = max(self._rn[other], message.stamp())  # an old request may come late
+        self._rn[other] = max(self._rn[other], message.stamp())
         if self._token is not None and not self._requested and self._is_open(other):
             self._send_token(other)
-
-    def release(self):
-        self._working = False
-        self._requested = False
-        self._token.ln()[self.index] = self._rn[self.index]
-        queue = self._token.queue()
-        for other in self.medium.ids:
-            if other not in queue and self._is_open(other):
-                queue.append(other)
-        if queue:
-            self._send_token(queue.pop(0))
 
     def acquire(self):
         self._requested = True
@@ -508,12 +450,24 @@ class SuzukiKasami(WorkerDevice):
                 number = self._rn[self.index]
                 self.medium.send(StampedMessage(self.index, other, Type.REQUEST, number))
 
+    def release(self):
+        self._working = False
+        self._requested = False
+        self._token.ln()[self.index] = self._rn[self.index]
+        queue = self._token.queue()
+        for other in self.medium.ids:
+            if other not in queue and self._is_open(other):
+                queue.append(other)
+        if queue:
+            self._send_token(queue.pop(0))
+
     def _is_open(self, other: int) -> bool:
-        """Has this device a request that the token has not served yet?"""
+        """Return whether device `other` has an outstanding request."""
         return self._rn[other] == self._token.ln()[other] + 1
 
     def _send_token(self, destination: int):
-        token, self._token = self._token, None
+        token = self._token
+        self._token = None
         self.medium.send(SKToken(self.index, destination, token.queue(), token.ln()))
 
     def print_result(self):
@@ -521,149 +475,7 @@ class SuzukiKasami(WorkerDevice):
         print(f"Device {self.index}: entries {self._entries}, rn {self._rn}{token}")
 
 
-class Vote(MessageStub):
-    """A candidate (not decided), or the leader (decided)."""
-
-    def __init__(self, sender: int, destination: int, vote: int, decided: bool):
-        super().__init__(sender, destination)
-        self._vote = vote
-        self._decided = decided
-
-    def vote(self):
-        return self._vote
-
-    def decided(self):
-        return self._decided
-
-    def __str__(self):
-        what = "leader" if self._decided else "candidate"
-        return f"Vote {self.source} -> {self.destination}: {what} {self._vote}"
-
-
-class ChangRoberts(Device):
-    """Election on a ring: the largest index that anybody knows of travels on.
-
-    - To start, a device sends its index to its neighbor and is a participant.
-    - On a larger index: become a participant, pass it on. On a smaller one: a participant drops it,
-      everybody else becomes a participant and sends its own index instead.
-    - A device that gets its own index back is the leader, and tells the ring.
-    Source: Chang, Roberts, CACM 22(5), 1979.
-    """
-
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
-        super().__init__(index, number_of_devices, medium)
-        self._participated = False
-        self._leader = None  # the grader reads this
-        self._done = False  # has seen the leader's message; the leader itself: has it back
-
-    def run(self):
-        while not self._done:
-            for message in self.medium.receive_all():
-                self.handle_vote(message)
-            if not self._participated and STARTER in (-1, self.index):
-                self._participated = True
-                self._pass_on(self.index, False)
-            self.medium.wait_for_next_round()
-
-    def handle_vote(self, message: Vote):
-        if message.decided():
-            self._leader = message.vote()
-            self._done = True
-            if self._leader != self.index:
-                self._pass_on(self._leader, True)
-        elif message.vote() == self.index:
-            self._leader = self.index
-            self._pass_on(self.index, True)
-        elif message.vote() > self.index or not self._participated:
-            self._participated = True
-            self._pass_on(max(message.vote(), self.index), False)
-
-    def _pass_on(self, vote: int, decided: bool):
-        neighbor = (self.index + RING_STEP) % self.number_of_devices
-        self.medium.send(Vote(self.index, neighbor, vote, decided))
-
-    def print_result(self):
-        print(f"Device {self.index}: the leader is {self._leader}")
-
-
-class Bully(Device):
-    """Election with timeouts: the largest index that is alive wins. For synchronous networks.
-
-    - To start, a device sends a vote to all larger ones; the largest one is the leader at once.
-    - On a vote of a smaller device: answer (a vote with the own index), and start an election too.
-    - On a vote of a larger device: that is the answer. Shut up and wait to hear the leader.
-    - No answer in time: all larger ones have failed. Tell all smaller ones that we are the leader.
-    - An answer, but no leader in time: start again.
-    The textbook form: time is counted in rounds. Where messages may be later, two may lead.
-    Source: Garcia-Molina, IEEE Trans. Computers C-31(1), 1982.
-    """
-
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
-        super().__init__(index, number_of_devices, medium)
-        self._leader = None  # the grader reads this
-        self._election = False  # takes part in an election
-        self._shut_up = False  # a larger device has answered
-        self._rounds_waited = 0
-
-    def largest(self):
-        return self.index == max(self.medium.ids)
-
-    def run(self):
-        if STARTER in (-1, self.index):
-            self.start_election()
-        while self._leader is None:
-            self.medium.wait_for_next_round()
-            for message in self.medium.receive_all():
-                self.handle_vote(message)
-            if self._election and self._leader is None:
-                self.check_time()
-
-    def start_election(self):
-        self._election = True
-        self._shut_up = False
-        self._rounds_waited = 0
-        if self.largest():
-            self._announce()
-            return
-        for other in self.medium.ids:
-            if other > self.index:
-                self.medium.send(Vote(self.index, other, self.index, False))
-
-    def handle_vote(self, message: Vote):
-        if message.decided():
-            self._leader = message.vote()
-        elif message.vote() > self.index:
-            self._shut_up = True
-        else:
-            self.medium.send(Vote(self.index, message.source, self.index, False))
-            if not self._election and self._leader is None:
-                self.start_election()
-
-    def check_time(self):
-        self._rounds_waited += 1
-        if not self._shut_up and self._rounds_waited >= ANSWER_ROUNDS:
-            self._announce()
-        elif self._rounds_waited >= 3 * ANSWER_ROUNDS:
-            self.start_election()
-
-    def _announce(self):
-        self._leader = self.index
-        for other in self.medium.ids:
-            if other < self.index:
-                self.medium.send(Vote(self.index, other, self.index, True))
-
-    def print_result(self):
-        print(f"Device {self.index}: the leader is {self._leader}")
-
-
-class NoLock(WorkerDevice):
-    """Enters whenever it has work, and asks nobody. Wrong on purpose."""
-
-    def run(self):
-        while True:
-            if self.has_work:
-                self.do_work()
-            self.medium.wait_for_next_round()
+# Write your classes for bonus tasks 5 and 6 here.
 
 
 class Heartbeat(MessageStub):
