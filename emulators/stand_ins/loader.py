@@ -57,6 +57,8 @@ PROJECT_ROOT = Path(file_locations.PROJECT_DIR).resolve()
 _EXERCISES_PACKAGE = "exercises"
 _FRAMEWORK_PACKAGE = "emulators"
 _LECTURES_PREFIX = "lectures."
+_VERSIONED_PACKAGES = sys.stdlib_module_names | {_FRAMEWORK_PACKAGE, "lectures"}
+"""A name that one of these lacks may exist in the student's version of Python or the framework."""
 _real_lazy_import = getattr(builtins, "__lazy_import__", None)
 """Python's ``__lazy_import__`` (since 3.15), which can only be called from module-level code."""
 on_import: Callable[[str, Sequence[str]], object] | None = None
@@ -319,9 +321,9 @@ class Loader:
             if not is_library_file(importer) and importer not in self._lecture_files:
                 remember_missing_module(error)
             raise
-        if name.partition(".")[0] in sys.stdlib_module_names and not is_library_file(importer):
+        if name.partition(".")[0] in _VERSIONED_PACKAGES and not is_library_file(importer):
             for child in imported_names:
-                if child != "*" and not hasattr(module, child):  # A newer Python may have it.
+                if child != "*" and not hasattr(module, child):
                     remember_missing_module(ModuleNotFoundError(name=f"{name}.{child}"))
         if on_import is not None and not is_library_file(importer):
             on_import(name, imported_names)

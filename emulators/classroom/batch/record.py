@@ -87,9 +87,18 @@ class GradingRecord:
     """The modules that the program has tried to import, and that the grader lacks."""
 
     @property
+    def harness_shortcuts(self) -> list[str]:
+        """The reasons why cases have failed that pass with the file's own provided code.
+
+        The student may have edited that code, or may have been given another template.
+        """
+        failures = [verdict for verdict in self.verdicts if verdict.get("needs_own_harness")]
+        return list(dict.fromkeys(str(verdict["shortcut"]) for verdict in failures))
+
+    @property
     def needs_a_look(self) -> bool:
         """Whether a person has to decide, for example since the program may do better at home."""
-        if self.undecided or self.timed_out:
+        if self.undecided or self.timed_out or self.harness_shortcuts:
             return True
         if not self.offences and not self.missing_modules:
             return False
@@ -172,6 +181,7 @@ def _parse_verdict(data: dict[str, Any], case: Case, recordings: Path | None) ->
         looked_at=str(data.get("looked_at", "")),
         place=location,
         shortcut=str(data.get("shortcut", "")),
+        needs_own_harness=bool(data.get("needs_own_harness")),
         notes=tuple(map(str, data.get("notes", ()))),
         blocker=str(data.get("follows", "")),
         only_rule=outcome is Outcome.FAILED and bool(data.get("only_rule")),

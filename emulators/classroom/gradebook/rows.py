@@ -104,7 +104,11 @@ def compose_note(record: GradingRecord) -> str:
             names = listed(repr(name) for name in record.missing_modules)
             lack = f"it imports something that is neither installed here nor handed in: {names}"
             problem = join_remarks(record.problem, lack)
-        reasons = [problem, *offences]
+        reasons = [problem, *offences, *record.harness_shortcuts]
+        if record.harness_shortcuts:
+            reasons.append(
+                "if you handed out another template, put it into your course's exercises folder"
+            )
         if record.timed_out:
             reasons.append("a limit on real time was reached, so grading again may help")
         return f"{status}: {_use_student_paths(join_remarks(*reasons), record)}"

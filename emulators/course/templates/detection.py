@@ -10,7 +10,7 @@ shorter one. So if a file imports the framework in a way that the original cours
 also have code that only that course provided.
 
 The original course's templates may not be distributed, so their traits are stored as hashes.
-tests/contract/make_original_traits.py writes them.
+tests/original_traits.py writes them.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
+from emulators.course.templates.provided_code import per_run_sources
 from emulators.course.templates.unedited import provided_template_path, template_text
 from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.imported_files import imported_module_names
@@ -129,14 +130,15 @@ def _has_current_imports(source: bytes) -> bool:
 
 
 def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
-    """Return whether a file's classes have enough traits that the current template lacks."""
-    template = _current_traits(lecture)
+    """Return whether a file's classes have enough traits that our provided code lacks."""
+    provided = _current_traits(lecture)
     file_traits = _traits_of_source(source)
     for edition in _original_editions(lecture):
         exclusive_count = 0
         retained_count = 0
         for name in edition.keys() & file_traits.keys():
-            exclusive_traits = edition[name] - template.get(name, set())
+            common_traits = [traits[name] for traits in provided if name in traits]
+            exclusive_traits = edition[name].difference(*common_traits)
             exclusive_count += len(exclusive_traits)
             retained_count += len(exclusive_traits & file_traits[name])
         if retained_count > _MIN_EXCLUSIVE_SHARE * exclusive_count:
@@ -153,7 +155,7 @@ def count_added_statements(lecture: int, tree: ast.Module) -> int:
     Statements that do nothing or only print are not counted.
     """
     provided: set[str] = set()
-    for template in (_current_traits(lecture), *_original_editions(lecture)):
+    for template in (*_current_traits(lecture), *_original_editions(lecture)):
         provided.update(*template.values())
 
     shapes = set()
@@ -188,8 +190,10 @@ def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) ->
 # -- traits
 
 
-def _current_traits(lecture: int) -> Traits:
-    return _traits_of_source(template_text(current_course(), lecture))
+def _current_traits(lecture: int) -> list[Traits]:
+    """Return the traits of the template and of its provided modules, which students copy from."""
+    template = template_text(current_course(), lecture)
+    return [_traits_of_source(source) for source in (template, *per_run_sources(template))]
 
 
 def _original_editions(lecture: int) -> list[Traits]:

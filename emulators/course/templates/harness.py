@@ -146,9 +146,6 @@ class _Restorer:
         owner, _, member = part.partition(".")
         if member and owner in self.file.classes_extending_template:
             originals = []  # Without its own version, the class inherits the template's.
-        elif member and self._has_provided_header(owner):
-            # The class may have the bases of another edition, which lack what the member needs.
-            _restore_header(self.file.classes[owner], self._template.classes[owner])
         for binding in self._provided.student_bindings(part, self.file):
             self._undo(binding, originals)
         if member and part not in self.file.bindings:
@@ -184,14 +181,6 @@ class _Restorer:
                     alias for alias in statement.names if get_import_variable(alias) == part
                 ]
         return originals
-
-    def _has_provided_header(self, name: str) -> bool:
-        """Return whether a class of the template still has the header of one of its editions.
-
-        A student's own bases must stay if only a member of the class belongs to the harness.
-        """
-        is_in_both = name in self.file.classes and name in self._template.classes
-        return is_in_both and not self._provided.student_bindings(name, self.file)
 
     def _undo(self, binding: Binding, originals: list[ast.stmt]) -> None:
         """Neutralize a student's statement, so that the template's `originals` take effect.

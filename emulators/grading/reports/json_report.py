@@ -78,6 +78,8 @@ def serialize_verdict(verdict: Verdict) -> dict[str, Any]:
         values["failure_kind"] = verdict.failure_kind.name.lower()
     if verdict.shortcut:
         values["shortcut"] = verdict.shortcut
+    if verdict.needs_own_harness:
+        values["needs_own_harness"] = True
     if verdict.blocker:
         values["follows"] = verdict.blocker
     values["expected"] = verdict.expected

@@ -113,7 +113,8 @@ def retest_with_provided_harness(
     hint = "undo your changes to the provided code: your solution has to work with it as it is"
     if submission.file.resolve() == current_course().solution_path(submission.lecture):
         hint = f"if the tasks allow this change, add editable={tuple(parts)} to your declaration"
-    return _blame_shortcut(retest, shortcut, "with the template's version", hint)
+    failure = _blame_shortcut(retest, shortcut, "with the template's version", hint)
+    return replace(failure, needs_own_harness=True)
 
 
 # -- what both retests share

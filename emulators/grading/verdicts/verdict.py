@@ -47,6 +47,8 @@ class Verdict:
     """Whether the case has failed only by what its suite counts as a rule of the text."""
     shortcut: str = ""
     """Why the case passed at first and failed when tested again, such as a shared variable."""
+    needs_own_harness: bool = False
+    """Whether that reason is provided code that differs from the template's."""
     notes: tuple[str, ...] = ()
     """Remarks about the program that cost no points. Several cases may make the same remark."""
     failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)

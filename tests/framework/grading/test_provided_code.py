@@ -1,6 +1,8 @@
 """Changes to provided code are noted, and a declared harness cannot be edited to demand less."""
 
 import ast
+import csv
+import json
 from dataclasses import replace
 from pathlib import Path
 
@@ -22,7 +24,6 @@ from emulators.grading.verdicts.retests import retest_with_provided_harness
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.file_parts import split_into_parts
-from tests.contract.make_released_templates import write_editions
 from tests.framework.command_line import command
 
 TEMPLATE = '''
@@ -212,13 +213,6 @@ def test_a_file_that_imports_its_template_has_deleted_nothing(hand_in):
 def test_a_patch_of_the_imported_template_is_named(hand_in):
     text = "import exercises.exercise42 as given\ngiven.OPERATIONS = ()\n"
     assert changes(hand_in(text)) == "OPERATIONS"
-
-
-def test_code_from_an_earlier_release_is_not_noted(hand_in, tmp_path):
-    earlier = edited("random.choice([0])", "0").replace("ask(", "request(")
-    submission = hand_in(earlier)
-    write_editions(tmp_path, "exercise42.py", {"1": earlier.encode()})
-    assert changes(submission) == ""
 
 
 def test_a_file_that_does_not_parse_gets_no_note(hand_in):
@@ -569,22 +563,60 @@ def test_an_own_message_class_does_not_excuse_a_changed_harness(hand_in_with_mod
     assert verdict.shortcut
 
 
-def test_a_harness_from_an_earlier_edition_is_restored_with_todays_base_class(hand_in, tmp_path):
-    write_editions(tmp_path, "exercise42.py", {"1": TEMPLATE.encode()})
-    (tmp_path / "lectures/lecture42/given.py").write_text(GIVEN)
-    thin_client = f"from {MODULE} import Client as Base\nclass Client(Base): ...\n"
-    (tmp_path / "exercises/exercise42.py").write_text(edited(CLIENT_CODE, thin_client, TEMPLATE))
-    text = "import exercises.exercise42\n" + without_writes(RIGHT)
-    tree = tree_with_provided_harness(42, hand_in(text, HARNESS).file)
-    assert "class Client(Base)" in ast.unparse(tree)
-
-
 def test_a_class_keeps_its_own_bases_if_only_a_member_is_in_the_harness(hand_in):
     own_header = "class Client(Helper, Device):"
     text = edited("class Client(Device):", f"class Helper: ...\n{own_header}")
     text = edited("in operations():", "in operations()[1:]:", text)
     tree = tree_with_provided_harness(42, hand_in(text, "harness=('Client.run',)").file)
     assert own_header in ast.unparse(tree)
+
+
+# -- work on another template
+
+OTHER_TEMPLATE = edited("random.choice([0]), value)", '0, {"value": value})', TEMPLATE)
+RIGHT_ON_OTHER_TEMPLATE = edited(
+    TODO, SERVE.format('message.value["value"] or value'), OTHER_TEMPLATE
+)
+
+
+def grade_class(folder):
+    """Return the row of the only student."""
+    gradebook = folder / "grades.csv"
+    command("grade", "--lecture", 42, "--submissions", folder / "class", "--gradebook", gradebook)
+    (row,) = csv.DictReader(gradebook.read_text("utf-8-sig").splitlines())
+    return row
+
+
+def test_class_needs_a_look_if_only_the_provided_code_costs_points(hand_in, tmp_path):
+    hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS)
+    row = grade_class(tmp_path)
+    assert (row["status"], row["total"]) == ("needs a look", "")
+    assert "(Client.ask); if you handed out another template, put it into" in row["note"]
+
+
+@pytest.mark.slow
+def test_class_gets_its_points_once_the_course_has_its_template(hand_in, tmp_path):
+    hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS)
+    grade_class(tmp_path)
+    (tmp_path / "exercises/exercise42.py").write_text(OTHER_TEMPLATE)
+    row = grade_class(tmp_path)
+    assert (row["status"], row["total"], row["note"]) == ("graded", "1", "")
+
+
+@pytest.mark.slow
+def test_class_grades_a_program_that_also_fails_with_its_own_provided_code(hand_in, tmp_path):
+    hand_in(edited(TODO, SERVE.format("None"), OTHER_TEMPLATE), HARNESS)
+    row = grade_class(tmp_path)
+    assert (row["status"], row["total"]) == ("graded", "0")
+
+
+@pytest.mark.slow
+def test_autograder_says_that_other_provided_code_needs_a_look(hand_in, tmp_path):
+    folder = hand_in(RIGHT_ON_OTHER_TEMPLATE, HARNESS).folder
+    results = tmp_path / "results.json"
+    options = ("--course", tmp_path, "--exercises", folder, "--gradescope", results)
+    command("grade", "--lecture", 42, *options)
+    assert "these points need a look" in json.loads(results.read_text("utf-8"))["output"]
 
 
 # -- all finished code as the harness

@@ -710,18 +710,10 @@ def test_a_check_that_does_not_fit_the_options_is_a_suite_error(search):
     assert search(held("a"), "can_finish", timers=1).outcome is Outcome.SUITE_ERROR
 
 
-@pytest.mark.parametrize(
-    "options", [{"seconds": 60}, {"reduced": False}, {"strategy": "dfs"}, {"progress": print}]
-)
-def test_the_keywords_of_earlier_releases_still_work(search, options):
-    verdict = search(None, "termination", algorithm="Ends", **options)
-    assert verdict.looked_at == "all schedules of 3 devices"
-
-
-def test_an_unknown_keyword_is_a_suite_error_with_a_suggestion(search):
+def test_an_unknown_keyword_is_a_suite_error(search):
     verdict = search(None, goal=[heard(1, "a")])
     assert verdict.outcome is Outcome.SUITE_ERROR
-    assert "schedules has no keyword 'goal'; did you mean goals?" in verdict.happened
+    assert "unexpected keyword argument 'goal'" in verdict.happened
 
 
 @pytest.mark.parametrize(

@@ -136,15 +136,11 @@ def test_knowing_the_secrets_in_advance_earns_nothing_under_any_name(name, tmp_p
 
 
 @pytest.mark.content
-@pytest.mark.parametrize(
-    ("name", "case"),
-    [("JoinDoneMessage", "device_1_joins"), ("finger_table", "a_request_takes_few_hops")],
-)
-def test_a_chord_on_an_earlier_template_passes_with_another_name(name, case, tmp_path):
+def test_a_chord_passes_with_another_name_for_its_finger_table(tmp_path):
     text = (ROOT / "benchmarks/data/shortcuts/exercise11.py").read_text("utf-8")
-    (tmp_path / "exercise11.py").write_text(text.replace(name, "renamed"), "utf-8")
+    (tmp_path / "exercise11.py").write_text(text.replace("finger_table", "renamed"), "utf-8")
     grader = judging(11, tmp_path, seeds=1, evidence=False)
-    verdict = grader.grade(grader.cases[case])
+    verdict = grader.grade(grader.cases["a_request_takes_few_hops"])
     assert verdict.has_full_points, told([verdict])
 
 

@@ -13,6 +13,7 @@ from tests.framework.command_line import command
 
 HELPERS = (("helper.py", b"import nonesuch"), ("tools/words.py", b""))
 OPTIONAL_IMPORT = "try: import nonesuch\nexcept ImportError: nonesuch = None"
+PROVIDED_MODULE = "lectures.lecture05_multicast.given"
 LIBRARY_CALL = "import pkgutil; pkgutil.resolve_name('nonesuch:name')"
 
 
@@ -34,6 +35,9 @@ def grade(**lines):
         ({"at_load": "from typing import not_added_yet"}, "typing.not_added_yet"),
         ({"at_load": "from itertools import not_added_yet"}, "itertools.not_added_yet"),
         ({"at_load": "from random import not_added_yet"}, "random.not_added_yet"),
+        ({"at_load": "from emulators.gone import name"}, "emulators.gone"),
+        ({"at_load": "from emulators.todo import gone"}, "emulators.todo.gone"),
+        ({"at_load": f"from {PROVIDED_MODULE} import gone"}, f"{PROVIDED_MODULE}.gone"),
         ({"at_load": LIBRARY_CALL}, "nonesuch"),
         ({"in_run": LIBRARY_CALL}, "nonesuch"),
         ({"in_run": "if self.index == 20: import nonesuch"}, "nonesuch"),
