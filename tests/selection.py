@@ -15,8 +15,10 @@ SHARES = 15
 RECENT_COMMITS = 30
 MAX_TESTS_FOR_CHANGES = 150
 """Without this limit, a change to every package would make the usual check as long as `all`."""
-ALWAYS = re.compile(r"tests/contract/(?!test_releases)|test_house\.py|test_combinations\.py")
-"""The two promises, the types and the laws. Only the archives of the releases take turns."""
+ALWAYS = re.compile(
+    r"tests/contract/(?!.*::test_(recordings|page|solution)_)|test_house\.py|test_combinations\.py"
+)
+"""The two promises, the types and the laws. Only the promises' three long tables take turns."""
 
 
 def pytest_addoption(parser):

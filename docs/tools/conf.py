@@ -15,6 +15,7 @@ version = release = __version__
 extensions = ["myst_parser"]
 root_doc = "docs/README"
 include_patterns = [
+    "CHANGELOG.md",
     "docs",
     "docs/**",
     "benchmarks",

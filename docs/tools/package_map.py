@@ -65,6 +65,7 @@ GROUPS = (
             "kernel": "the scheduler",
             "inspection": "reading code",
             "scenarios": "faults as data",
+            "network": "scenario files",
             "events": "recordings",
             "stand_ins": "time, random …",
             "processes": "real processes",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import posixpath
 import re
 from collections.abc import Iterable
 from pathlib import Path
@@ -11,6 +12,7 @@ from emulators.base.clutter import find_paths
 CONTENTS_PAGE = "docs/README.md"
 BROWSER_HELP_PAGE = "docs/how-to/browser.md"
 PROPERTIES_PAGE = "docs/reference/properties.md"
+_CHANGELOG = "CHANGELOG.md"
 
 _FOR_STUDENTS = (
     "tutorials/first-program.md",
@@ -51,7 +53,6 @@ _FOR_INSTRUCTORS = (
     "how-to/grade-a-class.md",
     "how-to/hand-out.md",
     "how-to/suites.md",
-    "how-to/upgrading.md",
     "reference/**/*.md",
     "pictures/*.png",
     "lectures/pictures/experiment-04.svg",
@@ -72,7 +73,7 @@ def files_for_students(root: Path) -> dict[str, Path]:
 
 def files_for_instructors(root: Path) -> dict[str, Path]:
     """Return the pages, examples and pictures that `new` copies, by their paths in `root`."""
-    return _find_files(root, _FOR_INSTRUCTORS)
+    return {**_find_files(root, _FOR_INSTRUCTORS), _CHANGELOG: root / _CHANGELOG}
 
 
 def _find_files(root: Path, patterns: Iterable[str]) -> dict[str, Path]:
@@ -110,4 +111,4 @@ def format_contents(root: Path, paths: Iterable[str]) -> str:
 
 def _linked_page(line: str) -> str | None:
     match = _CONTENTS_ENTRY.match(line)
-    return f"docs/{match['target']}" if match else None
+    return posixpath.normpath(f"docs/{match['target']}") if match else None

@@ -32,7 +32,7 @@ LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)\s]*))?\)")
 """The file and the anchor of a link within the project."""
 PAGES = sorted(
     path.relative_to(ROOT).as_posix()
-    for path in (ROOT / "README.md", ROOT / "benchmarks/README.md", *ROOT.glob("docs/**/*.md"))
+    for path in (*ROOT.glob("*.md"), ROOT / "benchmarks/README.md", *ROOT.glob("docs/**/*.md"))
     if "_build" not in path.parts
 )
 LECTURE_PAGES = [page for page in PAGES if page.startswith("docs/lectures/")]

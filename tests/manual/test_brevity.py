@@ -9,7 +9,7 @@ from tests.manual.pages import PAGES, prose_of, text_of
 WORD_BUDGETS = {
     "README.md": 950,
     "docs/tutorials/": 4_000,
-    "docs/how-to/": 14_200,
+    "docs/how-to/": 13_400,
     "docs/reference/": 23_000,
     "docs/design/": 4_600,
     "benchmarks/": 1_650,
@@ -23,7 +23,7 @@ def test_a_part_of_the_manual_keeps_to_its_budget(part, budget):
     assert 0 < words <= budget
 
 
-def test_only_the_page_on_upgrading_names_our_versions():
-    version = re.compile(r"\b(version|release)s?\s+1\.\d", re.IGNORECASE)
+def test_only_the_changelog_names_our_versions():
+    version = re.compile(r"\b(version|release)s?\s+\d\.\d", re.IGNORECASE)
     pages = [page for page in PAGES if version.search(prose_of(page))]
-    assert pages == ["docs/how-to/upgrading.md"]
+    assert pages == ["CHANGELOG.md"]

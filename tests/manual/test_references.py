@@ -1,5 +1,6 @@
 """What the pages name exists, and the pages written by hand name everything that they should."""
 
+import posixpath
 import re
 from dataclasses import fields
 
@@ -55,7 +56,7 @@ def test_the_files_that_the_pages_name_exist():
 
 
 @pytest.mark.slow
-def test_the_pages_that_the_source_names_exist_and_are_not_forwarding_pages():
+def test_the_pages_that_the_source_names_exist():
     folders = ("emulators", "exercises", "lectures")
     files = [
         file
@@ -96,7 +97,8 @@ def test_students_get_every_page_that_a_template_or_a_suite_names():
 
 @pytest.mark.parametrize("files", [FOR_STUDENTS, FOR_INSTRUCTORS], ids=["students", "instructors"])
 def test_the_contents_list_the_pages_of_their_reader_and_no_others(files):
-    listed = {f"docs/{file}" for file, _ in LINK.findall(manual.format_contents(ROOT, files))}
+    contents = manual.format_contents(ROOT, files)
+    listed = {posixpath.normpath(f"docs/{file}") for file, _ in LINK.findall(contents)}
     pages = {name for name in files if name.endswith(".md")}
     assert listed == pages | {"docs/lectures/README.md"}
 

@@ -241,7 +241,7 @@ def test_bad_weather(submission):
 @pytest.mark.slow
 def test_a_run_that_fails_in_grade_replays_with_its_conditions(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", tmp_path / "course")
+    course = shutil.copytree(ROOT / "tests/framework/data/own_course", tmp_path / "course")
     with (course / "tests" / "lectures" / "test_lecture42.py").open("a") as suite:
         suite.write(SUITE)
     options = ("--course", course, "--exercises", course / "tests" / "solutions")

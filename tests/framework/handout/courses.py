@@ -13,7 +13,7 @@ from unittest import mock
 from tests.framework.command_line import ROOT, command
 from tests.manual.pages import broken_links
 
-OWN_COURSE = ROOT / "tests" / "contract" / "own_course"
+OWN_COURSE = ROOT / "tests" / "framework" / "data" / "own_course"
 SUITE = "tests/lectures/test_lecture42.py"
 HIDDEN = '''
 

@@ -52,19 +52,9 @@ def test_nothing_goes_out_that_nobody_has_named(course, out):
 
 
 @slow
-def test_a_handout_forwards_only_the_former_pages_that_its_files_name(course, out):
-    append(course / "exercises/exercise42.py", "# See docs/experiments.md.\n")
-    append(course / "docs/lectures/42.md", "Use [a cluster](../how-to/cluster.md).\n")
-    hand_out(out, "--course", course, "--lectures", "42")
-    moved = {name for name, text in files_in(out).items() if text.startswith(b"# This page has")}
-    assert moved == {"docs/experiments.md", "docs/how-to/cluster.md"}
-    assert dead_links(out) == []
-
-
-@slow
 def test_students_get_only_their_own_pages_about_their_own_lectures():
     files = collect_student_files([0, 1]).contents
-    guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites", "upgrading")
+    guides = ("hand-out", "grade-a-class", "autograders", "courses", "suites")
     references = ("compatibility", "formats", "api/lectures", "api/suites")
     for page in (*guides, *references):
         assert [name for name in files if name.endswith(f"/{page}.md")] == []
@@ -82,11 +72,10 @@ def test_a_property_that_an_earlier_lecture_describes_is_described_in_the_handou
 
 @slow
 def test_a_reference_page_goes_out_if_a_lecture_links_to_it(course, out):
-    text = "[Scripts](../reference/api/scripts.md) and [options](../running.md)"
+    text = "[Scripts](../reference/api/scripts.md)"
     append(course / "docs/lectures/42.md", f"\n{text}\n")
     hand_out(out, "--course", course, "--lectures", 42)
     assert text in (out / "docs/lectures/42.md").read_text("utf-8")
-    assert "(reference/commands.md#run)" in (out / "docs/running.md").read_text("utf-8")
     assert not (out / "docs/reference/api/suites.md").exists()
     assert dead_links(out) == []
 

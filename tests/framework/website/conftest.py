@@ -11,7 +11,7 @@ from tests.framework.command_line import ROOT
 @pytest.fixture
 def course(tmp_path, monkeypatch):
     """The folder of a course of one's own, as the current one."""
-    shutil.copytree(ROOT / "tests/contract/own_course", tmp_path, dirs_exist_ok=True)
+    shutil.copytree(ROOT / "tests/framework/data/own_course", tmp_path, dirs_exist_ok=True)
     monkeypatch.chdir(tmp_path)
     with using_course(tmp_path):
         yield tmp_path

@@ -279,7 +279,7 @@ def test_the_settings_of_the_first_release_are_taken_over_and_newer_ones_stay(
 
 @pytest.mark.slow
 def test_an_own_course_has_its_lectures_and_starts_them(app):
-    with using_course(Path(__file__).parents[2] / "contract" / "own_course"):
+    with using_course(Path(__file__).parents[1] / "data" / "own_course"):
         start = StartWindow()
         assert start.lectures.count() == 4
         start.lectures.setCurrentRow(2)

@@ -1,7 +1,7 @@
 /**
  * A browser and a web server for the tests: `SITE=folder OWN_SITE=folder BROWSER=firefox npm test`.
  *
- * `SITE` is a site of our course, and `OWN_SITE` one of tests/contract/own_course with
+ * `SITE` is a site of our course, and `OWN_SITE` one of tests/framework/data/own_course with
  * `--lectures 42-44`. `BROWSER` is `chromium` or `firefox`. If that program is not on the PATH, set
  * `CHROMIUM` or `FIREFOX` to its path.
  */

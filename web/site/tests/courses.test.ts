@@ -116,7 +116,7 @@ class RingGossip(Gossip):
 describe("a course of one's own", () => {
   visitForSuite("own");
   const readSolution = (lecture: number) =>
-    readProjectFile(`tests/contract/own_course/tests/solutions/exercise${lecture}.py`);
+    readProjectFile(`tests/framework/data/own_course/tests/solutions/exercise${lecture}.py`);
 
   test("has a front page with its own title and lectures", async () => {
     assert.equal(await student.text("#front h1"), "Rings and numbers");

@@ -336,7 +336,7 @@ def test_only_those_who_are_named_are_graded_again(graded, runs):
 
 @pytest.mark.slow
 def test_a_changed_template_makes_kept_results_old(runs):
-    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
+    course = shutil.copytree(ROOT / "tests" / "framework" / "data" / "own_course", "course")
     hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
     for addition in ("", "", "\nLARGEST = 1\n"):
         with Path(course, "exercises", "exercise42.py").open("a") as template:
@@ -347,7 +347,7 @@ def test_a_changed_template_makes_kept_results_old(runs):
 
 @pytest.mark.slow
 def test_the_files_of_a_desktop_leave_kept_results_valid(runs):
-    course = shutil.copytree(ROOT / "tests" / "contract" / "own_course", "course")
+    course = shutil.copytree(ROOT / "tests" / "framework" / "data" / "own_course", "course")
     hand_in({"anna/exercise42.py": ALL, "ben.docx": "x"})
     assert grade("--course", course, lecture=42).status == 0
     add_clutter(Path.cwd())

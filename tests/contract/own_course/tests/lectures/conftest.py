@@ -1,3 +1,0 @@
-"""Makes the suites of the lectures tests of pytest."""
-
-from emulators.grading.pytest_plugin import *  # noqa: F403

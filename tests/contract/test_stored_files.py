@@ -1,0 +1,176 @@
+"""The second promise: what users have stored with any release opens, whole."""
+
+import csv
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+from packaging.version import Version
+
+from emulators import __version__
+from emulators.classroom.batch.record import load_record
+from emulators.grading.cases.suites import load_cases
+from emulators.scenarios.network import Network
+from tests.contract.helpers import GRADE_CLASS, VERSIONS, run
+from tests.framework.command_line import ROOT, process
+from tests.manual.reader import Reader
+
+SHARES = 20
+"""The recordings of a release are dealt to so many tests."""
+DEPARTURE = "something else"
+OLD_FAULT = "the release that made this recording was at fault"
+SHOW_SETTINGS = """
+from emulators.window.app import get_application
+from emulators.window.start.start_window import StartWindow
+from emulators.window.widgets.user_settings import read_theme_name
+application = get_application()
+print(read_theme_name(), *StartWindow().build_arguments())
+"""
+
+
+def since(first):
+    return VERSIONS[VERSIONS.index(first) :]
+
+
+@pytest.fixture
+def runs(version, stored, monkeypatch):
+    """The folder of the program and the exit status of each recording, which is in this folder."""
+    monkeypatch.chdir(stored / version)
+    return json.loads(Path("runs.json").read_bytes())
+
+
+def replay(name, runs, options=""):
+    return run(f"--replay {name}.jsonl --exercises {runs[name]['exercises']} {options}")
+
+
+def test_archive_has_every_release(stored):
+    assert sorted(folder.name for folder in stored.iterdir()) == sorted(VERSIONS)
+
+
+def test_version_is_above_that_of_every_release():
+    assert Version(__version__) > max(map(Version, VERSIONS)), "raise __version__"
+
+
+# -- recordings and scenarios
+
+
+@pytest.mark.sampled(every=2 * SHARES)
+@pytest.mark.parametrize("share", range(SHARES))
+@pytest.mark.parametrize("version", VERSIONS)
+def test_recordings_replay_and_open_in_steps(runs, share):
+    for name in list(runs)[share::SHARES]:
+        for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
+            status, _, errors = replay(name, runs, options)
+            assert (status, DEPARTURE in errors) == (runs[name]["status"], False), (name, errors)
+
+
+@pytest.mark.parametrize("version", VERSIONS[-1:])
+def test_replay_of_another_program_departs(runs):
+    runs["Gossip-sync-1"]["exercises"] = (ROOT / "exercises").as_posix()
+    assert DEPARTURE in replay("Gossip-sync-1", runs).err
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", since("1.2"))
+def test_saved_runs_keep_their_takeovers_and_bookmarks(runs):
+    names = [name for name in runs if name.startswith("saved-")]
+    assert "saved-bookmarks" in names
+    for name in names:
+        header = Path(f"{name}.jsonl").read_text("utf-8").splitlines()[0]
+        assert ("a search has chosen" in replay(name, runs).out) == ('"takeover"' in header)
+        for bookmark in json.loads(header).get("bookmarks", ()):
+            outputs = [replay(name, runs, "--type stepping --no-gui < bookmarks;quit").out]
+            if "seed" not in bookmark:  # `watch` plays only the recorded branch
+                outputs.append(run(f"watch {name}.jsonl --no-gui").out)
+            for output in outputs:
+                assert bookmark["text"] in output
+                assert bookmark.get("answer", "") in output
+
+
+@pytest.mark.sampled(every=3)
+@pytest.mark.parametrize(
+    ("version", "failure", "explanation"),
+    [
+        ("0", "1000 times", OLD_FAULT),
+        ("0", "more was read than sent", "more was read than sent"),
+        ("1.0", "KeyError", OLD_FAULT),
+    ],
+)
+def test_recording_shows_a_fault_of_its_release(runs, failure, explanation):
+    name = next(name for name in runs if failure in Path(f"{name}.jsonl").read_text("utf-8"))
+    assert explanation in replay(name, runs, "--quiet").err
+
+
+@pytest.mark.parametrize("version", ["0"])
+def test_parts_of_several_machines_join_into_a_recording(runs, tmp_path):
+    recording = (tmp_path / "joined.jsonl").as_posix()
+    assert run(f"join '{recording}' part-0 part-1").status == 0
+    assert run(f"--replay '{recording}' --exercises given --quiet").status == 0
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_scenarios_load(version, stored):
+    files = list(stored.glob(f"{version}/scenarios/*.toml"))
+    assert files
+    assert [file.name for file in files if not Network.load(file)] == []
+
+
+# -- classes and settings
+
+
+@pytest.fixture
+def graded_class(version, stored, tmp_path, monkeypatch):
+    """A copy of the class that a release has graded, as the current folder."""
+    monkeypatch.chdir(shutil.copytree(stored / version / "class", tmp_path / "class"))
+
+
+def grade_again():
+    Reader(Path.cwd()).type(["python3", str(ROOT / "exercise_runner.py"), *GRADE_CLASS.split()])
+
+
+def read_gradebook():
+    with open("grades.csv", encoding="utf-8-sig", newline="") as file:
+        return {row["submission"]: row for row in csv.DictReader(file)}
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.usefixtures("graded_class")
+def test_stored_result_has_all_its_verdicts():
+    file = Path("grades.results/solved.json")
+    record = load_record(file, json.loads(file.read_bytes())["key"])
+    verdicts = record.to_report(load_cases(1)).verdicts
+    assert sum(verdict.has_full_points for verdict in verdicts) == len(record.verdicts) == 10
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.usefixtures("graded_class")
+def test_class_keeps_its_points_and_decisions():
+    old_rows = read_gradebook()
+    grade_again()
+    for name, row in read_gradebook().items():
+        assert old_rows.pop(name).items() <= row.items()
+    assert not old_rows
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", since("1.4"))
+@pytest.mark.usefixtures("graded_class")
+def test_class_keeps_its_history():
+    with open("handed-in/by_hand/exercise1.py", "a") as file:
+        file.write("# handed in again\n")
+    grade_again()
+    assert "has resubmitted since your decision" in read_gradebook()["by_hand"]["to check"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", VERSIONS)
+def test_start_window_restores_its_settings(version, stored, tmp_path):
+    settings = tmp_path / "window.ini"
+    text = (stored / version / "window.ini").read_text("utf-8")
+    settings.write_text(text.replace("PROJECT", str(ROOT).replace("\\", "\\\\")), "utf-8")
+    environment = {"EMULATORS_SETTINGS": str(settings), "QT_QPA_PLATFORM": "offscreen"}
+    shown = process("-c", SHOW_SETTINGS, environment=environment).stdout
+    options = "--lecture 4 --algorithm Maekawa --type async --devices 5 --seed 7"
+    assert shown.startswith(f"dark {options}")
