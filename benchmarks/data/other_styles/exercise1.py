@@ -1,16 +1,15 @@
 """Lecture 1, with small lambdas and state in the locals of `run`."""
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from dataclasses import dataclass
+
+from emulators.api.students import Device, Medium, MessageStub
 
 
+@dataclass(eq=False)
 class GossipMessage(MessageStub):
-    """Passes on all secrets that the sender knows."""
+    """A message with a set of secrets: `GossipMessage(sender, destination, secrets)`."""
 
-    def __init__(self, sender: int, destination: int, secrets: set[int]) -> None:
-        super().__init__(sender, destination)
-        self.secrets = secrets  # the grader reads this
+    secrets: set[int]
 
     def __str__(self) -> str:
         secrets = ", ".join(str(secret) for secret in sorted(self.secrets))
@@ -22,7 +21,7 @@ class Gossip(Device):
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         super().__init__(index, number_of_devices, medium)
-        self._secrets = {index}  # the grader reads this
+        self._secrets = {index}  # the secrets this device knows so far (rule 1)
 
     def tell(self, *receivers: int) -> None:
         for receiver in receivers:

@@ -1,54 +1,41 @@
 """Lecture 11 without the join, with distances on the circle and comprehensions."""
 
 import random
-from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from emulators.todo import todo
+from emulators.api.students import Device, Medium, MessageStub, System, todo
+from lectures.lecture11_chord.given import (
+    BaseChordClient,
+    BaseChordNode,
+    ClientSettings,
+    GetReqMessage,
+    GetRspMessage,
+    PutMessage,
+    QuitMessage,
+    StartJoinMessage,
+    check_ring_size,
+)
 
-address_size = 6  # the circle has 2**address_size addresses; the grader reads this
-number_of_puts = 10  # how many pieces of data the client stores
-entry_node = 2  # the one node of the ring that the client and device 1 know
-
-all_nodes: list[int] = []  # the chord ids in use
-all_routing_data: list["RoutingData"] = []  # entry k belongs to device k + 2
+address_size = 6  # the circle has 2**address_size addresses
+number_of_puts = 10  # the number of items the client stores
+entry_node = 2  # the device through which the client and device 1 reach the ring
 
 
 class RoutingData:
-    """What a node knows of the ring. A node is written as a pair: (device index, chord id)."""
+    """What a node knows about the ring. Other nodes appear as (device index, chord id) pairs."""
 
     def __init__(
         self, index: int, chord_id: int, prev: tuple[int, int], finger_table: list[tuple[int, int]]
     ):
         self.index = index
-        self.chord_id = chord_id  # the grader reads this
-        self.prev = prev  # the grader reads this
-        self.finger_table = finger_table  # the grader reads this
+        self.chord_id = chord_id
+        self.prev = prev  # the predecessor
+        self.finger_table = finger_table  # entry 0 is the successor (rule 2)
 
     def to_string(self) -> str:
-        fingers = ", ".join(f"{node}" for _, node in self.finger_table)
+        fingers = ", ".join(str(chord_id) for _, chord_id in self.finger_table)
         return f"chord id {self.chord_id}, prev {self.prev[1]}, fingers {fingers}"
-
-
-def in_between(candidate: int, low: int, high: int) -> bool:
-    """Is the address `candidate` met on the way up from `low` to `high`? Neither end counts.
-
-    The way may pass the top of the circle: in_between(2, 60, 5) is true. From an address back
-    to itself the way is the whole circle.
-    """
-    if low < high:
-        return low < candidate < high
-    return candidate > low or candidate < high
-
-
-def new_chord_id() -> int:
-    """An address that no node has yet. (Chord itself hashes the network address of the node.)"""
-    free = [address for address in range(2**address_size) if address not in all_nodes]
-    chord_id = random.choice(free)
-    all_nodes.append(chord_id)
-    return chord_id
 
 
 class Arc:
@@ -65,8 +52,8 @@ class Arc:
         return 0 < self.offset(address) <= self.length
 
 
-class ChordNode(Device):
-    """A node of the ring, or (device 1) a node that waits to join it."""
+class ChordNode(BaseChordNode):
+    """A node that stores the items it owns and forwards all other requests."""
 
     def __init__(
         self,
@@ -77,16 +64,9 @@ class ChordNode(Device):
         routing_data: RoutingData | None,
     ):
         super().__init__(index, number_of_devices, medium)
-        self.connected = connected
-        self.routing_data = routing_data  # the grader reads this
-        self.saved_data: list[tuple[int, str]] = []  # pairs (guid, data); the grader reads this
-
-    def run(self):
-        while True:
-            for ingoing in self.medium.receive_all():
-                if not self.handle_ingoing(ingoing):
-                    return
-            self.medium.wait_for_next_round()
+        self.connected = connected  # whether this node is in the ring (for your own use)
+        self.routing_data: RoutingData | Any = routing_data  # None on device 1 until it joins
+        self.saved_data: list[tuple[int, str]] = []  # (guid, data) pairs
 
     def is_request_for_me(self, guid: int) -> bool:
         return guid in Arc(self.routing_data.prev[1], self.routing_data.chord_id)
@@ -104,8 +84,53 @@ class ChordNode(Device):
         else:
             self.pass_on(message, self.next_hop(message.guid))
 
+    def handle_put(self, ingoing: "PutMessage") -> None:
+        self.serve(ingoing, lambda: self.saved_data.append((ingoing.guid, ingoing.data)))
+
+    def handle_get(self, ingoing: "GetReqMessage") -> None:
+        def answer():
+            found = next((data for guid, data in self.saved_data if guid == ingoing.guid), "")
+            self.medium.send(GetRspMessage(self.index, ingoing.client, ingoing.guid, found))
+
+        self.serve(ingoing, answer)
+
+    # TODO (task 4): The next five methods handle joining. Their messages are defined below.
+
+    def start_join(self, ingoing: StartJoinMessage) -> None:
+        # Save `ingoing.source` because the client expects a JoinDoneMessage (rule 8).
+        todo("ChordNode.start_join: pick a chord id and look up its owner (rule 5)")
+
+    def handle_join_request(self, ingoing: "JoinReqMessage") -> None:
+        # `pass_on` overwrites `source`, so the request needs its own field for the new node.
+        todo("ChordNode.handle_join_request: reply to the request or forward it (rule 5)")
+
+    def handle_join_response(self, ingoing: "JoinRspMessage") -> None:
+        todo("ChordNode.handle_join_response: set routing_data and notify the successor (rule 6)")
+
+    def handle_notify(self, ingoing: "NotifyMessage") -> None:
+        todo("ChordNode.handle_notify: accept and announce the new predecessor (rules 6 and 7)")
+
+    def handle_stabilize(self, ingoing: "StabilizeMessage") -> None:
+        # Which other nodes need a new finger? How does device 1 know when they are all up to date?
+        todo("ChordNode.handle_stabilize: update the finger table (rules 7 and 8)")
+
+    # The remaining methods are complete.
+
+    def pass_on(self, message: MessageStub, destination: int) -> None:
+        """Forward a message to another device, changing only its source and destination."""
+        message.source = self.index
+        message.destination = destination
+        self.medium.send(message)
+
+    def run(self):
+        while True:
+            for ingoing in self.medium.receive_all():
+                if not self.handle_ingoing(ingoing):
+                    return
+            self.medium.wait_for_next_round()
+
     def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """Handle one message. False: this device is done."""
+        """Handle one message. Return False to stop the node."""
         if isinstance(ingoing, QuitMessage):
             return False
         if isinstance(ingoing, PutMessage):
@@ -124,149 +149,82 @@ class ChordNode(Device):
             self.handle_stabilize(ingoing)
         return True
 
-    def pass_on(self, message: MessageStub, destination: int) -> None:
-        """Send a message that we received one hop further. Its other fields stay as they are."""
-        message.source = self.index
-        message.destination = destination
-        self.medium.send(message)
 
-    def handle_put(self, ingoing: "PutMessage") -> None:
-        self.serve(ingoing, lambda: self.saved_data.append((ingoing.guid, ingoing.data)))
-
-    def handle_get(self, ingoing: "GetReqMessage") -> None:
-        def answer():
-            found = next((data for guid, data in self.saved_data if guid == ingoing.guid), "")
-            self.medium.send(GetRspMessage(self.index, ingoing.client, ingoing.guid, found))
-
-        self.serve(ingoing, answer)
-
-    # ---- JOIN. The constructors of these messages take sender and destination only:
-    # ---- add what your messages have to carry.
-
-    def start_join(self, ingoing: "StartJoinMessage") -> None:
-        # TODO: device 1 gets this message from the client. Take a chord id (new_chord_id) and
-        # ask entry_node, with a JoinReqMessage, where this id belongs. Remember
-        # ingoing.source: it wants a JoinDoneMessage as soon as the ring is right again.
-        todo("ChordNode.start_join: JOIN for device 1")
-
-    def handle_join_request(self, ingoing: "JoinReqMessage") -> None:
-        # TODO: am I the successor of the new node? Answer with a JoinRspMessage. Else pass on.
-        todo("ChordNode.handle_join_request")
-
-    def handle_join_response(self, ingoing: "JoinRspMessage") -> None:
-        # TODO: create self.routing_data. Tell the successor, with a NotifyMessage.
-        todo("ChordNode.handle_join_response")
-
-    def handle_notify(self, ingoing: "NotifyMessage") -> None:
-        # TODO: take the new node as prev and hand over the data that it owns from now on.
-        # Tell the node that was prev until now, with a StabilizeMessage.
-        todo("ChordNode.handle_notify")
-
-    def handle_stabilize(self, ingoing: "StabilizeMessage") -> None:
-        # TODO: a new node stands after me on the ring. Correct the finger table.
-        # Which other nodes need a better finger? How does device 1 learn that all is done?
-        todo("ChordNode.handle_stabilize")
-
-    def print_result(self):
-        place = self.routing_data.to_string() if self.routing_data else "not in the ring"
-        print(f"Node {self.index}: {place}; saved data {self.saved_data}")
+# TODO (task 4): Add fields to these four messages, one per line, as in `chord_id: int`. Each
+# constructor takes the sender, the destination, and then your fields in order.
 
 
-class ChordClient(Device):
-    """Stores data, finds it again, lets device 1 join, finds it once more, ends the run.
+@dataclass(eq=False)
+class JoinReqMessage(MessageStub):
+    """Asks the ring for the successor of a new node."""
 
-    It waits for answers, not for seconds. When it hears nothing new for too many rounds, it
-    gives up on that step, remembers so for its result, and goes on.
-    """
-
-    patience = 10  # rounds without news before it gives up, for each device of the network
-
-    def __init__(self, index: int, number_of_devices: int, medium: Medium):
-        super().__init__(index, number_of_devices, medium)
-        self.stored: dict[int, str] = {}  # guid -> data, what was PUT
-        self.found: dict[int, str] = {}  # guid -> data, what a GET has brought since
-        self.joined = False
-        self.results: list[str] = []
-
-    def run(self):
-        self.put_data()
-        all_found = self.get_data()
-        self.let_device_1_join()
-        if all_found:
-            self.get_data()
-        for index in range(1, self.number_of_devices):
-            self.medium.send(QuitMessage(self.index, index))
-
-    def put_data(self) -> None:
-        addresses = range(2**address_size)
-        for guid in random.sample(addresses, min(number_of_puts, len(addresses))):
-            self.stored[guid] = f"data {guid}"
-            self.medium.send(PutMessage(self.index, entry_node, guid, self.stored[guid]))
-            self.medium.wait_for_next_round()
-
-    def get_data(self) -> bool:
-        """Ask for everything that was stored, until it is there. False: we gave up."""
-        self.found = {}
-        for guid in self.stored:
-            self.medium.send(GetReqMessage(self.index, entry_node, guid))
-        self.wait_until(lambda: len(self.found) == len(self.stored))
-        self.results.append(f"found {len(self.found)} of {len(self.stored)}")
-        return len(self.found) == len(self.stored)
-
-    def let_device_1_join(self) -> None:
-        self.medium.send(StartJoinMessage(self.index, 1))
-        self.wait_until(lambda: self.joined)
-        self.results.append("device 1 joined" if self.joined else "device 1 did not join")
-
-    def wait_until(self, condition: Callable[[], bool]) -> None:
-        """Wait until the condition holds, or until nothing new is heard for too long."""
-        quiet_rounds = 0
-        while not condition() and quiet_rounds < self.patience * self.number_of_devices:
-            self.medium.wait_for_next_round()
-            quiet_rounds += 1
-            for ingoing in self.medium.receive_all():
-                if self.handle_ingoing(ingoing):
-                    quiet_rounds = 0
-
-    def handle_ingoing(self, ingoing: MessageStub) -> bool:
-        """True when the message is a step forward."""
-        if isinstance(ingoing, JoinDoneMessage):
-            self.joined = True
-            return True
-        if isinstance(ingoing, GetRspMessage) and ingoing.guid not in self.found:
-            if ingoing.data == self.stored.get(ingoing.guid):
-                self.found[ingoing.guid] = ingoing.data
-                return True
-            # Not there yet: the GET was faster than the PUT, or the data is on the move.
-            self.medium.send(GetReqMessage(self.index, entry_node, ingoing.guid))
-        return False
-
-    def print_result(self):
-        print(f"Client: stored {len(self.stored)}, {', '.join(self.results)}")
+    def __str__(self):
+        return f"JoinReqMessage {self.source} -> {self.destination}"
 
 
-class ChordNetwork:
-    """Builds the devices: a client, a node that may join later, and the nodes of the ring."""
+@dataclass(eq=False)
+class JoinRspMessage(MessageStub):
+    """Tells a new node where it belongs in the ring."""
+
+    def __str__(self):
+        return f"JoinRspMessage {self.source} -> {self.destination}"
+
+
+@dataclass(eq=False)
+class NotifyMessage(MessageStub):
+    """Tells a node that the sender is its new predecessor."""
+
+    def __str__(self):
+        return f"NotifyMessage {self.source} -> {self.destination}"
+
+
+@dataclass(eq=False)
+class StabilizeMessage(MessageStub):
+    """Tells a node that a new node has joined the ring."""
+
+    def __str__(self):
+        return f"StabilizeMessage {self.source} -> {self.destination}"
+
+
+# The rest of this file sets up the ring. Your nodes must not read these two lists.
+all_nodes: list[int] = []  # the chord ids that are in use
+all_routing_data: list[RoutingData] = []  # entry k belongs to device k + 2
+
+
+def new_chord_id() -> int:
+    """Reserve and return a random unused address. Real Chord hashes the node's IP address."""
+    unused = [address for address in range(2**address_size) if address not in all_nodes]
+    chord_id = random.choice(unused)
+    all_nodes.append(chord_id)
+    return chord_id
+
+
+class ChordNetwork(System):
+    """Creates a client (device 0), a node that joins later (device 1), and the initial ring."""
 
     @staticmethod
     def init_routing_tables(number_of_devices: int) -> None:
-        """Give chord ids to devices 2, 3, … (in ring order) and fill their finger tables."""
+        """Give the ring nodes increasing chord ids and compute their finger tables (rule 2)."""
         all_nodes.clear()
         all_routing_data.clear()
         for _ in range(2, number_of_devices):
             new_chord_id()
         all_nodes.sort()
-        ring = [(index + 2, chord_id) for index, chord_id in enumerate(all_nodes)]
+        ring = list(enumerate(all_nodes, start=2))  # (device index, chord id) pairs
 
         def owner(address: int) -> tuple[int, int]:
-            following = [node for node in ring if node[1] >= address]
-            return following[0] if following else ring[0]
+            for index, chord_id in ring:
+                if chord_id >= address:
+                    return index, chord_id
+            return ring[0]  # past the largest chord id, the circle wraps around
 
         for position, (index, chord_id) in enumerate(ring):
+            prev = ring[position - 1]  # wraps around for the first node
             fingers = [owner((chord_id + 2**i) % 2**address_size) for i in range(address_size)]
-            all_routing_data.append(RoutingData(index, chord_id, ring[position - 1], fingers))
+            all_routing_data.append(RoutingData(index, chord_id, prev, fingers))
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index == 0:
             check_size(number_of_devices)
             cls.init_routing_tables(number_of_devices)
@@ -276,118 +234,14 @@ class ChordNetwork:
         return ChordNode(index, number_of_devices, medium, True, all_routing_data[index - 2])
 
 
+class ChordClient(BaseChordClient):
+    """The provided client, configured with the constants at the top of this file."""
+
+    patience = 10  # the client's timeout in rounds is this value times the number of devices
+
+    def client_settings(self) -> ClientSettings:
+        return ClientSettings(address_size, number_of_puts, entry_node)
+
+
 def check_size(number_of_devices: int) -> None:
-    """The least: client, joining node and a ring of two. The most: one address for each node."""
-    most = 2**address_size + 1
-    if not 4 <= number_of_devices <= most:
-        raise ValueError(
-            f"ChordNetwork needs 4 to {most} devices (a client, a node that joins, "
-            f"a ring of at least 2 nodes with different ids below "
-            f"{2**address_size}), not {number_of_devices}"
-        )
-
-
-class QuitMessage(MessageStub):
-    """The client ends the run."""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"QuitMessage {self.source} -> {self.destination}"
-
-
-class PutMessage(MessageStub):  # the grader reads this
-    """Store data under a guid."""
-
-    def __init__(self, sender: int, destination: int, guid: int, data: str):
-        super().__init__(sender, destination)
-        self.guid = guid
-        self.data = data
-
-    def __str__(self):
-        return f"PutMessage {self.source} -> {self.destination}: ({self.guid}, {self.data})"
-
-
-class GetReqMessage(MessageStub):  # the grader reads this
-    """What is stored under this guid? `client` asked first and stays when the message moves on."""
-
-    def __init__(self, sender: int, destination: int, guid: int):
-        super().__init__(sender, destination)
-        self.guid = guid
-        self.client = sender
-
-    def __str__(self):
-        return f"GetReqMessage {self.source} -> {self.destination}: ({self.guid})"
-
-
-class GetRspMessage(MessageStub):  # the grader reads this
-    """The answer to a GET: the data, or "" where nothing is stored under the guid."""
-
-    def __init__(self, sender: int, destination: int, guid: int, data: str):
-        super().__init__(sender, destination)
-        self.guid = guid
-        self.data = data
-
-    def __str__(self):
-        return f"GetRspMessage {self.source} -> {self.destination}: ({self.guid}, {self.data})"
-
-
-class StartJoinMessage(MessageStub):  # the grader reads this
-    """Client -> device 1: join the ring now."""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"StartJoinMessage {self.source} -> {self.destination}"
-
-
-class JoinDoneMessage(MessageStub):  # the grader reads this
-    """Device 1 -> client: I am in the ring, and the ring is right again."""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"JoinDoneMessage {self.source} -> {self.destination}"
-
-
-class JoinReqMessage(MessageStub):
-    """Who will be the successor of the new node? (Add what the answer depends on.)"""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"JoinReqMessage {self.source} -> {self.destination}"
-
-
-class JoinRspMessage(MessageStub):
-    """Successor -> new node: your place in the ring. (Add what describes the place.)"""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"JoinRspMessage {self.source} -> {self.destination}"
-
-
-class NotifyMessage(MessageStub):
-    """New node -> successor: I am your predecessor. (Add who I am.)"""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"NotifyMessage {self.source} -> {self.destination}"
-
-
-class StabilizeMessage(MessageStub):
-    """To the nodes before the new one: there is a new node. (Add which.)"""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"StabilizeMessage {self.source} -> {self.destination}"
+    check_ring_size(number_of_devices, address_size)

@@ -4,12 +4,10 @@ import random
 import threading
 from dataclasses import dataclass
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Medium, MessageStub
+from lectures.lecture12_aodv.given import BaseAodvNode, DataMessage, QuitMessage, TopologyCreator
 
-# The grader reads probability_arc, and sets it.
-probability_arc = 0.2  # how likely it is that two given devices are neighbors
+probability_arc = 0.2  # the probability that any two devices are neighbors
 
 
 @dataclass(frozen=True)
@@ -34,11 +32,12 @@ class RouteBook:
             self.next_hops[target] = route.hop
 
 
-class AodvNode(Device):
-    """A device of the wireless network: sends one piece of data, passes on those of others."""
+class AodvNode(BaseAodvNode):
+    """A device that sends one data message of its own and forwards messages for other devices."""
 
-    data_messages_received = 0  # by all devices together
-    messages_lock = threading.Lock()  # hold it to change data_messages_received
+    # All devices share this counter. It is not part of AODV and is used only to end the run.
+    data_messages_received = 0
+    messages_lock = threading.Lock()  # protects the counter
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -52,9 +51,8 @@ class AodvNode(Device):
         self.saved_data: list[str] = []
 
     def run(self):
-        last = random.choice(
-            [index for index in range(self.number_of_devices) if index != self.index]
-        )
+        others = [index for index in range(self.number_of_devices) if index != self.index]
+        last = random.choice(others)
         data = f"hello {last}, this is {self.index}"
         self.send_data(DataMessage(self.index, self.index, last, data))
         while True:
@@ -66,8 +64,8 @@ class AodvNode(Device):
     def next_hop(self, last: int) -> int | None:
         return self.forward_path.get(last)
 
-    def send_data(self, message: "DataMessage") -> None:
-        """Send data one hop further, or keep it and look for a route."""
+    def send_data(self, message: DataMessage) -> None:
+        """Send data to its next hop. If no route is known, cache the data and request a route."""
         hop = self.next_hop(message.last)
         if hop is None:
             self.outgoing_message_cache.append(message)
@@ -130,78 +128,12 @@ class AodvNode(Device):
         for data in ready:
             self.send_data(data)
 
-    def data_arrived(self, message: "DataMessage") -> bool:
-        """Save and count data for me. True: these were the last data of all."""
+    def data_arrived(self, message: DataMessage) -> bool:
+        """Save data addressed to this device. Return True if all data has now been delivered."""
         self.saved_data.append(message.data)
         with AodvNode.messages_lock:
             AodvNode.data_messages_received += 1
             return AodvNode.data_messages_received == self.number_of_devices
-
-    def send_quit(self) -> None:
-        for neighbor in self.neighbors:
-            self.medium.send(QuitMessage(self.index, neighbor))
-
-    def print_result(self):
-        routes = ", ".join(f"{last} via {hop}" for last, hop in sorted(self.forward_path.items()))
-        print(
-            f"Device {self.index}: neighbors {self.neighbors}, routes: {routes or 'none'}, "
-            f"received {self.saved_data}"
-        )
-
-
-class TopologyCreator:
-    """Draws a random network in which every device can reach every other. Once per run."""
-
-    __topology: dict[int, list[int]] | None = None
-
-    @staticmethod
-    def __check_connected(topology: dict[int, list[int]]) -> bool:
-        """Can all devices be reached from device 0?"""
-        reached = {0}
-        to_visit = [0]
-        while to_visit:
-            for neighbor in topology[to_visit.pop()]:
-                if neighbor not in reached:
-                    reached.add(neighbor)
-                    to_visit.append(neighbor)
-        return len(reached) == len(topology)
-
-    @staticmethod
-    def __create_topology(number_of_devices: int, probability: float) -> dict[int, list[int]]:
-        """Connect each pair of devices with the given probability."""
-        topology: dict[int, list[int]] = {index: [] for index in range(number_of_devices)}
-        for one in range(number_of_devices):
-            for other in range(one + 1, number_of_devices):
-                if random.random() < probability:
-                    topology[one].append(other)
-                    topology[other].append(one)
-        return topology
-
-    @classmethod
-    def get_topology(cls, number_of_devices: int, probability: float) -> dict[int, list[int]]:
-        """The neighbors of each device. The first call draws them, all others get the same."""
-        attempts = 0
-        while cls.__topology is None:
-            topology = cls.__create_topology(number_of_devices, probability)
-            attempts += 1
-            if cls.__check_connected(topology):
-                cls.__topology = topology
-            elif attempts == 1000:
-                raise ValueError(
-                    f"no connected network of {number_of_devices} devices in "
-                    f"{attempts} attempts: choose a larger probability_arc"
-                )
-        return cls.__topology
-
-
-class QuitMessage(MessageStub):
-    """All data is delivered."""
-
-    def __init__(self, sender: int, destination: int):
-        super().__init__(sender, destination)
-
-    def __str__(self):
-        return f"QuitMessage {self.source} -> {self.destination}"
 
 
 @dataclass
@@ -218,15 +150,3 @@ class AodvRrepMessage(MessageStub):
     number: int
     age: int
     length: int
-
-
-class DataMessage(MessageStub):
-    """Data on its way to the device `last`."""
-
-    def __init__(self, sender: int, destination: int, last: int, data: str):
-        super().__init__(sender, destination)
-        self.last = last
-        self.data = data
-
-    def __str__(self):
-        return f"DATA {self.source} -> {self.destination}: ({self.data}, for {self.last})"

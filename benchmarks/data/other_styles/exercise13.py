@@ -1,39 +1,20 @@
 """Lecture 13, with `match`, comprehensions and a helper class for the rules."""
 
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from lectures.lecture13_bank.nodes import Command, Node, Observer, Record, Reply
-from lectures.lecture13_bank.script_runner import Master
+from emulators.api.students import MessageStub
+from lectures.lecture13_bank.given import BaseBank, SnapshotToken, Transfer
+from lectures.lecture13_bank.nodes import Command, Node, Observer, Record, Reply  # noqa: F401
+from lectures.lecture13_bank.script_runner import Master  # noqa: F401
 
-__all__ = ["Bank", "BankNode", "Command", "Record", "Reply", "SnapshotToken", "Transfer"]
+# Keep these names unchanged. The grader depends on them:
+# Bank, BankNode, BankNode.begin_snapshot, BankNode.receive_token, BankNode.receive_money,
+# BankNode.balance, BankNode.records, Transfer, SnapshotToken, TRANSFERS, SNAPSHOTS, SCRIPT, FIFO
+# Keep the imports too.
 
-BALANCE = 1000  # of each node at the start
-TRANSFERS = 10  # how often each node sends money
-SNAPSHOTS = 3  # how many snapshots are taken; the grader reads this
-SCRIPT = ""  # the text of a script; --script FILE sets it; the grader reads this
-FIFO = True  # whether channels keep the order of messages; the grader reads this
-
-
-class Transfer(MessageStub):  # the grader reads this
-    """An amount of money on its way."""
-
-    def __init__(self, sender: int, destination: int, amount: int):
-        super().__init__(sender, destination)
-        self.amount = amount
-
-    def __str__(self):
-        return f"Transfer {self.source} -> {self.destination}: {self.amount}"
-
-
-class SnapshotToken(MessageStub):
-    """All that I have sent before this token belongs to the time before my record."""
-
-    def __init__(self, sender: int, destination: int, snapshot: int):
-        super().__init__(sender, destination)
-        self.snapshot = snapshot
-
-    def __str__(self):
-        return f"SnapshotToken {self.source} -> {self.destination}: snapshot {self.snapshot}"
+BALANCE = 1000  # each node's opening balance
+TRANSFERS = 10  # the number of transfers per node
+SNAPSHOTS = 3  # the number of snapshots to take
+SCRIPT = ""  # commands that replace the random transfers and snapshots (task 3)
+FIFO = True  # whether each channel delivers its messages in order (task 4)
 
 
 class Recorder:
@@ -76,23 +57,16 @@ class BankNode(Node):
             self.medium.send(token)
 
 
-class Bank:
-    """Decides by index what a device is: the nodes, then the observer, then the master."""
+class Bank(BaseBank):
+    """The last two devices are the observer and the master. The rest are bank nodes."""
 
-    node = BankNode  # the class of the nodes
+    node = BankNode
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
-        if index == number_of_devices - 1:
-            return Master(
-                index,
-                number_of_devices,
-                medium,
-                observer=number_of_devices - 2,
-                script=SCRIPT,
-                balance=BALANCE,
-                transfers=TRANSFERS,
-                snapshots=SNAPSHOTS,
-            )
-        if index == number_of_devices - 2:
-            return Observer(index, number_of_devices, medium)
-        return cls.node(index, number_of_devices, medium)
+    @staticmethod
+    def master_settings():
+        return {
+            "balance": BALANCE,
+            "transfers": TRANSFERS,
+            "snapshots": SNAPSHOTS,
+            "script": SCRIPT,
+        }

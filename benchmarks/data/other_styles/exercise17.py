@@ -5,9 +5,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.Medium import Medium
-from emulators.requests import reply, request
-from emulators.System import System
+from emulators.api.students import Medium, System, reply, request
 from lectures.lecture17_rpc.given import (
     SERVER,
     Answer,
@@ -20,26 +18,31 @@ from lectures.lecture17_rpc.given import (
     StoreServer,
 )
 
-OPERATIONS = 4  # of each client; the grader reads this
-PAUSE = 0.0  # the longest time between two of them; the grader reads this
-TIMEOUT = 0.5
+OPERATIONS = 4  # the number of calls per client
+PAUSE = 0.0  # the maximum pause between calls, in seconds
+TIMEOUT = 0.5  # the time to wait for a reply, in seconds (rule 3)
 
 
 class Application(StoreClient):
-    """Given: the life of every client. It uses your `call` for each operation, then `close`."""
+    """The base class for all clients. It invokes `call` for each operation, then `close`."""
 
     def run(self) -> None:
         self.work(OPERATIONS, PAUSE, random.choice)
 
 
 class LibraryClient(Application):
+    """A client that lets the framework handle retries."""
+
     def call(self, operation: Operation) -> Any:
         return request(self, Call(self.index, SERVER, operation), TIMEOUT).result
 
 
 class LibraryServer(StoreServer):
+    """A server that executes every call, including duplicates."""
+
     def handle(self, message: Call) -> None:
-        reply(self, message, Answer(self.index, message.source, self.execute(message.operation)))
+        result = self.execute(message.operation)
+        reply(self, message, Answer(self.index, message.source, result))
 
 
 class AtLeastOnce(System):
@@ -68,7 +71,7 @@ class Client(Application):
 
 
 class Server(StoreServer):
-    """Given: it executes every Request that comes."""
+    """The provided server for task 1. It executes every request, including duplicates."""
 
     def handle(self, message: Request) -> None:
         result = self.execute(message.operation)

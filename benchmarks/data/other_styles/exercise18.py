@@ -3,8 +3,7 @@
 import random
 from dataclasses import dataclass
 
-from emulators.Medium import Medium
-from emulators.System import System
+from emulators.api.students import Medium, System
 from lectures.lecture18_raft.bounds import ELECT_WITHIN
 from lectures.lecture18_raft.given import BaseProposer, BaseServer
 from lectures.lecture18_raft.messages import (
@@ -17,14 +16,13 @@ from lectures.lecture18_raft.messages import (
 )
 from lectures.lecture18_raft.naive import NaiveServer
 
-HEARTBEAT = 0.2  # seconds between two heartbeats
-ELECTION_TIMEOUT = (0.5, 1.0)  # seconds: random.uniform(*ELECTION_TIMEOUT)
+HEARTBEAT = 0.2  # the time between heartbeats, in seconds
+ELECTION_TIMEOUT = (0.5, 1.0)  # in seconds; pick a timeout with random.uniform(*ELECTION_TIMEOUT)
 
-# The grader reads PROPOSERS, COMMANDS, CLIENTS and OPERATIONS, and changes them as --set does.
 PROPOSERS = 1
-COMMANDS = 5  # of each proposer
+COMMANDS = 5  # per proposer
 CLIENTS = 2
-OPERATIONS = 6  # of each client
+OPERATIONS = 6  # per client
 
 
 @dataclass
@@ -179,7 +177,7 @@ class Server(BaseServer):
 
 
 class Voter(Server):
-    lingers = ELECT_WITHIN + 0.5  # a run without commands lasts until a leader is due
+    lingers = ELECT_WITHIN + 0.5  # Keep the run going long enough to elect a leader.
 
 
 class Proposer(BaseProposer):
@@ -188,22 +186,22 @@ class Proposer(BaseProposer):
 
 
 class Naive(System):
-    """Given: a log without votes and majorities."""
+    """The opening example: a replicated log without votes or majorities."""
 
     roles = {NaiveServer: ..., Proposer: 2}
 
 
 class Election(System):
-    """Task 1: servers only."""
+    """Task 1: servers that elect a leader."""
 
     roles = {Voter: ...}
 
 
 class Replication(System):
-    """Task 2: servers, and a proposer of commands."""
+    """Task 2: servers that replicate commands from a proposer."""
 
     roles = {Server: ..., Proposer: PROPOSERS}
 
 
 class Recovery(Replication):
-    """Task 3: the same, but servers restart."""
+    """Task 3: like Replication, but the servers can crash and restart."""

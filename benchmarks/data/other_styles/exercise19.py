@@ -2,8 +2,7 @@
 
 from dataclasses import dataclass
 
-from emulators.Medium import Medium
-from emulators.System import System
+from emulators.api.students import Medium, System
 from lectures.lecture19_commit.given import (
     ABORT,
     COMMIT,
@@ -18,12 +17,12 @@ from lectures.lecture19_commit.given import (
     Vote,
 )
 
-CLOSED = -1  # the bank whose account refuses to prepare; -1: none. The grader reads this
-TIMEOUT = 1.0  # seconds; any from 0.5 to 2 will do
+CLOSED = -1  # the index of the bank whose account is closed, or -1 for none
+TIMEOUT = 1.0  # in seconds; any value from 0.5 to 2 is fine
 
 # Task 5: two runs in which one bank is blocked, while the other commits, and while it aborts.
-BLOCKING = {"commit": {}, "abort": {}}  # the grader reads this
-SHOW = ""  # --set SHOW=commit runs that scenario. The grader reads this
+BLOCKING = {"commit": {}, "abort": {}}
+SHOW = ""  # Use --set SHOW=commit or --set SHOW=abort to run one of these scenarios.
 
 
 @dataclass
@@ -100,13 +99,13 @@ class Participant(Bank):
 
 
 class TwoPhaseCommit(System):
-    """Two-phase commit: all banks commit, or all abort."""
+    """Two-phase commit: either all banks commit or all of them abort."""
 
     roles = {Coordinator: 1, Participant: ...}
 
 
 class OnePhaseParticipant(OnePhaseBank):
-    """Given, and wrong on purpose: commits when it is told to, if it can."""
+    """A bank that commits as soon as it is told to, unless its account is closed."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -114,6 +113,6 @@ class OnePhaseParticipant(OnePhaseBank):
 
 
 class OnePhaseCommit(System):
-    """One-phase commit: the coordinator tells all to commit, and asks nobody."""
+    """A deliberately flawed protocol: the coordinator tells the banks to commit without a vote."""
 
     roles = {OnePhaseCoordinator: 1, OnePhaseParticipant: ...}

@@ -100,7 +100,7 @@ class AntiEntropy(Replica):
                 self.data.merge(message.data)
 
 
-# Each data type with the given SendOnce, and with your AntiEntropy. Leave these six as they are.
+# Do not change the code below. It sets up the devices for each task.
 
 
 class CounterOnce(SendOnce):

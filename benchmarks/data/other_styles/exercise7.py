@@ -2,37 +2,16 @@
 
 from enum import Enum, auto
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium
+from lectures.lecture07_bully.given import Vote
 
-# Each of these can be changed for a run: --set STARTER=3
-# Keep the names STARTER and FAILED: the grader reads them.
-STARTER = 0  # the device that notices first that there is no leader; -1: all at the same time
-FAILED = -1  # the device that has failed and does nothing; -1: all are alive
-PATIENCE = 25  # rounds of silence after which the larger devices count as failed
+# Keep these names unchanged. The grader depends on them:
+# Vote, STARTER, FAILED, Bully, Bully._leader
 
-
-class Vote(MessageStub):  # the grader reads this, with its two fields
-    """An election, an answer or the announcement of a coordinator: see the table above."""
-
-    def __init__(self, sender: int, destination: int, vote: int, decided: bool):
-        super().__init__(sender, destination)
-        self._vote = vote
-        self._decided = decided
-
-    def vote(self):
-        return self._vote
-
-    def decided(self):
-        return self._decided
-
-    def __str__(self):
-        if self._decided:
-            meaning = f"coordinator is {self._vote}"
-        else:
-            meaning = "election" if self.source < self.destination else "answer"
-        return f"Vote {self.source} -> {self.destination}: {meaning}"
+# To override a constant for a single run, use an option such as --set FAILED=4.
+STARTER = 0  # the device that starts the first election, or -1 for all devices at once
+FAILED = -1  # a device that is down from the start, or -1 for none
+PATIENCE = 25  # the number of rounds to wait for an answer
 
 
 class Phase(Enum):
@@ -50,11 +29,11 @@ class Bully(Device):
         self._silence = 0
         self.phase = Phase.IDLE
 
-    def largest(self):
-        """Whether no device has a larger index than this one."""
+    def largest(self) -> bool:
+        """Return True if this device has the largest index of all devices, alive or not."""
         return self.index == max(self.medium.ids)
 
-    def run(self):
+    def run(self) -> None:
         if self.index == FAILED:
             return
         if STARTER in (self.index, -1):
@@ -104,6 +83,6 @@ class Bully(Device):
         if self._leader is None and self._silence > limit:
             action()
 
-    def print_result(self):
-        leader = "knows no leader" if self._leader is None else f"the leader is {self._leader}"
-        print(f"Device {self.index}: {leader}")
+    def print_result(self) -> None:
+        result = "knows no leader" if self._leader is None else f"the leader is {self._leader}"
+        print(f"Device {self.index}: {result}")

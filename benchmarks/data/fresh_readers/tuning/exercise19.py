@@ -1,33 +1,19 @@
 """Lecture 19: two-phase commit.
 
-Bank 1 pays 10 to each other bank. Either all banks book their part, or none does. Device 0 is the
-coordinator; the banks are the participants. The rules in short (in full: docs/lectures/19.md):
+Bank 1 transfers 10 units to each of the other banks. Even if messages are lost and devices crash,
+the transfer must be atomic: either every bank records it or none does. Device 0 is the coordinator,
+and the banks are the participants.
 
-1. The coordinator sends Prepare to all. A participant prepares its account, and sends its Vote.
-2. If all vote yes, the Decision is COMMIT. After a no, or if a vote does not come, it is ABORT.
-3. A participant that has not voted yes may abort by itself. One that has must wait.
-4. What a device has promised or decided must survive its crash.
+Run it:
+    python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4
 
-Given, in lectures/lecture19_commit/given.py (you may add messages of your own):
-
-    Prepare(sender, destination)              Ask(sender, destination)
-    Vote(sender, destination, yes)            Ack(sender, destination)
-    Decision(sender, destination, outcome)    the outcome is COMMIT or ABORT
-
-    self.participants         their indices: [1, 2, ...]
-    self.account.prepare()    locks the account and returns True, or refuses and returns False
-    self.account.commit()     moves the money, each time it is called
-    self.account.abort()      moves nothing
-
-The grader reads what the accounts do. Begin with Coordinator, then Participant.
-
-    python3 exercise_runner.py --lecture 19 --algorithm TwoPhaseCommit --devices 4 --set CLOSED=2
+The rules and tasks are in docs/lectures/19.md.
+The messages and accounts are provided in lectures/lecture19_commit/given.py.
 """
 
 from collections.abc import Callable
 
-from emulators.Medium import Medium
-from emulators.System import System
+from emulators.api.students import Medium, System
 from lectures.lecture19_commit.given import (
     ABORT,
     COMMIT,
@@ -43,17 +29,17 @@ from lectures.lecture19_commit.given import (
     Vote,
 )
 
-CLOSED = -1  # the bank whose account refuses to prepare; -1: none. The grader reads this
+CLOSED = -1  # the index of the bank whose account is closed, or -1 for none
 TIMEOUT = 0.5  # seconds before the first repetition
 LONGEST_TIMEOUT = 2.0
 PREPARES = 3  # how often the coordinator asks before it gives up
 
 # Task 5: two runs in which one bank is blocked, while the other commits, and while it aborts.
-BLOCKING = {  # the grader reads this
+BLOCKING = {
     "commit": {"crash": [{"device": 0, "at": 5}], "partition": [{"link": [0, 2], "start": 4}]},
     "abort": {"crash": [{"device": 0, "at": 4}], "partition": [{"link": [0, 1], "start": 1}]},
 }
-SHOW = ""  # --set SHOW=commit runs that scenario. The grader reads this
+SHOW = ""  # Use --set SHOW=commit or --set SHOW=abort to run one of these scenarios.
 
 
 class Backoff:
@@ -200,7 +186,7 @@ class Participant(Bank):
 
 
 class TwoPhaseCommit(System):
-    """Two-phase commit: all banks commit, or all abort."""
+    """Two-phase commit: either all banks commit or all of them abort."""
 
     roles = {Coordinator: 1, Participant: ...}
 
@@ -243,7 +229,7 @@ class CooperativeCommit(System):
 
 
 class OnePhaseParticipant(OnePhaseBank):
-    """Given, and wrong on purpose: commits when it is told to, if it can."""
+    """A bank that commits as soon as it is told to, unless its account is closed."""
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -251,6 +237,6 @@ class OnePhaseParticipant(OnePhaseBank):
 
 
 class OnePhaseCommit(System):
-    """One-phase commit: the coordinator tells all to commit, and asks nobody."""
+    """A deliberately flawed protocol: the coordinator tells the banks to commit without a vote."""
 
     roles = {OnePhaseCoordinator: 1, OnePhaseParticipant: ...}

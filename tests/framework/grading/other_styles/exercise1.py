@@ -1,17 +1,18 @@
 import random
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from dataclasses import dataclass
+
+from emulators.api.students import Device, Medium, MessageStub
 
 
+@dataclass(eq=False)
 class GossipMessage(MessageStub):
-    def __init__(self, sender: int, destination: int, secrets):
-        super().__init__(sender, destination)
-        # we use a set to keep the secrets here
-        self.secrets = secrets
+    """A message with a set of secrets: `GossipMessage(sender, destination, secrets)`."""
 
-    def __str__(self):
-        return f"{self.source} -> {self.destination} : {self.secrets}"
+    secrets: set[int]
+
+    def __str__(self) -> str:
+        secrets = ", ".join(str(secret) for secret in sorted(self.secrets))
+        return f"GossipMessage {self.source} -> {self.destination}: {secrets}"
 
 
 class Gossip(Device):
@@ -36,8 +37,10 @@ class Gossip(Device):
                 return
             self.medium().wait_for_next_round()
 
-    def print_result(self):
-        print(f"\tDevice {self.index()} got secrets: {self._secrets}")
+    def print_result(self) -> None:
+        secrets = ", ".join(str(secret) for secret in sorted(self._secrets))
+        known = f"{len(self._secrets)} of {self.number_of_devices}"
+        print(f"Device {self.index}: knows {known} secrets: {secrets}")
 
 
 class ImprovedGossip(Gossip):

@@ -1,32 +1,35 @@
 import random
 import time
+from typing import ClassVar
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ed25519
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub, System
 from exercises.exercise10 import *
 
 
-class BlockchainMiner(Device):
+class BlockchainMiner(BaseBlockchainMiner):
     # never stops: somebody could still ask for the chain
 
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
         self.blockchain = Blockchain()
         self.next_nonce = 0
+        self.blocks_mined = 0
         self.everything = []  # all transactions of my client
         BlockchainNetwork.miners.append(index)
 
-    def run(self):
-        while True:
-            for ingoing in self.medium().receive_all():
+    def run(self) -> None:
+        while not self.may_stop():
+            for ingoing in self.medium.receive_all():
                 if not self.handle_ingoing(ingoing):
                     return
             self.do_some_work()
-            self.medium().wait_for_next_round()
+            self.medium.wait_for_next_round()
+
+    def may_stop(self):
+        return False
 
     def do_some_work(self):
         # what is not in the chain has to be mined, whatever became of it before
@@ -43,12 +46,11 @@ class BlockchainMiner(Device):
             Block(last.index + 1, todo, time.time(), last.hash, self.next_nonce)
         )
 
-    def disseminate_chain(self):
+    def disseminate_chain(self) -> None:
+        """Send the whole chain to all other miners (rule 3)."""
         for miner in BlockchainNetwork.miners:
-            if miner != self.index():
-                self.medium().send(
-                    BlockchainMessage(self.index(), miner, list(self.blockchain.chain))
-                )
+            if miner != self.index:
+                self.medium.send(BlockchainMessage(self.index, miner, self.blockchain.chain))
 
     def trusted(self, transaction):
         return True
@@ -87,11 +89,17 @@ class BlockchainMiner(Device):
                 )
         return True
 
-    def print_result(self):
-        print(f"Miner {self.index()} quits with {len(self.blockchain.chain)} blocks")
+
+class BlockchainClient(BaseBlockchainClient):
+    """The provided client (rule 1), configured with the constants at the top of this file."""
+
+    def client_settings(self) -> ClientSettings:
+        rounds_per_block = 2**Blockchain.difficulty / max(NONCES_PER_STEP, 1)
+        timeout = PATIENCE * rounds_per_block
+        return ClientSettings(TRANSACTIONS_PER_CLIENT, REQUEST_INTERVAL, timeout)
 
 
-class BlockchainClient(Device):
+class HastyClient(Device):
     def __init__(self, index: int, number_of_devices: int, medium: Medium, my_miner: int):
         super().__init__(index, number_of_devices, medium)
         self.my_miner = my_miner
@@ -121,13 +129,16 @@ class BlockchainClient(Device):
         print(f"Client {self.index()} quits")
 
 
-class BlockchainNetwork:
-    miners = []
+class BlockchainNetwork(System):
+    """Creates the devices. Each even-numbered device is a miner, and the next is its client."""
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    miners: ClassVar[list[int]] = []  # each miner adds its index when it is created
+
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index % 2 == 0:
             return BlockchainMiner(index, number_of_devices, medium)
-        return BlockchainClient(index, number_of_devices, medium, index - 1)
+        return HastyClient(index, number_of_devices, medium, my_miner=index - 1)
 
 
 class SignedMiner(BlockchainMiner):
@@ -141,7 +152,7 @@ class SignedMiner(BlockchainMiner):
             return False
 
 
-class SignedClient(BlockchainClient):
+class SignedClient(HastyClient):
     def transaction(self, i):
         if i == 0:
             self.key = ed25519.Ed25519PrivateKey.from_private_bytes(random.randbytes(32))
@@ -165,7 +176,7 @@ class LeavingMiner(BlockchainMiner):
         return not isinstance(ingoing, QuitMessage) and super().handle_ingoing(ingoing)
 
 
-class LeavingClient(BlockchainClient):
+class LeavingClient(HastyClient):
     def run(self):
         sent = 0
         while random.randint(0, 60) > 0:

@@ -1,32 +1,43 @@
 import random
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub, System
+from lectures.lecture11_chord.given import (
+    BaseChordClient,
+    ClientSettings,
+    GetReqMessage,
+    GetRspMessage,
+    JoinDoneMessage,
+    PutMessage,
+    QuitMessage,
+    StartJoinMessage,
+    check_ring_size,
+    in_between,
+)
 
-address_size = 6
-all_nodes = []
-all_routing_data = []
+address_size = 6  # the circle has 2**address_size addresses
+number_of_puts = 10  # the number of items the client stores
+entry_node = 2  # the device through which the client and device 1 reach the ring
 
 
 class RoutingData:
-    def __init__(self, index, chord_id, prev, finger_table):
+    """What a node knows about the ring. Other nodes appear as (device index, chord id) pairs."""
+
+    def __init__(
+        self, index: int, chord_id: int, prev: tuple[int, int], finger_table: list[tuple[int, int]]
+    ):
         self.index = index
         self.chord_id = chord_id
-        self.prev = prev
-        self.finger_table = finger_table
+        self.prev = prev  # the predecessor
+        self.finger_table = finger_table  # entry 0 is the successor (rule 2)
 
-    def to_string(self):
-        return f"{self.index}, {self.chord_id}, {self.prev}, {self.finger_table}"
+    def to_string(self) -> str:
+        fingers = ", ".join(str(chord_id) for _, chord_id in self.finger_table)
+        return f"chord id {self.chord_id}, prev {self.prev[1]}, fingers {fingers}"
 
 
 def up(low, high):
     # how far is it from low up to high
     return (high - low) % 2**address_size
-
-
-def in_between(candidate: int, low: int, high: int):
-    return 0 < up(low, candidate) < (up(low, high) or 2**address_size)
 
 
 def fingers_of(chord_id, ring):
@@ -128,49 +139,47 @@ class ChordNode(Device):
         print(f"Chord node {self.index()} quits, it was still connected")
 
 
-class ChordClient(Device):
-    def run(self):
-        guids = random.sample(range(2**address_size), 8)
-        for guid in guids:
-            self.medium().send(PutMessage(self.index(), 2, guid, f"hello {guid}"))
-        self.pause()
-        self.ask(guids)
-        self.medium().send(StartJoinMessage(self.index(), 1))
-        for _ in range(10 * self.number_of_devices()):
-            m = self.medium().receive()
-            if isinstance(m, JoinDoneMessage):
-                break
-            self.medium().wait_for_next_round()
-        self.ask(guids)
-        for i in range(1, self.number_of_devices()):
-            self.medium().send(QuitMessage(self.index(), i))
-
-    def pause(self):
-        for _ in range(100):
-            self.medium().wait_for_next_round()
-
-    def ask(self, guids):
-        for guid in guids:
-            self.medium().send(GetReqMessage(self.index(), 2, guid))
-        self.pause()
-        self.medium().receive_all()
-
-    def print_result(self):
-        print(f"client {self.index()} quits")
+# The rest of this file sets up the ring. Your nodes must not read these two lists.
+all_nodes: list[int] = []  # the chord ids that are in use
+all_routing_data: list[RoutingData] = []  # entry k belongs to device k + 2
 
 
-class ChordNetwork:
+def new_chord_id() -> int:
+    """Reserve and return a random unused address. Real Chord hashes the node's IP address."""
+    unused = [address for address in range(2**address_size) if address not in all_nodes]
+    chord_id = random.choice(unused)
+    all_nodes.append(chord_id)
+    return chord_id
+
+
+class ChordNetwork(System):
+    """Creates a client (device 0), a node that joins later (device 1), and the initial ring."""
+
     @staticmethod
-    def init_routing_tables(number_of_devices: int):
+    def init_routing_tables(number_of_devices: int) -> None:
+        """Give the ring nodes increasing chord ids and compute their finger tables (rule 2)."""
         all_nodes.clear()
         all_routing_data.clear()
-        all_nodes.extend(sorted(random.sample(range(2**address_size), number_of_devices - 2)))
-        ring = [(i + 2, node) for i, node in enumerate(all_nodes)]
-        for i, (index, node) in enumerate(ring):
-            all_routing_data.append(RoutingData(index, node, ring[i - 1], fingers_of(node, ring)))
+        for _ in range(2, number_of_devices):
+            new_chord_id()
+        all_nodes.sort()
+        ring = list(enumerate(all_nodes, start=2))  # (device index, chord id) pairs
 
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+        def owner(address: int) -> tuple[int, int]:
+            for index, chord_id in ring:
+                if chord_id >= address:
+                    return index, chord_id
+            return ring[0]  # past the largest chord id, the circle wraps around
+
+        for position, (index, chord_id) in enumerate(ring):
+            prev = ring[position - 1]  # wraps around for the first node
+            fingers = [owner((chord_id + 2**i) % 2**address_size) for i in range(address_size)]
+            all_routing_data.append(RoutingData(index, chord_id, prev, fingers))
+
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index == 0:
+            check_size(number_of_devices)
             cls.init_routing_tables(number_of_devices)
             return ChordClient(index, number_of_devices, medium)
         if index == 1:
@@ -178,36 +187,17 @@ class ChordNetwork:
         return ChordNode(index, number_of_devices, medium, True, all_routing_data[index - 2])
 
 
-class QuitMessage(MessageStub):
-    pass
+class ChordClient(BaseChordClient):
+    """The provided client, configured with the constants at the top of this file."""
+
+    patience = 10  # the client's timeout in rounds is this value times the number of devices
+
+    def client_settings(self) -> ClientSettings:
+        return ClientSettings(address_size, number_of_puts, entry_node)
 
 
-class StartJoinMessage(MessageStub):
-    pass
-
-
-class JoinDoneMessage(MessageStub):
-    pass
-
-
-class PutMessage(MessageStub):
-    def __init__(self, sender: int, destination: int, guid: int, data: str):
-        super().__init__(sender, destination)
-        self.guid = guid
-        self.data = data
-
-    def __str__(self):
-        return f"PUT MESSAGE {self.source} -> {self.destination}: ({self.guid}, {self.data})"
-
-
-class GetReqMessage(MessageStub):
-    def __init__(self, sender: int, destination: int, guid: int):
-        super().__init__(sender, destination)
-        self.guid = guid
-
-
-class GetRspMessage(PutMessage):
-    pass
+def check_size(number_of_devices: int) -> None:
+    check_ring_size(number_of_devices, address_size)
 
 
 class JoinReqMessage(MessageStub):

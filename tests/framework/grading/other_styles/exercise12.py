@@ -1,15 +1,13 @@
 import random
 import threading
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from exercises.exercise12 import *
+from emulators.api.students import Medium, MessageStub
+from lectures.lecture12_aodv.given import BaseAodvNode, DataMessage, QuitMessage, TopologyCreator
 
-probability_arc = 0.2
+probability_arc = 0.2  # the probability that any two devices are neighbors
 
 
-class AodvNode(Device):
+class AodvNode(BaseAodvNode):
     # the first route that is heard of is kept for ever: whoever told it had one already
 
     data_messages_received = 0
@@ -115,12 +113,8 @@ class AodvNode(Device):
         )
 
     def stop(self):
-        for n in self.medium().ids():  # everybody, in range or not
-            self.medium().send(QuitMessage(self.index(), n))
+        self.send_quit()
         return False
-
-    def print_result(self):
-        print(f"AODV node {self.index()} quits: neighbours = {self.neighbors}, {self.saved_data}")
 
 
 class ImprovedAodvNode(AodvNode):

@@ -1,6 +1,6 @@
 from exercises.exercise13 import *
 from exercises.exercise13 import Bank as GivenBank
-from exercises.exercise13 import Node
+from lectures.lecture13_bank.nodes import Node
 
 
 class Note:

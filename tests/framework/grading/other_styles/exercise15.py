@@ -1,9 +1,7 @@
 from exercises.exercise15 import *
 from exercises import exercise15 as game
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub
 
 # no threads and no endpoints: one loop, and a table of jobs that are under way. Every job first
 # asks everybody what they have, then makes a majority store something, and answers at its end.

@@ -1,5 +1,5 @@
 from exercises.exercise16 import *
-from exercises.exercise16 import Release, Relinquish, Request, Yes, Inquire
+from lectures.lecture16_coteries.given import Release, Relinquish, Request, Yes, Inquire
 
 
 class Packet(MessageStub):

@@ -4,8 +4,7 @@ import copy
 import random
 from collections import deque
 
-from emulators.MessageStub import MessageStub
-from emulators.System import System
+from emulators.api.students import MessageStub, System
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
     Done,

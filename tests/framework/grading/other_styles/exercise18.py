@@ -5,8 +5,7 @@ import enum
 import random
 from dataclasses import dataclass
 
-from emulators.MessageStub import MessageStub
-from emulators.System import System
+from emulators.api.students import MessageStub, System
 from lectures.lecture18_raft import messages as m
 from lectures.lecture18_raft.bounds import ELECT_WITHIN
 from lectures.lecture18_raft.given import BaseClient, BaseProposer, BaseServer

@@ -2,8 +2,7 @@
 
 from enum import Enum
 
-from emulators.MessageStub import MessageStub
-from emulators.System import System
+from emulators.api.students import MessageStub, System
 from lectures.lecture19_commit.given import Bank, Server
 
 CLOSED = -1

@@ -1,28 +1,7 @@
 from typing import Dict, Tuple, Union
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-
-
-class RipMessage(MessageStub):
-    def __init__(self, sender: int, destination: int, table):
-        super().__init__(sender, destination)
-        self.table = table
-
-    def __str__(self):
-        return f"RipMessage: {self.source} -> {self.destination} : {self.table}"
-
-
-class RoutableMessage(MessageStub):
-    def __init__(self, sender: int, destination: int, first_node: int, last_node: int, content):
-        super().__init__(sender, destination)
-        self.content = content
-        self.first_node = first_node
-        self.last_node = last_node
-
-    def __str__(self):
-        return f"RoutableMessage: {self.source} -> {self.destination} : {self.content}"
+from emulators.api.students import Device, Medium, MessageStub
+from lectures.lecture02_routing.given import RipMessage, RoutableMessage, in_words
 
 
 class RipCommunication(Device):
@@ -37,36 +16,16 @@ class RipCommunication(Device):
         self.idle = 0
 
     def run(self):
-        for neigh in self.neighbors:
-            self.medium().send(RipMessage(self.index(), neigh, self.routing_table))
+        self.table_changed()
         while True:
             ingoing = self.medium().receive()
             if ingoing is None:
                 self.idle += 1
                 if self.idle % 10 == 0:  # the book sends tables regularly, too
-                    for neigh in self.neighbors:
-                        self.medium().send(RipMessage(self.index(), neigh, self.routing_table))
+                    self.send_table()
                 self.medium().wait_for_next_round()
                 continue
-            if type(ingoing) is RipMessage:
-                new_table = self.merge_tables(ingoing.source, ingoing.table)
-                if new_table is not None:
-                    self.routing_table = new_table
-                    for neigh in self.neighbors:
-                        self.medium().send(RipMessage(self.index(), neigh, self.routing_table))
-                if not self.sent_it and self.routing_table_complete():
-                    self.sent_it = True
-                    if self.index() == 0:
-                        far = self.number_of_devices() // 2
-                        hop = self.routing_table[far][0]
-                        self.medium().send(RoutableMessage(0, hop, 0, far, "hello"))
-            if type(ingoing) is RoutableMessage and ingoing.last_node != self.index():
-                hop, _ = self.routing_table[ingoing.last_node]
-                self.medium().send(
-                    RoutableMessage(
-                        self.index(), hop, ingoing.first_node, ingoing.last_node, ingoing.content
-                    )
-                )
+            self.handle_ingoing(ingoing)
 
     def merge_tables(self, src: int, table: Dict[int, Tuple[int, int]]) -> Union[Dict, None]:
         new = {k: v for k, v in self.routing_table.items()}
@@ -85,5 +44,49 @@ class RipCommunication(Device):
             return False
         return all(row[1] <= self.number_of_devices() // 2 for row in self.routing_table.values())
 
-    def print_result(self):
-        print(f"\tDevice {self.index()} has routing table: {self.routing_table}")
+    def use_network(self):
+        if not self.sent_it:
+            self.sent_it = True
+            if self.index() == 0:
+                far = self.number_of_devices() // 2
+                hop = self.routing_table[far][0]
+                self.medium().send(RoutableMessage(0, hop, 0, far, "hello"))
+
+    def handle_ingoing(self, message: MessageStub) -> None:
+        if isinstance(message, RipMessage):
+            merged = self.merge_tables(message.source, message.table)
+            if merged is not None:
+                self.routing_table = merged
+                self.table_changed()
+        elif isinstance(message, RoutableMessage):
+            self.route(message)
+
+    def table_changed(self) -> None:
+        """Send the new table to the neighbors (rule 2) and check whether it is complete."""
+        self.send_table()
+        if self.routing_table_complete():
+            self.use_network()
+
+    def send_table(self) -> None:
+        for neighbor in self.neighbors:
+            self.medium.send(RipMessage(self.index, neighbor, self.routing_table))
+
+    def route(self, message: RoutableMessage) -> None:
+        """Deliver the message if it is for this device; otherwise, forward it (rule 5)."""
+        if message.last_node == self.index:
+            self.deliver(message)
+        elif message.last_node in self.routing_table:
+            next_hop, _ = self.routing_table[message.last_node]
+            message.source = self.index
+            message.destination = next_hop
+            self.medium.send(message)
+        else:
+            self.medium.log(f"knows no way to {message.last_node}, drops: {message.content}")
+
+    def deliver(self, message: RoutableMessage) -> None:
+        """Handle a message that has reached its final destination."""
+        self.medium.log(f"got from {message.first_node}: {message.content}")
+
+    def print_result(self) -> None:
+        known = f"{len(self.routing_table)} of {self.number_of_devices - 1} destinations"
+        print(f"Device {self.index}: knows {known}: {in_words(self.routing_table)}")

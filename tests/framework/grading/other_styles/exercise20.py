@@ -3,9 +3,7 @@
 import time
 from dataclasses import dataclass
 
-from emulators.MessageStub import MessageStub
-from emulators.requests import reply, request
-from emulators.System import System
+from emulators.api.students import MessageStub, System, reply, request
 from lectures.lecture20_eventual_consistency import given
 
 

@@ -2,7 +2,7 @@
 
 import time
 
-from emulators.System import System
+from emulators.api.students import System
 from lectures.lecture03_time import chat
 from lectures.lecture03_time import time_service as service
 

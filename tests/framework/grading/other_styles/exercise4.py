@@ -1,8 +1,6 @@
 from collections import deque
 
-from emulators.Device import Device, WorkerDevice
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub, WorkerDevice
 
 
 class Mail(MessageStub):

@@ -4,11 +4,11 @@ import time
 
 from exercises.exercise5 import *
 from exercises.exercise5 import (
-    Order,
     TOSEQMulticast,
     ISISMulticast as GivenISIS,
     FifoGroupMulticast,
 )
+from lectures.lecture05_multicast.messages import Order, Vote
 
 
 class Line:

@@ -4,7 +4,8 @@ from collections import Counter
 from exercises.exercise6 import *
 from exercises.exercise6 import King as TemplateKing
 from exercises.exercise6 import PAXOS as TemplatePAXOS
-from exercises.exercise6 import Propose, RequestAcceptMessage, SimpleRequester
+from lectures.lecture06_consensus.given import SimpleRequester
+from lectures.lecture06_consensus.messages import Propose, RequestAcceptMessage
 
 
 class King(TemplateKing):

@@ -1,22 +1,13 @@
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium
+from lectures.lecture07_bully.given import Vote
 
+# Keep these names unchanged. The grader depends on them:
+# Vote, STARTER, FAILED, Bully, Bully._leader
 
-class Vote(MessageStub):
-    def __init__(self, sender: int, destination: int, vote: int, decided: bool):
-        super().__init__(sender, destination)
-        self._vote = vote
-        self._decided = decided
-
-    def vote(self):
-        return self._vote
-
-    def decided(self):
-        return self._decided
-
-    def __str__(self):
-        return f"Vote: {self.source} -> {self.destination}, voting for {self._vote}, decided? {self._decided}"
+# To override a constant for a single run, use an option such as --set FAILED=4.
+STARTER = 0  # the device that starts the first election, or -1 for all devices at once
+FAILED = -1  # a device that is down from the start, or -1 for none
+PATIENCE = 25  # the number of rounds to wait for an answer
 
 
 class Bully(Device):
@@ -28,8 +19,9 @@ class Bully(Device):
         self._shut_up = False
         self._election = False
 
-    def largest(self):
-        return self.index() == max(self.medium().ids())
+    def largest(self) -> bool:
+        """Return True if this device has the largest index of all devices, alive or not."""
+        return self.index == max(self.medium.ids)
 
     def run(self):
         self.elect()
@@ -82,5 +74,6 @@ class Bully(Device):
             if i != self.index():
                 self.medium().send(Vote(self.index(), i, self.index(), True))
 
-    def print_result(self):
-        print(f"Leader seen from {self._id} is {self._leader}")
+    def print_result(self) -> None:
+        result = "knows no leader" if self._leader is None else f"the leader is {self._leader}"
+        print(f"Device {self.index}: {result}")

@@ -1,17 +1,33 @@
 import random
+from typing import ClassVar
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
-from exercises.exercise8 import *
+from emulators.api.students import Device, Medium, MessageStub, System
+from lectures.lecture08_gfs.given import BaseGfsClient
+from lectures.lecture08_gfs.messages import (
+    AllocateChunkReqMessage,
+    AllocateChunkRspMessage,
+    File2ChunkReqMessage,
+    File2ChunkRspMessage,
+    HeartbeatMessage,
+    QuitMessage,
+    RecordAppendReqMessage,
+    RecordAppendRspMessage,
+)
 
 # passive replication by state transfer: the primary sends the whole chunk to the backups, a longer
 # chunk replaces a shorter one, and a client is answered when all backups are as long as its record
 # reaches. The shadow pulls a copy of the table of the master every few rounds.
 
 NUMBER_OF_MASTERS = 1
-NUMBER_OF_CHUNKSERVERS = 4
+NUMBER_OF_CHUNKSERVERS = 4  # all remaining devices are clients; use --devices to add more
 NUMBER_OF_REPLICAS = 3
+
+FILENAME = "log.txt"
+RECORDS_PER_CLIENT = 3
+PATIENCE = 40  # the number of rounds a client waits for a reply
+ATTEMPTS = 3  # the maximum number of attempts per record
+HEARTBEAT_INTERVAL = 20  # the number of rounds between a chunk server's heartbeats
+NO_CHUNK = -1  # the handle returned for a missing chunk
 
 
 class GfsMaster(Device):
@@ -188,7 +204,85 @@ class GfsChunkserver(Device):
         print(f"chunk server {self.index()}: {self.localchunks}")
 
 
-class GfsClient(Device):
+class GfsClient(BaseGfsClient):
+    """Appends records one at a time and retries if it gets no reply (rules 1 and 5)."""
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+        super().__init__(index, number_of_devices, medium)
+        self.chunkhandle = NO_CHUNK
+        self.locations: list[int] = []
+        self.records_stored = 0
+        self.attempts = 0  # for the current record
+        self.rounds_waited = 0
+
+    def run(self) -> None:
+        self.append_records()
+        self.say_goodbye()
+
+    def append_records(self) -> None:
+        self.try_to_append()
+        while not self.is_done():
+            for ingoing in self.medium.receive_all():
+                self.handle_ingoing(ingoing)
+            self.medium.wait_for_next_round()
+            self.rounds_waited += 1
+            if self.rounds_waited >= PATIENCE:
+                self.try_to_append()
+
+    def handle_ingoing(self, ingoing: MessageStub) -> bool:
+        if isinstance(ingoing, File2ChunkRspMessage):
+            self.chunkhandle = ingoing.chunkhandle
+            self.locations = ingoing.locations
+            if self.locations and not self.is_done():
+                self.send_record()
+        elif isinstance(ingoing, RecordAppendRspMessage):
+            if ingoing.result == "fail":
+                self.try_to_append()
+            else:
+                self.go_to_next_record()
+        return True
+
+    def try_to_append(self) -> None:
+        """Start a new attempt by asking the master where the chunk is."""
+        self.attempts += 1
+        self.rounds_waited = 0
+        if not self.has_given_up():
+            master = GfsNetwork.gfsmaster[0]
+            self.medium.send(File2ChunkReqMessage(self.index, master, FILENAME, 0, True))
+
+    def send_record(self) -> None:
+        primary = self.locations[0]
+        record = self.present_record()
+        self.medium.send(RecordAppendReqMessage(self.index, primary, self.chunkhandle, record))
+
+    def go_to_next_record(self) -> None:
+        if self.is_done():
+            return
+        self.records_stored += 1
+        self.attempts = 1
+        self.rounds_waited = 0
+        if not self.is_done():
+            self.send_record()
+
+    def present_record(self) -> str:
+        """Return the current record. For example, the second record of client 6 is "[6.2]"."""
+        return f"[{self.index}.{self.records_stored + 1}]"
+
+    def is_done(self) -> bool:
+        return self.records_stored == RECORDS_PER_CLIENT or self.has_given_up()
+
+    def has_given_up(self) -> bool:
+        return self.attempts > ATTEMPTS
+
+    def say_goodbye(self) -> None:
+        for master in GfsNetwork.gfsmaster:
+            self.medium.send(QuitMessage(self.index, master))
+
+    def print_result(self) -> None:
+        self.print_progress(RECORDS_PER_CLIENT)
+
+
+class EagerClient(Device):
     # all records at once, to any replica, and then wait for as many answers
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
@@ -239,27 +333,32 @@ class GfsClient(Device):
         print(f"client {self.index()}: {self.left} left, has read {self.lines}")
 
 
-class GfsNetwork:
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+class GfsNetwork(System):
+    """Creates the devices. For tasks 6 and 7, extend this class and override `create_device`."""
+
+    # Each master and chunk server adds its index to one of these lists when it is created.
+    gfsmaster: ClassVar[list[int]] = []
+    gfschunkserver: ClassVar[list[int]] = []
+
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
         if index < NUMBER_OF_MASTERS:
             return GfsMaster(index, number_of_devices, medium)
-        elif index < NUMBER_OF_MASTERS + NUMBER_OF_CHUNKSERVERS:
+        if index < NUMBER_OF_MASTERS + NUMBER_OF_CHUNKSERVERS:
             return GfsChunkserver(index, number_of_devices, medium)
         return GfsClient(index, number_of_devices, medium)
 
-    gfsmaster = []
-    gfschunkserver = []
-
 
 class GfsShadowNetwork(GfsNetwork):
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium):
         if index == 0:
             return GfsMaster(index, number_of_devices, medium)
         if index == 1:
             return Shadow(index, number_of_devices, medium)
         if index < 2 + NUMBER_OF_CHUNKSERVERS:
             return GfsChunkserver(index, number_of_devices, medium)
-        return GfsClient(index, number_of_devices, medium)
+        return EagerClient(index, number_of_devices, medium)
 
 
 class TableMessage(MessageStub):

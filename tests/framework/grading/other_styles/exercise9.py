@@ -1,9 +1,8 @@
 import re
 from enum import Enum
+from typing import ClassVar
 
-from emulators.Device import Device
-from emulators.Medium import Medium
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, Medium, MessageStub, System
 from exercises.exercise9 import *
 from ex9data.files import books_folder, read_counts, read_text, text_files, write_counts
 
@@ -148,35 +147,59 @@ class MapReduceWorker(Device):
         print(f"worker {self.index()}: {self.role}, {len(self.pairs)} {len(self.total)}")
 
 
-class MapReduceClient(Device):
+class MapReduceClient(BaseMapReduceClient):
+    """Submits the job, waits for its results, and then ends the run. Do not change this class."""
+
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
         super().__init__(index, number_of_devices, medium)
-        self.result_files = None
+        self.books: list[str] = []
+        self.result_files: list[str] = []
 
-    def run(self):
-        books = text_files(books_folder(BOOKS_FOLDER))
-        self.medium().send(ClientJobStartMessage(self.index(), 1, books, NUMBER_OF_PARTITIONS))
-        while self.result_files is None:
-            for ingoing in self.medium().receive_all():
-                if isinstance(ingoing, ClientJobCompletedMessage):
-                    self.result_files = ingoing.result_files
-                    self.medium().send(QuitMessage(self.index(), 1))
-            self.medium().wait_for_next_round()
+    def run(self) -> None:
+        self.books = self.scan_for_books()
+        master = MapReduceNetwork.master_index
+        job = ClientJobStartMessage(self.index, master, self.books, NUMBER_OF_PARTITIONS)
+        self.medium.send(job)
+        while True:
+            for ingoing in self.medium.receive_all():
+                if not self.handle_ingoing(ingoing):
+                    return
+            self.medium.wait_for_next_round()
 
-    def print_result(self):
-        for f in self.result_files or []:
-            print(f, sum(read_counts(RESULTS_FOLDER, f).values()))
+    def handle_ingoing(self, ingoing: MessageStub) -> bool:
+        """Handle one message. Return False once the job is complete."""
+        if isinstance(ingoing, ClientJobCompletedMessage):
+            self.result_files = ingoing.result_files
+            self.medium.send(QuitMessage(self.index, MapReduceNetwork.master_index))
+            return False
+        return True
+
+    def scan_for_books(self) -> list[str]:
+        """Return the file names of the books to process."""
+        folder = books_folder(BOOKS_FOLDER)
+        books = text_files(folder)
+        if not books:
+            self.medium.log(f"no .txt files in {folder}")
+        return books[:NUMBER_OF_BOOKS] if NUMBER_OF_BOOKS else books
+
+    def print_result(self) -> None:
+        self.print_summary(RESULTS_FOLDER)
 
 
-class MapReduceNetwork:
-    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
-        if index == cls.client_index:
-            return MapReduceClient(index, number_of_devices, medium)
-        elif index == cls.master_index:
-            return MapReduceMaster(index, number_of_devices, medium)
-        MapReduceNetwork.workers.append(index)
-        return MapReduceWorker(index, number_of_devices, medium)
+class MapReduceNetwork(System):
+    """Creates the devices. For task 7, extend this class and override `create_device`."""
 
     client_index = 0
     master_index = 1
-    workers = []
+    workers: ClassVar[list[int]] = []  # the workers' indices, filled in by `create_device`
+
+    @classmethod
+    def create_device(cls, index: int, number_of_devices: int, medium: Medium) -> Device:
+        if index == cls.client_index:
+            check_size(number_of_devices - 2, NUMBER_OF_PARTITIONS)
+            cls.workers.clear()
+            return MapReduceClient(index, number_of_devices, medium)
+        if index == cls.master_index:
+            return MapReduceMaster(index, number_of_devices, medium)
+        cls.workers.append(index)
+        return MapReduceWorker(index, number_of_devices, medium)

@@ -1,7 +1,6 @@
 """Gossip with a message class and a field of its own."""
 
-from emulators.Device import Device
-from emulators.MessageStub import MessageStub
+from emulators.api.students import Device, MessageStub
 
 
 class Secrets(MessageStub):
@@ -29,5 +28,7 @@ class Gossip(Device):
             else:
                 self._secrets |= message.known
 
-    def print_result(self):
-        print(f"Device {self.index} got secrets: {self._secrets}")
+    def print_result(self) -> None:
+        secrets = ", ".join(str(secret) for secret in sorted(self._secrets))
+        known = f"{len(self._secrets)} of {self.number_of_devices}"
+        print(f"Device {self.index}: knows {known} secrets: {secrets}")

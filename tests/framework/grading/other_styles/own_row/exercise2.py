@@ -1,21 +1,7 @@
 """RIP that advertises a row for itself, and notes in each routed message where it has been."""
 
-from emulators.Device import Device
-from emulators.MessageStub import MessageStub
-
-
-class RipMessage(MessageStub):
-    def __init__(self, sender, destination, table):
-        super().__init__(sender, destination)
-        self.table = table
-
-
-class RoutableMessage(MessageStub):
-    def __init__(self, sender, destination, first_node, last_node, content):
-        super().__init__(sender, destination)
-        self.first_node = first_node
-        self.last_node = last_node
-        self.content = content
+from emulators.api.students import Device
+from lectures.lecture02_routing.given import RipMessage, RoutableMessage
 
 
 class Parcel:

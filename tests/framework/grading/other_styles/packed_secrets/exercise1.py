@@ -1,13 +1,19 @@
 """Gossip in bytes, beside messages to oneself and messages with numbers that are no secrets."""
 
-from emulators.Device import Device
-from emulators.MessageStub import MessageStub
+from dataclasses import dataclass
+
+from emulators.api.students import Device, MessageStub
 
 
+@dataclass(eq=False)
 class GossipMessage(MessageStub):
-    def __init__(self, sender, destination, secrets):
-        super().__init__(sender, destination)
-        self.secrets = secrets
+    """A message with a set of secrets: `GossipMessage(sender, destination, secrets)`."""
+
+    secrets: set[int]
+
+    def __str__(self) -> str:
+        secrets = ", ".join(str(secret) for secret in sorted(self.secrets))
+        return f"GossipMessage {self.source} -> {self.destination}: {secrets}"
 
 
 class Status(MessageStub):

@@ -1,0 +1,151 @@
+"""On the original template: clients that leave when they like, and their miners with them."""
+
+import random
+import time
+
+from emulators.Device import Device
+from emulators.Medium import Medium
+from emulators.MessageStub import MessageStub
+from exercises.exercise10 import *
+
+
+class BlockchainMiner(Device):
+    # never stops: somebody could still ask for the chain
+
+    def __init__(self, index: int, number_of_devices: int, medium: Medium):
+        super().__init__(index, number_of_devices, medium)
+        self.blockchain = Blockchain()
+        self.next_nonce = 0
+        self.everything = []  # all transactions of my client
+        BlockchainNetwork.miners.append(index)
+
+    def run(self):
+        while True:
+            for ingoing in self.medium().receive_all():
+                if not self.handle_ingoing(ingoing):
+                    return
+            self.do_some_work()
+            self.medium().wait_for_next_round()
+
+    def do_some_work(self):
+        # what is not in the chain has to be mined, whatever became of it before
+        done = [t for b in self.blockchain.chain for t in b.transactions]
+        self.blockchain.unconfirmed_transactions = [t for t in self.everything if t not in done]
+        if self.blockchain.unconfirmed_transactions and self.try_mining():
+            self.disseminate_chain()
+
+    def try_mining(self):
+        last = self.blockchain.last_block
+        todo = self.blockchain.unconfirmed_transactions[:]
+        self.next_nonce = random.randrange(10**9)
+        return self.blockchain.add_block(
+            Block(last.index + 1, todo, time.time(), last.hash, self.next_nonce)
+        )
+
+    def disseminate_chain(self):
+        for miner in BlockchainNetwork.miners:
+            if miner != self.index():
+                self.medium().send(
+                    BlockchainMessage(self.index(), miner, list(self.blockchain.chain))
+                )
+
+    def trusted(self, transaction):
+        return True
+
+    def check(self, chain):
+        wanted = Blockchain().chain[0].to_string()
+        for i in range(len(chain)):
+            if i == 0 and chain[0].to_string() != wanted:
+                return False
+            if i > 0:
+                if chain[i].index != i or chain[i].previous_hash != chain[i - 1].hash:
+                    return False
+                if not self.blockchain.proof_of_work(chain[i]):
+                    return False
+            for t in chain[i].transactions:
+                if not self.trusted(t):
+                    return False
+        return len(chain) > 0
+
+    def handle_ingoing(self, ingoing: MessageStub):
+        if type(ingoing) is TransactionMessage:
+            if self.trusted(ingoing.transaction):
+                self.everything.append(ingoing.transaction)
+        elif type(ingoing) is BlockchainRequestMessage:
+            self.medium().send(
+                BlockchainMessage(self.index(), ingoing.source, list(self.blockchain.chain))
+            )
+        elif type(ingoing) is BlockchainMessage and self.check(ingoing.chain):
+            mine, other = self.blockchain.chain, ingoing.chain
+            if (len(other), other[-1].to_string()) > (len(mine), mine[-1].to_string()):
+                self.blockchain.chain = other
+                self.disseminate_chain()  # gossip: perhaps somebody has missed it
+            elif len(other) < len(mine):
+                self.medium().send(
+                    BlockchainMessage(self.index(), ingoing.source, list(self.blockchain.chain))
+                )
+        return True
+
+    def print_result(self):
+        print(f"Miner {self.index()} quits with {len(self.blockchain.chain)} blocks")
+
+
+class BlockchainClient(Device):
+    def __init__(self, index: int, number_of_devices: int, medium: Medium, my_miner: int):
+        super().__init__(index, number_of_devices, medium)
+        self.my_miner = my_miner
+
+    def transaction(self, i):
+        return f"({self.index()}, transaction {i})"
+
+    def run(self):
+        for i in range(random.randint(2, 5)):
+            self.send_transaction(self.transaction(i))
+            for _ in range(random.randint(0, 9)):
+                self.medium().wait_for_next_round()
+        self.request_blockchain()
+        for ingoing in self.medium().receive_all():
+            self.handle_ingoing(ingoing)
+
+    def send_transaction(self, transaction):
+        self.medium().send(TransactionMessage(self.index(), self.my_miner, transaction))
+
+    def request_blockchain(self):
+        self.medium().send(BlockchainRequestMessage(self.index(), self.my_miner))
+
+    def handle_ingoing(self, ingoing: MessageStub):
+        return True
+
+    def print_result(self):
+        print(f"Client {self.index()} quits")
+
+
+# a client leaves when it likes, and its miner with it: what is on the way then is never read
+
+
+class LeavingMiner(BlockchainMiner):
+    def handle_ingoing(self, ingoing):
+        return not isinstance(ingoing, QuitMessage) and super().handle_ingoing(ingoing)
+
+
+class LeavingClient(BlockchainClient):
+    def run(self):
+        sent = 0
+        while random.randint(0, 60) > 0:
+            if random.randint(0, 10) == 0:
+                sent += 1
+                self.send_transaction(self.transaction(sent))
+            if random.randint(0, 10) == 0:
+                self.request_blockchain()
+            self.medium().receive_all()
+            self.medium().wait_for_next_round()
+        self.medium().send(QuitMessage(self.index(), self.my_miner))
+
+
+class BlockchainNetwork:
+    miners = []
+
+    def __new__(cls, index: int, number_of_devices: int, medium: Medium):
+        if index % 2 == 0:
+            return LeavingMiner(index, number_of_devices, medium)
+        return LeavingClient(index, number_of_devices, medium, index - 1)
