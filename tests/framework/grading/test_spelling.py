@@ -145,6 +145,16 @@ def test_a_chord_passes_with_another_name_for_its_finger_table(tmp_path):
 
 
 @pytest.mark.content
+def test_a_wrong_chord_is_graded_with_another_name_for_its_entry_node(tmp_path):
+    (mutant,) = [mutant for mutant in load_mutants(11) if mutant.name == "circle_is_a_line"]
+    file = mutant.write(tmp_path) / "exercise11.py"
+    text = pasted(file.stem, solution=file.read_text("utf-8"))
+    file.write_text(re.sub(r"(?<!\.)\bentry_node", "ENTRY", text), "utf-8")
+    verdicts = judging(11, tmp_path, seeds=1, evidence=False).grade_all()
+    assert [verdict for verdict in verdicts if verdict.is_grader_error] == []
+
+
+@pytest.mark.content
 def test_renaming_the_finger_table_hides_no_bad_hop(tmp_path):
     (mutant,) = [mutant for mutant in load_mutants(11) if mutant.name == "second_best_finger"]
     file = mutant.write(tmp_path) / "exercise11.py"

@@ -7,6 +7,7 @@ For a JOIN, this module tells a step that misses some items or fingers from one 
 
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from emulators.api.lectures import attribute, live
 from emulators.api.suites import CouldNotRun
@@ -70,7 +71,8 @@ def satisfy_apart_from_edge_cases(submission, runs, *checks, rules=()):
         with suppress(CouldNotRun):  # `satisfy` decides whether that matters.
             if runs.passes(*checks, *rules, until_failure=True):
                 return
-            ordinary_runs = replace(runs, repair=avoid_edge_cases)
+            entry_node = submission.constant("entry_node", usual=2)
+            ordinary_runs = replace(runs, repair=partial(avoid_edge_cases, entry_node))
             if ordinary_runs.passes(*checks, *rules, until_failure=True):
                 # The failure is excused only if another case is going to report one.
                 for test in (require_puts_in_edge_cases, require_gets_in_edge_cases):
@@ -79,7 +81,7 @@ def satisfy_apart_from_edge_cases(submission, runs, *checks, rules=()):
     runs.satisfy(*checks, rules=rules)
 
 
-def avoid_edge_cases(devices):
+def avoid_edge_cases(entry_node, devices):
     """Make the client store only ordinary guids, and let its PUTs arrive before it goes on."""
     client = devices[CLIENT]
 
@@ -90,7 +92,6 @@ def avoid_edge_cases(devices):
         span = max(chord_ids) - lowest_id
         guids = {lowest_id + span * number // ORDINARY_PUTS for number in range(ORDINARY_PUTS)}
         put_class = live.defined(client, "PutMessage")
-        entry_node = live.defined(client, "entry_node")
         for guid in sorted(guids - chord_ids):
             client.stored[guid] = f"data {guid}"
             client.medium.send(put_class(CLIENT, entry_node, guid, client.stored[guid]))
