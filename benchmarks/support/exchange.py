@@ -8,6 +8,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from emulators.runs.schedule import EmulatorFactory
+from emulators.simulation.internal_options import InternalOptions
 from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
 
@@ -52,7 +53,8 @@ def build_exchange(
         raise ValueError(f"{devices} devices cannot share {messages} messages evenly")
     subclass = type("Exchanger", (device_class,), {"messages_to_send": messages // devices})
     emulator = EMULATORS[network_type]
-    return emulator(devices, subclass, quiet=True, statistics=False, **emulator_options)
+    internal = InternalOptions(statistics=False)
+    return emulator(devices, subclass, quiet=True, internal=internal, **emulator_options)
 
 
 def run_to_completion(simulation: Simulation) -> None:

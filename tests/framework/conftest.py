@@ -33,7 +33,8 @@ def pytest_configure(config):
 def counted_time(monkeypatch):
     """Let the budget of a search pass with its work: 0.2 ms whenever it looks at the clock."""
     looks = itertools.count()
-    for name in ("budget", "default_search", "explorer", "process_automaton", "search_strategies"):
+    searches = ("search.default_search", "search.strategies")
+    for name in ("budget", "explorer", "device.process_automaton", *searches):
         monkeypatch.setattr(f"emulators.explore.{name}.running_time", lambda: next(looks) / 5000)
 
 

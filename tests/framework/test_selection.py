@@ -24,7 +24,9 @@ def test_a_table_gives_each_turn_the_same_number_of_cases(turn):
     assert len(table) - len(choose_left_out(table, turn, changes=[])) == 3
 
 
-@pytest.mark.parametrize("file", ["tests/contract/test_programs.py", "tests/framework/test_house.py"])
+@pytest.mark.parametrize(
+    "file", ["tests/contract/test_programs.py", "tests/framework/test_house.py"]
+)
 def test_the_promises_and_the_type_checker_always_run(file):
     assert count_runs(f"{file}::test_it") == SHARES
 

@@ -55,10 +55,9 @@ def test_sweep_help_lists_every_measure():
     assert set(BUILTIN_MEASURES) <= set(re.findall(r"\w+", command("sweep", "--help-all").out))
 
 
-@pytest.mark.parametrize("flag", ["-h", "--he", "--hel"])
 @pytest.mark.parametrize("name", ["run", "explore", "game", "watch", "keys"])
-def test_help_can_be_abbreviated(name, flag):
-    assert command(name, flag).out == command(name, "--help").out
+def test_help_has_a_short_flag(name):
+    assert command(name, "-h").out == command(name, "--help").out
 
 
 def test_suggestions_know_the_flags_that_help_leaves_out():

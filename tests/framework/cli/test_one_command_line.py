@@ -69,8 +69,9 @@ def test_real_time_is_the_budget_of_a_search_and_of_a_submission(spelling):
     assert "no suite for lecture 99" in command("grade", "--lecture", 99, spelling, 5).err
 
 
-def test_the_beginning_of_an_option_of_a_run_is_enough_in_other_commands():
-    assert "of 2 devices" in command(*GOAL, "--dev", 2, "--dup", 0).out
+def test_abbreviated_flag_is_refused_only_if_it_matches_several():
+    assert "of 2 devices" in command(*GOAL, "--dev", 2).out
+    assert "--dup could match --duplicate, --duplicates" in refusal(*GOAL, "--dup", 0)
 
 
 @pytest.mark.slow

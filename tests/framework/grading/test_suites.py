@@ -163,18 +163,16 @@ def test_a_total_order_that_is_given_gets_no_points(tmp_path):
 
 # -- right solutions of others, in their own style: each folder has one file for a lecture
 
-LEAVING = (("BlockchainNetwork", "LeavingNetwork"),)
 OTHER_STYLES = [
-    *((path.relative_to(HERE), ()) for path in sorted(HERE.glob("other_styles/**/exercise*.py"))),
-    (Path("other_styles/exercise10.py"), LEAVING),
+    path.relative_to(HERE) for path in sorted(HERE.glob("other_styles/**/exercise*.py"))
 ]
 
 
-@pytest.mark.parametrize(("file", "names"), OTHER_STYLES, ids=str)
-def test_a_correct_solution_in_another_style_passes(file, names):
+@pytest.mark.parametrize("file", OTHER_STYLES, ids=str)
+def test_a_correct_solution_in_another_style_passes(file):
     lecture = int(re.findall(r"\d+", file.name)[0])
     folder = (HERE / file).parent
-    verdicts = judging(lecture, folder, seeds=3, in_turns=True, names=names).grade_all()
+    verdicts = judging(lecture, folder, seeds=3, in_turns=True).grade_all()
     left_out = ("has no class", "it needs")  # of a task that is asked for under a name of its own
     all_pass(
         verdict for verdict in verdicts if not any(words in verdict.happened for words in left_out)

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from emulators.api.scripts import RunConfig, UsageError, run
+from emulators.api.scripts import UsageError, run
 from emulators.cli.handlers.watch import build_watch_config
 from emulators.cli.options.parsed_options import build_request
 from emulators.cli.options.run_options import build_parser
@@ -80,11 +80,6 @@ def test_a_request_is_made_again_from_its_words_and_from_its_json():
         RunRequest(**json.loads(json.dumps(request.to_json()))).given_options()
         == request.given_options()
     )
-
-
-def test_a_configuration_takes_its_fields_in_the_order_of_the_releases(tmp_path):
-    config = RunConfig(0, "PingPong", "async", 3, 1, tmp_path, 7, 8.0, 9, (1, 2), True, {"A": 1})
-    assert (config.max_messages, config.fifo, config.settings) == (9, True, {"A": 1})
 
 
 def test_a_sweep_compares_an_option_with_its_absence():

@@ -1,7 +1,5 @@
 """The base of all properties: the first violation counts, forks are independent, states compare."""
 
-import pytest
-
 from emulators.properties.guarded_calls import takes_raw_events
 from emulators.properties.property import Property
 from tests.framework.properties.histories import event, told
@@ -56,8 +54,7 @@ def test_states_are_equal_where_the_future_is_judged_alike():
     assert greeted.state() != third.state()
 
 
-@pytest.mark.parametrize("flag", ["events_only", "raw_events"])
-def test_events_only_is_inherited_only_in_the_same_file(flag):
-    base = type("Base", (Property,), {flag: True, "__module__": "here"})
+def test_events_only_is_inherited_only_in_the_same_file():
+    base = type("Base", (Property,), {"events_only": True, "__module__": "here"})
     heirs = (type("Heir", (base,), {"__module__": module}) for module in ("here", "elsewhere"))
     assert [takes_raw_events(heir()) for heir in heirs] == [True, False]

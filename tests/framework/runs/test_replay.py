@@ -418,7 +418,7 @@ def test_a_named_release_is_not_replayed_by_earlier_rules(tmp_path, release):
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("mode", [(), ("--type", "stepping")])
 @pytest.mark.parametrize(
-    ("release", "is_later"), [("1.1000", True), ("99rc1", True), (__version__, False), ("1", False)]
+    ("release", "is_later"), [("2.1000", True), ("99rc1", True), (__version__, False), ("1", False)]
 )
 def test_a_departing_replay_names_a_later_release(tmp_path, mode, release, is_later):
     old = as_old_recording(record_waiting_king(tmp_path, old_rules=MUST_END))

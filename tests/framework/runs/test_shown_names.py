@@ -75,11 +75,11 @@ def test_a_menu_prints_what_can_be_typed():
         (CHORD, "lose 8", "lose 8"),
         (CHORD, "hold Put from client 0 to 8", "hold PutMessage from 0 to 2"),
         (CHORD, "request client 0 Look up key 8", "request 0 get 8"),
-        (PAXOS, "lose Accept to 2", "lose RequestAcceptMessage to 2"),
+        (PAXOS, "lose Accept to 2", "lose AcceptMessage to 2"),
         (PAXOS, "lose RequestAccept to 2", "lose RequestAcceptMessage to 2"),
         (PAXOS, "lose AcceptMessage", "lose AcceptMessage"),
         (PAXOS, "only 1 accepted", "only 1 AcceptMessage"),
-        (PAXOS, "why not 1 Accept", "why not 1 RequestAcceptMessage"),
+        (PAXOS, "why not 1 RequestAccept", "why not 1 RequestAcceptMessage"),
     ],
 )
 def test_only_the_names_in_a_command_are_translated(typed, run, line, translation):
@@ -123,9 +123,9 @@ def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
 @pytest.mark.parametrize(
     ("run", "lines", "answer"),
     [
-        (PAXOS, ["lose Accept to 2"], "Done: lose every RequestAccept to device 2"),
+        (PAXOS, ["lose RequestAccept to 2"], "Done: lose every RequestAccept to device 2"),
         (PAXOS, ["hold Accepted", "undo"], "Undone: hold every Accepted."),
-        (PAXOS, ["only Accept"], "Only RequestAccept messages"),
+        (PAXOS, ["only RequestAccept"], "Only RequestAccept messages"),
         (CHORD, ["isolate 8", "undo"], "Undone: isolate node 8."),
         (CHORD, ["cut 0 8", "undo"], "Undone: link between client 0 and node 8."),
         (CHORD, ["request 0 get 8", "undo"], "Undone: ask client 0: look up key 8."),

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from emulators.visualization import shapes
+from emulators.visualization import abbreviation, named_colors, shapes
 from emulators.visualization.shapes import Point
 
 
@@ -16,7 +16,7 @@ def test_shortened_text_fits(text, width):
     def measure(text):
         return 5.6 * len(text)
 
-    shown = shapes.elided(text, width, measure)
+    shown = abbreviation.elide(text, width, measure)
     assert measure(shown) <= width or text == shown == ""
     assert shown == text or shown == "" or text.startswith(shown[:-1])
 
@@ -29,24 +29,29 @@ def test_shortened_text_fits(text, width):
     ],
 )
 def test_colors_by_name(name, color):
-    assert shapes.color_by_name(name) == color
+    assert named_colors.parse_color(name) == color
 
 
 def test_shapes_stay_within_their_reach():
     for shape in ("square", "diamond", "triangle", "hexagon", "star", "octagon"):
-        farthest = max(math.hypot(*corner) for corner in shapes.corners_of(shape, Point(0, 0), 10))
-        assert farthest <= 10 * shapes.outline_reach(shape) + 1e-9
+        farthest = max(
+            math.hypot(*corner) for corner in shapes.compute_corners(shape, Point(0, 0), 10)
+        )
+        assert farthest <= 10 * shapes.get_outline_scale(shape) + 1e-9
     for shape in ("circle", "who knows"):
-        assert shapes.corners_of(shape, Point(0, 0), 10) == ()
+        assert shapes.compute_corners(shape, Point(0, 0), 10) == ()
 
 
 def test_ink_is_read_on_its_ground():
     grounds = ["#ffffff", "#f2c230", "#000000", "#274c9b"]
     inks = ["#111111", "#111111", "#ffffff", "#ffffff"]
-    assert [shapes.text_color_on(ground) for ground in grounds] == inks
+    assert [named_colors.choose_text_color(ground) for ground in grounds] == inks
 
 
 def test_a_shortened_message_says_so_and_leaves_no_bracket_open():
-    assert shapes.short_texts("0, 2", 20, len) == ["0, 2"]
-    assert shapes.short_texts("Put on [2, 4, 3]", 14, len) == ["Put on …", "Put …"]
-    assert shapes.short_texts("Put(a=[1, 2], b=3, c=4)", 17, len) == ["Put(a=[1, 2], …)", "Put(…)"]
+    assert abbreviation.list_abbreviations("0, 2", 20, len) == ["0, 2"]
+    assert abbreviation.list_abbreviations("Put on [2, 4, 3]", 14, len) == ["Put on …", "Put …"]
+    assert abbreviation.list_abbreviations("Put(a=[1, 2], b=3, c=4)", 17, len) == [
+        "Put(a=[1, 2], …)",
+        "Put(…)",
+    ]

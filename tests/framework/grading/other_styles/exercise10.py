@@ -166,32 +166,3 @@ class SignedBlockchainNetwork:
         if index % 2 == 0:
             return SignedMiner(index, number_of_devices, medium)
         return SignedClient(index, number_of_devices, medium, index - 1)
-
-
-# a client leaves when it likes, and its miner with it: what is on the way then is never read
-
-
-class LeavingMiner(BlockchainMiner):
-    def handle_ingoing(self, ingoing):
-        return not isinstance(ingoing, QuitMessage) and super().handle_ingoing(ingoing)
-
-
-class LeavingClient(HastyClient):
-    def run(self):
-        sent = 0
-        while random.randint(0, 60) > 0:
-            if random.randint(0, 10) == 0:
-                sent += 1
-                self.send_transaction(self.transaction(sent))
-            if random.randint(0, 10) == 0:
-                self.request_blockchain()
-            self.medium().receive_all()
-            self.medium().wait_for_next_round()
-        self.medium().send(QuitMessage(self.index(), self.my_miner))
-
-
-class LeavingNetwork:
-    def __new__(cls, index, number_of_devices, medium):
-        if index % 2 == 1:
-            return LeavingClient(index, number_of_devices, medium, index - 1)
-        return LeavingMiner(index, number_of_devices, medium)

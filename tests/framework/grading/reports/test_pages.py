@@ -180,7 +180,7 @@ def overview_of(*reports):
 
 def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run():
     reasons = ("nobody sends", "device 0 lacks {1, 2}", "devices 3, 4 and 11 lacks {5}")
-    page = overview_of(*(report_of(failed(FIRST, text, "why?")) for text in reasons)).text()
+    page = overview_of(*(report_of(failed(FIRST, text, "why?")) for text in reasons)).render()
     who = "S1 device 0 lacks {1, 2} S2 devices 3, 4 and 11 lacks {5}"
     comment = (
         "Your program fails the case “The first holds”. Your report has the details. Hint: why?"
@@ -192,20 +192,20 @@ def test_reasons_that_differ_in_numbers_and_devices_are_one_group_with_one_run()
 
 def test_an_exception_is_one_group_in_whatever_case_and_line():
     verdicts = failed(FIRST, RAISED.format(0, 1, 20)), failed(THIRD, RAISED.format(3, 4, 77))
-    text = read(overview_of(*map(report_of, verdicts)).text())
+    text = read(overview_of(*map(report_of, verdicts)).render())
     assert "who S0 KeyError: 1 S1 KeyError: 4 comment Your program raises KeyError." in text
 
 
 def test_a_comment_quotes_a_reason_that_all_members_share():
     reports = [report_of(failed(FIRST, "device 0 lacks 1"))] * 2
-    text = read(overview_of(*reports).text())
+    text = read(overview_of(*reports).render())
     assert "“The first holds”. The grader reports: device 0 lacks 1. Copy" in text
     assert "The mistakes behind one symptom may differ" in text
 
 
 def test_a_comment_has_no_hint_that_fits_only_some():
     verdicts = failed(FIRST, "silence", "is it sent?"), failed(FIRST, "silence", "is it read?")
-    assert "Hint:" not in read(overview_of(*map(report_of, verdicts)).text())
+    assert "Hint:" not in read(overview_of(*map(report_of, verdicts)).render())
 
 
 def test_who_needs_a_look_is_named_and_is_in_no_figure():
