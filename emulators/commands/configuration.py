@@ -229,7 +229,6 @@ def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
 def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig:
     config = RunConfig(**fields, checks=checks)
     if config.max_rounds and config.max_time is not None and not config.starts_in_rounds:
-        # Released command lines have both, and must go on giving the same runs.
         warn("--max-time replaces --max-rounds in a run without rounds")
     if role := describe_role_only(config):
         warn(f"{config.algorithm} is {role}")

@@ -207,7 +207,7 @@ class StressRequest(ProgramRequest):
     def warn_of_idle_bounds(self, config: RunConfig) -> None:
         """Warn of each bound on faults that a search of this program does not have.
 
-        It is no error: every run keeps such a bound, and released command lines have them.
+        It is no error: every run keeps such a bound.
         """
         faults = config.declared_algorithm.survives if self.faults is None else self.faults
         given_options = self.given_options()

@@ -12,7 +12,7 @@ from emulators.base.clutter import find_paths
 CONTENTS_PAGE = "docs/README.md"
 BROWSER_HELP_PAGE = "docs/how-to/browser.md"
 PROPERTIES_PAGE = "docs/reference/properties.md"
-_CHANGELOG = "CHANGELOG.md"
+CHANGELOG = "CHANGELOG.md"
 
 _FOR_STUDENTS = (
     "tutorials/first-program.md",
@@ -73,7 +73,7 @@ def files_for_students(root: Path) -> dict[str, Path]:
 
 def files_for_instructors(root: Path) -> dict[str, Path]:
     """Return the pages, examples and pictures that `new` copies, by their paths in `root`."""
-    return {**_find_files(root, _FOR_INSTRUCTORS), _CHANGELOG: root / _CHANGELOG}
+    return {**_find_files(root, _FOR_INSTRUCTORS), CHANGELOG: root / CHANGELOG}
 
 
 def _find_files(root: Path, patterns: Iterable[str]) -> dict[str, Path]:

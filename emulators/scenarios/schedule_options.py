@@ -141,7 +141,7 @@ class ScheduleOptions(NamedTuple):
     def to_json(self) -> dict[str, Any]:
         """Return these options in the form in which a recording stores them."""
         stored = {**self._asdict(), "bounds": list(self.bounds), "where": list(self.where)}
-        # Earlier releases lack these options, and can open the recording only without them.
+        # A recording has these options only if they differ from their defaults.
         for name in ("restarts", "thread_switches", "strict_fifo", "is_prefix"):
             if not stored[name]:
                 del stored[name]

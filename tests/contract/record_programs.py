@@ -9,6 +9,7 @@ from textwrap import wrap
 from docs.tools.api_entries import ApiIndex
 from docs.tools.command_page import capture_parser
 from emulators import __version__
+from emulators.api import students, suites
 from emulators.cli.command_table import collect_commands
 from emulators.grading.pytest_hooks.options import OPTIONS
 from tests.contract.helpers import PUBLISHED, collect_json_keys, format_parameters, read_table
@@ -16,6 +17,7 @@ from tests.framework.command_line import ROOT, command
 from tests.manual.pages import LECTURE_PAGES, PAGES, blocks_of, text_of
 
 IMPORT = re.compile(r"^ *from ((?:emulators|lectures)\S*) import (\([^)]*\)|.*)", re.MULTILINE)
+SKIPPED_PAGES = ("benchmarks/", "docs/design/", "docs/reference/api/")
 RUNS_A_PROGRAM = re.compile(r"exercise_runner.py (?!setup)|^```python")
 
 
@@ -41,8 +43,12 @@ def list_imports(index):
         for module, imported in IMPORT.findall(text):
             code = re.sub(r"#.*| as \w+", "", imported)
             names.setdefault(module, set()).update(re.findall(r"\w+", code))
-        for module, name in re.findall(r'"(emulators[\w.]+):(\w+)"', text):  # in a scenario
+    # The manual names these two kinds only in its prose.
+    for name in students.__all__:
+        module = getattr(students, name).__module__
+        if module.count(".") == 1:  # as in `emulators.Device`
             names.setdefault(module, set()).add(name)
+    names["emulators.network.byzantine"] = set(suites.byzantine.__all__)
     return {module: wrap(" ".join(sorted(names[module])), 100) for module in sorted(names)}
 
 
@@ -87,7 +93,7 @@ def copy_examples():
     shutil.copytree(ROOT / "docs/examples", PUBLISHED / "examples", ignore=ignore)
     (PUBLISHED / "pages").mkdir()
     for page in PAGES:
-        if page in LECTURE_PAGES or page.startswith(("benchmarks/", "docs/reference/api/")):
+        if page in LECTURE_PAGES or page.startswith(SKIPPED_PAGES):
             continue
         blocks = []
         for block in blocks_of(page):

@@ -20,6 +20,8 @@ SHARES = 20
 """The recordings of a release are dealt to so many tests."""
 DEPARTURE = "something else"
 OLD_FAULT = "the release that made this recording was at fault"
+CORRECTED_STATUS = {"other-an_exploration_saved": 1}
+"""The first release replayed this deadlock with status 0."""
 SHOW_SETTINGS = """
 from emulators.window.app import get_application
 from emulators.window.start.start_window import StartWindow
@@ -35,7 +37,10 @@ def since(first):
 
 @pytest.fixture
 def runs(version, stored, monkeypatch):
-    """The folder of the program and the exit status of each recording, which is in this folder."""
+    """The folder of the program and the exit status of each recording, by its name.
+
+    A test chooses the release with its parameter `version`, and runs among that release's files.
+    """
     monkeypatch.chdir(stored / version)
     return json.loads(Path("runs.json").read_bytes())
 
@@ -60,9 +65,10 @@ def test_version_is_above_that_of_every_release():
 @pytest.mark.parametrize("version", VERSIONS)
 def test_recordings_replay_and_open_in_steps(runs, share):
     for name in list(runs)[share::SHARES]:
+        expected_status = CORRECTED_STATUS.get(name, runs[name]["status"])
         for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
             status, _, errors = replay(name, runs, options)
-            assert (status, DEPARTURE in errors) == (runs[name]["status"], False), (name, errors)
+            assert (status, DEPARTURE in errors) == (expected_status, False), (name, errors)
 
 
 @pytest.mark.parametrize("version", VERSIONS[-1:])
@@ -107,6 +113,14 @@ def test_parts_of_several_machines_join_into_a_recording(runs, tmp_path):
     recording = (tmp_path / "joined.jsonl").as_posix()
     assert run(f"join '{recording}' part-0 part-1").status == 0
     assert run(f"--replay '{recording}' --exercises given --quiet").status == 0
+
+
+@pytest.mark.parametrize("module", ["emulators.check.lying", "emulators.network.byzantine"])
+def test_scenario_finds_a_byzantine_class_by_each_stored_name(module, tmp_path):
+    scenario = tmp_path / "liar.toml"
+    scenario.write_text(f'byzantine = [{{ device = 0, class = "{module}:TwoFaced" }}]')
+    result = run(f"--lecture 6 --algorithm SingleByzantine --network '{scenario}' --json")
+    assert json.loads(result.out)["byzantine"] == [0]
 
 
 @pytest.mark.parametrize("version", VERSIONS)

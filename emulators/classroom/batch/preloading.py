@@ -13,7 +13,7 @@ from pathlib import Path
 from pkgutil import iter_modules, walk_packages
 
 from emulators.base.usage_error import UsageError
-from emulators.course.catalog import Course, current_course
+from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import available_properties
@@ -90,8 +90,11 @@ def _preload_lecture(course: Course, lecture: Lecture) -> None:
         with contextlib.suppress(UsageError):
             load_workload(algorithm)  # This installs the stand-ins in the workload's module.
 
-    for module_name in _list_template_imports(course.template_path(lecture.number)):
-        install_stand_ins(sys.modules.get(module_name))
+    # A course's own template may reach the modules of a built-in lecture through other files.
+    for source in (course, BUILTIN_COURSE):
+        if lecture.number in source:
+            for module_name in _list_template_imports(source.template_path(lecture.number)):
+                install_stand_ins(sys.modules.get(module_name))
 
 
 def _list_lecture_modules(course: Course, lecture: Lecture) -> list[str]:

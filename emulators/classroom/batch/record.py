@@ -93,7 +93,7 @@ class GradingRecord:
         The student may have edited that code, or may have been given another template.
         """
         failures = [verdict for verdict in self.verdicts if verdict.get("needs_own_harness")]
-        return list(dict.fromkeys(str(verdict["shortcut"]) for verdict in failures))
+        return list(dict.fromkeys(str(verdict.get("shortcut", "")) for verdict in failures))
 
     @property
     def needs_a_look(self) -> bool:

@@ -1,4 +1,4 @@
-"""Compares a student's file with the template that it started from.
+"""Compares a student's file with the course's template.
 
 Grading must tell a student's own work from provided code, without running either. First it finds
 out which template the file is based on:

@@ -27,7 +27,7 @@ from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.course.templates.provided_code import per_run_sources
 from emulators.course.templates.unedited import provided_template_path, template_text
 from emulators.inspection.fingerprints import is_noop_or_print
-from emulators.inspection.imported_files import imported_module_names
+from emulators.inspection.imported_files import imported_lecture_modules, imported_module_names
 from emulators.inspection.source import cached_syntax_tree
 
 Traits = Mapping[str, set[str]]
@@ -41,6 +41,9 @@ _CLEAR_LINE_OVERLAP = 0.75
 """A file with more than this fraction of the current template's lines is clearly based on it."""
 _MIN_EXCLUSIVE_SHARE = 1 / 3
 """It takes more than this fraction of the original's exclusive traits to rule out chance."""
+_MIN_EXCLUSIVE_TRAITS = 6
+"""It also takes this many. A student who writes a plain message class gets three or four."""
+_ORIGINAL_IMPORTS = ("emulators.Device", "emulators.Medium", "emulators.MessageStub")
 _LEAF_NODES = (ast.JoinedStr, ast.Name, ast.Constant)
 
 
@@ -58,6 +61,8 @@ def detect_template(lecture: int, file: Path) -> str:
         source = file.read_bytes()
         template = provided_template_path(lecture, file).read_bytes()
         if _classify_source(source, template, traits_file.read_bytes()) == CURRENT_TEMPLATE:
+            return CURRENT_TEMPLATE
+        if imported_lecture_modules(source):  # The original course has no such provided code.
             return CURRENT_TEMPLATE
         if _has_current_imports(source) and not _has_code_of_original_only(lecture, source):
             return CURRENT_TEMPLATE
@@ -126,7 +131,7 @@ def _similarity(file: Traits, template: Traits) -> int:
 def _has_current_imports(source: bytes) -> bool:
     modules = imported_module_names(source)
     uses_api = any(module.startswith("emulators.api") for module in modules)
-    return uses_api and "emulators.Device" not in modules
+    return uses_api and not any(module in modules for module in _ORIGINAL_IMPORTS)
 
 
 def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
@@ -141,7 +146,8 @@ def _has_code_of_original_only(lecture: int, source: bytes) -> bool:
             exclusive_traits = edition[name].difference(*common_traits)
             exclusive_count += len(exclusive_traits)
             retained_count += len(exclusive_traits & file_traits[name])
-        if retained_count > _MIN_EXCLUSIVE_SHARE * exclusive_count:
+        is_large_share = retained_count > _MIN_EXCLUSIVE_SHARE * exclusive_count
+        if is_large_share and retained_count >= _MIN_EXCLUSIVE_TRAITS:
             return True
     return False
 

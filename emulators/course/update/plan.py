@@ -17,6 +17,7 @@ from emulators.course.manifest import (
     content_digest,
     encode_manifest,
 )
+from emulators.course.manual import CHANGELOG
 from emulators.course.update.merge import Unmergeable, match_line_endings, three_way_merge
 from emulators.course.update.sources import UpdateSource
 from emulators.course.update.student_folder import StudentFolder
@@ -69,6 +70,8 @@ class UpdatePlan:
         self._folder = folder
         if folder.has_own_ruff_settings(given):
             source = source.without(RUFF_FILE)
+        if folder.exists(CHANGELOG) and CHANGELOG not in given.files:  # It is the user's own.
+            source = source.without(CHANGELOG)
         self._source = source
         old_entries = given.files
         new_entries = source.manifest.files

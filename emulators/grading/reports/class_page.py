@@ -96,6 +96,9 @@ class ClassOverview:
             self._totals.append(grade.total)
         for concern, reason in grade.concerns.items():
             self._notes_by_concern[concern].append(_StudentNote(member, reason))
+        # A file that passes nothing may be the original course's template, handed in unchanged.
+        if program and (report.template != ORIGINAL or report.counts[Outcome.PASSED]):
+            self._equal_files.add(member, program, team=student.group)
 
         if grade.status is not Status.GRADED:
             note = grade.note.removeprefix(f"{grade.status}: ")
@@ -109,9 +112,6 @@ class ClassOverview:
         for verdict in report.verdicts:
             self._outcome_counts[verdict.case.name][verdict.outcome] += 1
         self._failure_groups.add(member, report)
-        # A file that passes nothing may be the original course's template, handed in unchanged.
-        if report.template != ORIGINAL or report.counts[Outcome.PASSED]:
-            self._equal_files.add(member, program, team=student.group)
 
     def render(self) -> str:
         """Return the page as HTML."""

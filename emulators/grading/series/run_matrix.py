@@ -94,7 +94,6 @@ def _validate_configs(configs: Sequence[RunConfig], options: Mapping[str, Any]) 
     if not configs:
         raise ValueError("there is no run: devices, seeds or types is empty")
     if "latency" in options and all(config.type == "sync" for config in configs):
-        # Refusing or applying it would change the results of released suites.
         warn('a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}')
     config_of_each_shape = {(config.type, config.devices): config for config in configs}
     for config in config_of_each_shape.values():

@@ -493,7 +493,13 @@ def test_work_that_only_uses_what_has_moved_is_merged(term):
     assert term.files[FILE] == new + work
 
 
-# -- work on the template of an earlier release
+# -- files that the user may have too
+
+
+def test_a_users_own_changelog_is_left_alone(term):
+    term.work(b"Mine", "CHANGELOG.md")
+    term.update({FILE: GIVEN, "CHANGELOG.md": b"Ours"})
+    assert term.files == {FILE: GIVEN, "CHANGELOG.md": b"Mine"}
 
 
 @pytest.mark.parametrize("name", ["ruff.toml", ".ruff.toml", "pyproject.toml"])

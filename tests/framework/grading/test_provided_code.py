@@ -3,6 +3,7 @@
 import ast
 import csv
 import json
+import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -24,6 +25,7 @@ from emulators.grading.verdicts.retests import retest_with_provided_harness
 from emulators.grading.verdicts.single_case import grade_case
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.file_parts import split_into_parts
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import command
 
 TEMPLATE = '''
@@ -608,6 +610,29 @@ def test_class_grades_a_program_that_also_fails_with_its_own_provided_code(hand_
     hand_in(edited(TODO, SERVE.format("None"), OTHER_TEMPLATE), HARNESS)
     row = grade_class(tmp_path)
     assert (row["status"], row["total"]) == ("graded", "0")
+
+
+@pytest.mark.slow
+def test_class_compares_files_that_need_a_look_for_copies(hand_in, tmp_path):
+    own_work = "".join(f"TOTAL = abs({'-' * count}sum([1, 2]))\n" for count in range(30))
+    folder = hand_in(RIGHT_ON_OTHER_TEMPLATE + own_work, HARNESS).folder
+    shutil.copytree(folder, folder.with_name("eve"))
+    options = ("--submissions", folder.parent, "--gradebook", tmp_path / "grades.csv")
+    command("grade", "--lecture", 42, *options)
+    assert "Compared: 2 files" in (tmp_path / "grades.html").read_text("utf-8")
+
+
+@pytest.mark.slow
+def test_class_is_graded_on_a_template_that_imports_provided_code_indirectly(tmp_path):
+    course = tmp_path / "course"
+    (course / "exercises").mkdir(parents=True)
+    (course / "exercises/exercise15.py").write_text("from exercises.server import Server\n")
+    (course / "class/dan").mkdir(parents=True)
+    (course / "class/dan/exercise15.py").write_text(pasted("exercise15"), "utf-8")
+    options = ("--course", course, "--submissions", course / "class", "--seeds", 1)
+    command("grade", "--lecture", 15, *options, "--gradebook", course / "grades.csv")
+    (row,) = csv.DictReader((course / "grades.csv").read_text("utf-8-sig").splitlines())
+    assert (row["status"], row["total"]) == ("graded", "20")
 
 
 @pytest.mark.slow

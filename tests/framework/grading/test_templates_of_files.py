@@ -1,6 +1,7 @@
 """Which template a file rests on is decided from the whole file, is said, and can be overruled."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -15,6 +16,26 @@ from tests.framework.grading.respelling import respelled
 
 ORIGINALS = Path(__file__).parent / "originals"
 WITH_ORIGINAL = [number for number in BUILTIN_COURSE if has_original_template(number)]
+PLAIN_GOSSIP = """
+from emulators.api.students import Device, Medium, MessageStub
+class GossipMessage(MessageStub):
+    def __init__(self, sender, destination, secrets):
+        super().__init__(sender, destination)
+        self.secrets = secrets
+    def __str__(self):
+        return f"{self.source} {self.secrets}"
+class Gossip(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self._secrets = {index}
+    def run(self):
+        for other in self.medium.ids:
+            self.medium.send(GossipMessage(self.index, other, self._secrets))
+        while len(self._secrets) < self.number_of_devices:
+            self._secrets |= self.medium.wait_for_message().secrets
+    def print_result(self):
+        print(f"{self._secrets}")
+"""
 
 
 @pytest.mark.sampled(every=3)
@@ -31,33 +52,40 @@ def test_a_file_on_the_original_template_is_known(lecture):
 
 
 def with_current_imports(file, folder):
-    text = file.read_text("utf-8").replace("emulators.Device", "emulators.api.students")
+    text = re.sub(r"emulators\.[A-Z]\w+", "emulators.api.students", file.read_text("utf-8"))
     (folder / file.name).write_text(text, "utf-8")
     return folder / file.name
 
 
-@pytest.mark.parametrize("lecture", [1, 7, 8, 10, 11, 12])
-def test_a_file_with_our_imports_and_only_what_both_templates_share_is_ours(lecture, tmp_path):
+@pytest.mark.parametrize("lecture", WITH_ORIGINAL)
+def test_a_solution_in_another_style_is_ours(lecture):
     file = ORIGINALS.with_name("other_styles") / f"exercise{lecture}.py"
-    assert detect_template(lecture, with_current_imports(file, tmp_path)) == "ours"
+    assert detect_template(lecture, file) == "ours"
 
 
-# The original template of lecture 7 has no code that ours never had.
+# The original templates of lectures 1 and 7 have too little code that ours lack.
 @pytest.mark.sampled(every=2)
-@pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {5, 7}))
+@pytest.mark.parametrize("lecture", sorted({*WITH_ORIGINAL} - {1, 5, 7}))
 def test_a_file_on_the_original_template_may_switch_to_our_imports(lecture, tmp_path):
     file = with_current_imports(ORIGINALS / f"exercise{lecture}.py", tmp_path)
     assert detect_template(lecture, file) == "original"
+
+
+def test_a_gossip_with_a_plain_message_class_is_ours(tmp_path):
+    (tmp_path / "exercise1.py").write_text(PLAIN_GOSSIP, "utf-8")
+    assert detect_template(1, tmp_path / "exercise1.py") == "ours"
+
+
+def test_a_file_that_imports_provided_code_is_ours(tmp_path):
+    text = (ORIGINALS.with_name("other_styles") / "exercise12.py").read_text("utf-8")
+    (tmp_path / "exercise12.py").write_text(f"{text}from emulators.Device import Device\n", "utf-8")
+    assert detect_template(12, tmp_path / "exercise12.py") == "ours"
 
 
 def test_an_added_import_moves_no_file_to_our_template(tmp_path):
     file = tmp_path / "exercise7.py"
     file.write_bytes((ORIGINALS / file.name).read_bytes() + b"import emulators.api.students\n")
     assert detect_template(7, file) == "original"
-
-
-def test_a_file_with_the_structure_of_a_released_template_but_not_its_lines_is_ours():
-    assert detect_template(9, ORIGINALS.with_name("other_styles") / "exercise9.py") == "ours"
 
 
 @pytest.mark.slow
@@ -105,6 +133,6 @@ def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path):
         assert ("original course" in (tmp_path / "grades.csv").read_text("utf-8")) is is_original
 
 
-def test_a_short_file_of_the_original_course_is_not_taken_for_a_released_template():
+def test_a_short_file_of_the_original_course_is_known():
     file = Path(__file__).parent / "other_styles" / "leaving" / "exercise11.py"
     assert detect_template(11, file) == "original"

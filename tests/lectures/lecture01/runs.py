@@ -189,6 +189,3 @@ def rate_class(submission):
         "RingGossip": rating if is_on_ring else 0,
         "ImprovedRingGossip": rating if is_on_ring and is_optimal else 0,
     }
-
-
-# -- copies of the suite of version 1.4 import these

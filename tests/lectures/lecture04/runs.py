@@ -57,6 +57,3 @@ def start_last_device_late(devices, seed):
     start_time = 8 + 0.17 * (seed % 12)
     outage = {"device": devices - 1, "at": "0s", "recovery": f"{start_time:.2f}s", "inbox": "lost"}
     return {"crash": [outage]}
-
-
-# -- copies of the suite of version 1.3 import this

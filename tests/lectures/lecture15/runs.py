@@ -216,6 +216,3 @@ def require_crash_tolerance(submission):
     for node in range(FIRST_NODE, FIRST_NODE + 4):
         story = partial(a_node_is_lost, node=node, operations=("read", "write"))
         check_story(submission, story, *FRESH_READS, devices=(8,))
-
-
-# -- copies of the suite of version 1.4 import this

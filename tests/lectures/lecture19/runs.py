@@ -133,8 +133,3 @@ def require_blocking_scenario(submission, name, check):
     # A bank that would not decide even without faults, or that decides as it likes, proves nothing.
     build_runs(submission, types=SYNC).satisfy(*list_guarantees(submission))
     build_runs(submission, show=name, types=SYNC).satisfy(check, *SAFETY)
-
-
-# -- copies of the suite of version 1.4 import this
-
-BOTH_TYPES = ("sync", "async")
