@@ -26,10 +26,8 @@ PUT_TOGETHER = re.compile(
     r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
 )
 """A call that imports a module of ours whose layer cannot be read in it."""
-IMPORT_BY_TABLE = {"import_hook.py"}
-"""It stands for the modules of earlier releases, whatever their layer."""
-COMPARES_IMPORTS = {"lineage.py"}
-"""It compares the names of modules with a student's imports, and imports none of them."""
+ONLY_NAMES_MODULES = {"lineage.py", "byzantine_table.py"}
+"""They compare the names of modules with a student's imports, or store them, and import none."""
 LOADS_NOTHING = "api"
 """Importing an entry module imports no layer; test_api.py shows that."""
 SOLVED = [
@@ -110,7 +108,7 @@ def test_no_string_imports_a_higher_layer():
     found = []
     for file in (ROOT / "emulators").rglob("*.py"):
         path = file.relative_to(ROOT / "emulators")
-        if path.name not in IMPORT_BY_TABLE | COMPARES_IMPORTS:
+        if path.name not in ONLY_NAMES_MODULES:
             lines = hidden_imports(file.read_bytes(), layer_of(path.parts[0].removesuffix(".py")))
             found += [f"{path}:{line}" for line in lines]
     assert found == [], "let the higher layer hand down what is needed"

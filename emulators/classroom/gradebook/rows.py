@@ -107,7 +107,8 @@ def compose_note(record: GradingRecord) -> str:
         reasons = [problem, *offences, *record.harness_shortcuts]
         if record.harness_shortcuts:
             reasons.append(
-                "if you handed out another template, put it into your course's exercises folder"
+                "if you handed out another template, put it into the folder exercises, beside "
+                "your course.toml"
             )
         if record.timed_out:
             reasons.append("a limit on real time was reached, so grading again may help")

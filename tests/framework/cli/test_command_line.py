@@ -21,9 +21,9 @@ from tests.framework.command_line import (
 
 REFUSED = """
 --lecture 11 --algorithm Nothing -> 'Nothing'; lecture 11 has ChordNetwork
---lecture 0 --algorithm PinPong -> (did you mean PingPong?); there are PingPong
+--lecture 0 --algorithm PinPong -> (did you mean PingPong?); lecture 0 has PingPong
 --lecture 4 --algorithm HeartbeatTokenRing -> yet: add that class to exercise4.py
---lecture 0 --algorithm pingpong -> (did you mean PingPong?); there are PingPong
+--lecture 0 --algorithm pingpong -> (did you mean PingPong?); lecture 0 has PingPong
 --lecture 11 --algorithm BlockchainNetwork -> : it belongs to lecture 10 (exercise10.py);
 --lecture 0 --algorithm PingMessage -> is not a device: choose one of PingPong, or write class
 --lecture 0 -> --algorithm is missing, as in: python3 exercise_runner.py --lecture 0

@@ -101,7 +101,7 @@ def test_a_slip_is_a_suite_error_with_its_line(example, body):
         "if graded_run(runs(submission).configs[0]).failures: raise Failed('no')",
         SOUND + "runs(submission).satisfy(*[])",
         "runs(submission).satisfy('none')",
-        "if 'import os' in submission.text: raise Failed('no')",
+        "if 'import os' in submission.file.read_text(): raise Failed('no')",
         "assert not submission.constant('LIMIT', 0)",
         "assert submission.folder.is_dir()",
         story(RULE + "story.wait(1); rule and rule.end(); assert story.sent()"),

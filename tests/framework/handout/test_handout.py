@@ -281,14 +281,6 @@ def test_wrong_input_is_told_in_one_line(arguments, told, tmp_path, monkeypatch)
     assert files_in(tmp_path) == {"taken/mine.txt": b"mine"}
 
 
-@slow
-def test_a_link_to_a_page_of_an_earlier_manual_is_forwarded(course, out):
-    append(course / "docs/lectures/42.md", "\nRead about [faults](../networks.md).\n")
-    hand_out(out, "--course", course, "--lectures", 42)
-    assert "[faults](../networks.md)" in (out / "docs/lectures/42.md").read_text("utf-8")
-    assert "(how-to/faults.md)" in (out / "docs/networks.md").read_text("utf-8")
-
-
 def test_a_lecture_that_the_course_leaves_out_gets_a_warning(capsys):
     with using_course(OWN_COURSE):
         assert select_lectures([range(2), range(40, 43)]) == [0, 42]

@@ -43,7 +43,7 @@ class Given(Device):
 '''
 TEXT = """# Echoes
 
-See [the notes](../../data/echo.txt), [devices](../device.md), and [nothing](nowhere.md).
+See [the notes](../../data/echo.txt), [devices](../how-to/devices.md), and [nothing](nowhere.md).
 
 <details><summary>The answer</summary>
 
@@ -227,9 +227,8 @@ def test_given_code_is_what_the_template_imports_and_the_text_links_to(shown):
 
 def test_only_the_help_and_pages_that_links_lead_to_are_on_the_site(files, shown):
     pages = {name.removeprefix("texts/docs/") for name in files if name.startswith("texts/")}
-    assert pages >= {"device.md", "how-to/devices.md", "how-to/browser.md"}
+    assert pages >= {"how-to/devices.md", "how-to/browser.md"}
     assert not pages & {"README.md", "how-to/install.md", "how-to/grade-a-class.md"}
-    assert b"](how-to/devices.md)" in files["texts/docs/device.md"]
     assert "and [nothing](nowhere.md)." in shown[45]["text"]  # the page shows only its words
 
 

@@ -65,7 +65,7 @@ def move(walked, kind, number):
         "back": walked.back,
         "on": lambda: walked.go_to(walked.position + number % 12),
         "go_to": lambda: walked.go_to(number % (walked.branch.steps + 1)),
-        "travel": lambda: walked.travel(branch, number % (branch.steps + 1)),
+        "travel": lambda: walked.go_to_branch(branch, number % (branch.steps + 1)),
     }
     moves.get(kind, lambda: act(walked, kind, number))()
 

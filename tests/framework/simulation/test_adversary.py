@@ -129,7 +129,7 @@ REACTIONS = st.sampled_from(
 def test_the_attack_repeats_the_run_without_its_adversary_also_in_steps(reactions, in_rounds, fifo):
     emulator = SyncEmulator if in_rounds else AsyncEmulator
     first = attacked(emulator, dict(reactions), fifo=fifo)
-    attack = Attack.parse(first.simulation.attack_injector.attack.plain())
+    attack = Attack.parse(first.simulation.attack_injector.attack.to_json())
     internal = InternalOptions(attack=attack)
     assert run(emulator, Counting, internal=internal, fifo=fifo).events == first.events
     stepped = run(SteppingEmulator, Counting, internal=internal, fifo=fifo, synchronous=in_rounds)
