@@ -140,13 +140,9 @@ def test_the_engine_names_no_lecture():
     files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "web" / "site" / "src").rglob("*.py")]
     found = []
     for file in files:
-        if file.name not in IMPORT_BY_TABLE:
-            text = file.read_text("utf-8")
-            mentions = [
-                *names.intersection(re.findall(r"\w+", text)),
-                *numbered.findall(text.lower()),
-            ]
-            found += [f"{file.relative_to(ROOT)}: {mention}" for mention in mentions]
+        text = file.read_text("utf-8")
+        mentions = [*names.intersection(re.findall(r"\w+", text)), *numbered.findall(text.lower())]
+        found += [f"{file.relative_to(ROOT)}: {mention}" for mention in mentions]
     assert not found, "\n".join(found)
 
 

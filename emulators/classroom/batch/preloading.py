@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import sys
 from importlib import import_module
-from pathlib import Path
 from pkgutil import iter_modules, walk_packages
 
 from emulators.base.usage_error import UsageError
@@ -17,6 +16,7 @@ from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import available_properties
+from emulators.course.templates.unedited import template_text
 from emulators.course.workloads import load_workload
 from emulators.inspection.imported_files import imported_lecture_modules
 from emulators.MessageStub import complete_message_classes
@@ -90,10 +90,13 @@ def _preload_lecture(course: Course, lecture: Lecture) -> None:
         with contextlib.suppress(UsageError):
             load_workload(algorithm)  # This installs the stand-ins in the workload's module.
 
-    # A course's own template may reach the modules of a built-in lecture through other files.
-    for source in (course, BUILTIN_COURSE):
-        if lecture.number in source:
-            for module_name in _list_template_imports(source.template_path(lecture.number)):
+    # A template that replaces a built-in one may reach the same modules through other files.
+    with contextlib.suppress(OSError, SyntaxError, ValueError):
+        templates = [course.template_path(lecture.number).read_bytes()]
+        if lecture.number in BUILTIN_COURSE:
+            templates.insert(0, template_text(BUILTIN_COURSE, lecture.number))
+        for template in templates:
+            for module_name in imported_lecture_modules(template):  # Its first run would patch it.
                 install_stand_ins(sys.modules.get(module_name))
 
 
@@ -108,11 +111,3 @@ def _list_lecture_modules(course: Course, lecture: Lecture) -> list[str]:
         names.discard(command_module)
     names -= {path.stem for path in course.spoiler_paths(lecture.number)}
     return [f"{course.package_name(lecture.number)}.{name}" for name in sorted(names)]
-
-
-def _list_template_imports(template: Path) -> list[str]:
-    """Return the modules of lectures that a template imports, which its first run would patch."""
-    try:
-        return imported_lecture_modules(template.read_bytes())
-    except (OSError, SyntaxError, ValueError):  # This is reported if a case needs the template.
-        return []

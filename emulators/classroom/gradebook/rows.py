@@ -108,7 +108,7 @@ def compose_note(record: GradingRecord) -> str:
         if record.harness_shortcuts:
             reasons.append(
                 "if you handed out another template, put it into the folder exercises, beside "
-                "your course.toml"
+                "a course.toml"
             )
         if record.timed_out:
             reasons.append("a limit on real time was reached, so grading again may help")

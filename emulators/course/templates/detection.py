@@ -7,7 +7,7 @@ added code. A file that resembles neither template is treated as based on the cu
 
 Both courses' templates have much in common, and a file that has only those parts resembles the
 shorter one. So if a file imports the framework in a way that the original course could not, it must
-also have code that only that course provided.
+also have code that only that course provided. If it imports our provided code as well, it is ours.
 
 The original course's templates may not be distributed, so their traits are stored as hashes.
 tests/original_traits.py writes them.
@@ -43,7 +43,6 @@ _MIN_EXCLUSIVE_SHARE = 1 / 3
 """It takes more than this fraction of the original's exclusive traits to rule out chance."""
 _MIN_EXCLUSIVE_TRAITS = 6
 """It also takes this many. A student who writes a plain message class gets three or four."""
-_ORIGINAL_IMPORTS = ("emulators.Device", "emulators.Medium", "emulators.MessageStub")
 _LEAF_NODES = (ast.JoinedStr, ast.Name, ast.Constant)
 
 
@@ -62,10 +61,13 @@ def detect_template(lecture: int, file: Path) -> str:
         template = provided_template_path(lecture, file).read_bytes()
         if _classify_source(source, template, traits_file.read_bytes()) == CURRENT_TEMPLATE:
             return CURRENT_TEMPLATE
-        if imported_lecture_modules(source):  # The original course has no such provided code.
-            return CURRENT_TEMPLATE
-        if _has_current_imports(source) and not _has_code_of_original_only(lecture, source):
-            return CURRENT_TEMPLATE
+        modules = imported_module_names(source)
+        if any(module.startswith("emulators.api") for module in modules):
+            if imported_lecture_modules(source):
+                return CURRENT_TEMPLATE
+            has_old_import = "emulators.Device" in modules
+            if not has_old_import and not _has_code_of_original_only(lecture, source):
+                return CURRENT_TEMPLATE
     except (OSError, SyntaxError, ValueError, RecursionError):
         return CURRENT_TEMPLATE
     return ORIGINAL
@@ -126,12 +128,6 @@ def _similarity(file: Traits, template: Traits) -> int:
             lost = traits - file[name]
             score += _RETAINED_TRAIT_WEIGHT * len(retained) - len(lost)
     return score
-
-
-def _has_current_imports(source: bytes) -> bool:
-    modules = imported_module_names(source)
-    uses_api = any(module.startswith("emulators.api") for module in modules)
-    return uses_api and not any(module in modules for module in _ORIGINAL_IMPORTS)
 
 
 def _has_code_of_original_only(lecture: int, source: bytes) -> bool:

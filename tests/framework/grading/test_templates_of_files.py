@@ -71,8 +71,9 @@ def test_a_file_on_the_original_template_may_switch_to_our_imports(lecture, tmp_
     assert detect_template(lecture, file) == "original"
 
 
-def test_a_gossip_with_a_plain_message_class_is_ours(tmp_path):
-    (tmp_path / "exercise1.py").write_text(PLAIN_GOSSIP, "utf-8")
+@pytest.mark.parametrize("line", ["", "from emulators.Medium import Medium"])
+def test_a_gossip_with_a_plain_message_class_is_ours(line, tmp_path):
+    (tmp_path / "exercise1.py").write_text(line + PLAIN_GOSSIP, "utf-8")
     assert detect_template(1, tmp_path / "exercise1.py") == "ours"
 
 
@@ -82,9 +83,10 @@ def test_a_file_that_imports_provided_code_is_ours(tmp_path):
     assert detect_template(12, tmp_path / "exercise12.py") == "ours"
 
 
-def test_an_added_import_moves_no_file_to_our_template(tmp_path):
+@pytest.mark.parametrize("module", ["emulators.api.students", "lectures.lecture11_chord.given"])
+def test_an_added_import_moves_no_file_to_our_template(module, tmp_path):
     file = tmp_path / "exercise7.py"
-    file.write_bytes((ORIGINALS / file.name).read_bytes() + b"import emulators.api.students\n")
+    file.write_bytes((ORIGINALS / file.name).read_bytes() + f"import {module}\n".encode())
     assert detect_template(7, file) == "original"
 
 
