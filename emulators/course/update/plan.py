@@ -70,7 +70,8 @@ class UpdatePlan:
         self._folder = folder
         if folder.has_own_ruff_settings(given):
             source = source.without(RUFF_FILE)
-        is_other_changelog = folder.content(CHANGELOG) not in (None, source.contents.get(CHANGELOG))
+        new_digest = content_digest(source.contents.get(CHANGELOG, b""))
+        is_other_changelog = folder.exists(CHANGELOG) and folder.digest(CHANGELOG) != new_digest
         if is_other_changelog and CHANGELOG not in given.files:  # It is the user's own.
             source = source.without(CHANGELOG)
         self._source = source
