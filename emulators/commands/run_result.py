@@ -7,7 +7,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, format_grouped_failures
-from emulators.base.outcomes import NOT_IMPLEMENTED, format_not_implemented
+from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, format_not_implemented
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Score
@@ -20,13 +20,7 @@ from emulators.runs.config import REAL_PROCESS_TYPES
 from emulators.runs.device_results import capture_results, mark_byzantine_lines
 from emulators.runs.loaded_run import may_have_names
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import (
-    RunVerdict,
-    is_deadlock,
-    judgements_of,
-    untouched_parts,
-    verdict_of,
-)
+from emulators.runs.verdict import RunVerdict, is_cut_short, untouched_parts, verdict_of
 from emulators.simulation.deadlock import explain_standstill
 from emulators.simulation.hints.uncalled_methods import find_stored_methods
 
@@ -72,7 +66,7 @@ class RunResult(CommandResult):
         `outcome` such as `"holds"`, a `detail` that says what was examined or what is wrong, and
         the `violation` or None.
         """
-        self.failures: Sequence[Failure] = run.failures
+        self.failures: Sequence[Failure] = run.counted_failures
         """Any other failures, such as exceptions in devices."""
         self.observers: Sequence[object] = list(run.emulator.observers)
         self.todos: Sequence[str] = run.todos
@@ -81,9 +75,8 @@ class RunResult(CommandResult):
         hint, place = find_hint_and_location(run.emulator)
         if verdict.flood is not None:
             hint = verdict.flood.hint
-        super().__init__(
-            str(verdict), verdict.tone, status=compute_exit_status(run), hint=hint, place=place
-        )
+        status = _compute_exit_status(run, verdict)
+        super().__init__(str(verdict), verdict.tone, status=status, hint=hint, place=place)
         self.shown_tone = verdict.shown_tone
 
     @property
@@ -213,7 +206,7 @@ class RunResult(CommandResult):
 
         The other causes and failures get a line or two each, unless `show_all` is set.
         """
-        reports = format_grouped_failures(self.failures)
+        reports = format_grouped_failures(self.run.failures)
         has_explained_failure = any(cause.failure for cause in self.causes)
         if has_explained_failure:
             reports = reports[1:]  # The first is about the failure that the cause explains.
@@ -246,7 +239,7 @@ class RunResult(CommandResult):
         config = self.run.config
         if self._is_replay or config.actions or config.type in REAL_PROCESS_TYPES:
             return []  # the seed alone does not determine such a run
-        if self.run.failures or (self.run.violations and not config.uses_default_checks):
+        if self.failed or self.run.failures:
             return [f"Repeat this run with --seed {self.seed}"]
         return []
 
@@ -255,9 +248,12 @@ class RunResult(CommandResult):
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``.
 
-        The keys are `lecture`, `algorithm`, `type`, `devices`, `seed`, `ended`, `results`,
-        `statistics`, `todos`, `byzantine`, `departure`, `why` after a failure, and:
+        The keys are `lecture`, `algorithm`, `type`, `devices`, `seed`, `results`, `statistics`,
+        `todos`, `byzantine`, `departure`, `why` after a failure, and:
 
+        - `ended`: "done", "failed", "interrupted", a limit as in "limit: 100 rounds", "cut short"
+          if a replay has stopped before the run's end, or "not implemented yet" if the devices wait
+          for such a part.
         - `verdict`: its `text`, and its `tone`, which is "good", "bad" or "open".
         - `failures`: each with `device`, `when`, `problem`, `file`, `line` and `hint`.
         - `properties`: each with `name`, `sentence`, `outcome`, `holds` (None if that is left
@@ -272,7 +268,7 @@ class RunResult(CommandResult):
             "type": config.type,
             "devices": config.devices,
             "seed": self.seed,
-            "ended": run.ended,
+            "ended": _describe_ending(run),
             "results": self.results,
             "statistics": self.statistics.as_dict(),
             "todos": self.todos,
@@ -300,22 +296,24 @@ class RunResult(CommandResult):
         return entries
 
 
-def compute_exit_status(run: Result) -> int:
-    """Return the exit status of a run.
-
-    A violated property counts only if the user has asked for it, or if the recording stores it.
-    """
+def _compute_exit_status(run: Result, verdict: RunVerdict) -> int:
     if run.outcome == "interrupted":
         return EXIT_INTERRUPTED
-    if run.counted_failures or run.departure or (is_deadlock(run) and not run.excuses_deadlock):
+    if verdict.tone == BAD:
         return EXIT_FAILURE
-    if run.has_stored_violation and run.properties[0].violation:  # the stored one comes first
+    # Whoever names a property wants it confirmed, so leaving it undecided is no success either.
+    is_undecided = any(not run.config.waives(name) for name, _ in run.property_errors)
+    if is_undecided and not run.config.uses_default_checks:
         return EXIT_FAILURE
-    if not run.config.uses_default_checks:
-        judgements = judgements_of(run, run.todos)
-        if run.property_errors or any(judgement.violation for judgement in judgements):
-            return EXIT_FAILURE
     return EXIT_SUCCESS
+
+
+def _describe_ending(run: Result) -> str:
+    if run.outcome == "failed" and not run.counted_failures:
+        return NOT_IMPLEMENTED
+    if run.outcome == "done" and (run.departure or is_cut_short(run)):
+        return "cut short"
+    return run.ended
 
 
 def _format_todo_lines(run: Result) -> list[str]:

@@ -61,7 +61,7 @@ class RunVerdict:
 
     tone: str
     """`GOOD`, `BAD` or `OPEN`. `GOOD` means that some property holds, and that any other had
-    nothing to check.
+    nothing to check. `BAD` gives the run the exit status 1.
     """
     headline: str
     notes: Sequence[str] = ()
@@ -89,7 +89,8 @@ class RunVerdict:
         if not self.notes:
             return self.headline
         # A colon introduces the notes, unless the headline is a problem or has a colon already.
-        separator = "; " if self.tone == BAD or ": " in self.headline else ": "
+        is_problem = self.tone == BAD and self.headline != self.outcome_text
+        separator = "; " if is_problem or ": " in self.headline else ": "
         sentence = f"{self.headline}{separator}{'; '.join(self.notes)}"
         if self.property_notes and not sentence.endswith((".", "?")):
             sentence += "."
@@ -123,13 +124,14 @@ def verdict_of(result: Result) -> RunVerdict:
 def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
     """Add notes on the clients that have given up, and on the user's unfinished requests.
 
-    Unless the verdict already reports a worse problem, these notes come first, the tone becomes
-    `OPEN`, and "Finished" becomes "Not finished".
+    Unless the verdict already reports a worse problem, these notes come first, and "Finished"
+    becomes "Not finished".
     """
-    if _is_cut_short(result):
+    if is_cut_short(result):
         return verdict
     notes = []
-    if verdict.tone != BAD and (clients := _find_clients_that_gave_up(result)):
+    clients = [] if verdict.tone == BAD else _find_clients_that_gave_up(result)
+    if clients:
         notes.append(f"{devices(clients)} gave up waiting")
     if result.config.user_actions:
         for index, task in result.emulator.open_requests():
@@ -137,9 +139,17 @@ def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
     is_blocked = any(judgement.outcome == BLOCKED for judgement in verdict.judgements)
     if not notes or verdict.tone == BAD or is_blocked:
         return replace(verdict, notes=[*verdict.notes, *notes])
-    if result.outcome == "done" and verdict.outcome_text:
+    is_over = result.outcome == "done"
+    if is_over and verdict.outcome_text:
         verdict = replace(verdict, headline=NOT_FINISHED, outcome_text=NOT_FINISHED)
-    return replace(verdict, tone=OPEN, notes=[*notes, *verdict.notes])
+    # A request that a limit has cut off might still have been answered.
+    tone = _tone_of_unfinished_run(result) if clients or is_over else OPEN
+    return replace(verdict, tone=tone, notes=[*notes, *verdict.notes])
+
+
+def _tone_of_unfinished_run(result: Result) -> str:
+    """Return the tone of a run that should have ended: bad, unless the user wants no verdict."""
+    return OPEN if result.config.checks == (NO_CHECKS,) else BAD
 
 
 def _find_clients_that_gave_up(result: Result) -> list[int]:
@@ -175,7 +185,7 @@ def _base_verdict(result: Result) -> RunVerdict:
         return RunVerdict(BAD, "The replay departs from its recording", violation_notes, judgements)
     recorded = _recorded_violation(result, judgements)
     if todos and (recorded is None or recorded.name == "deadlock"):
-        return _unfinished_verdict(result, judgements, todos)
+        return _unfinished_verdict(result, judgements, todos, violation_notes)
 
     is_proved_deadlock = not result.failures and is_deadlock(result)
     is_violated_before_stall = _has_stalled(result) and any(
@@ -207,14 +217,23 @@ def _base_verdict(result: Result) -> RunVerdict:
 
 
 def _unfinished_verdict(
-    result: Result, judgements: Sequence[PropertyVerdict], todos: Sequence[str]
+    result: Result,
+    judgements: Sequence[PropertyVerdict],
+    todos: Sequence[str],
+    violation_notes: Sequence[str],
 ) -> RunVerdict:
+    """Return the verdict on an unfinished exercise, which is bad only if it has a note.
+
+    There are `violation_notes` only for the properties that the user has named.
+    """
+    notes = list(violation_notes)
+    if result.counted_failures:
+        failure = _describe_failure(result)
+        notes.insert(0, failure[:1].lower() + failure[1:])
+    elif is_deadlock(result) and not result.excuses_deadlock:
+        notes.insert(0, _describe_waiting_devices(result))
     headline = format_not_implemented(*todos)
-    if not result.counted_failures:
-        return RunVerdict(OPEN, headline, [], judgements, is_about_todos=True)
-    failure = _describe_failure(result)
-    failure_note = failure[:1].lower() + failure[1:]
-    return RunVerdict(BAD, headline, [failure_note], judgements, is_about_todos=True)
+    return RunVerdict(BAD if notes else OPEN, headline, notes, judgements, is_about_todos=True)
 
 
 def _deadlock_verdict(
@@ -284,10 +303,13 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
 
-    is_good = not is_unfinished and not _is_cut_short(result) and all_applicable_hold(judgements)
+    if is_unfinished:
+        tone = _tone_of_unfinished_run(result)
+    else:
+        tone = GOOD if all_applicable_hold(judgements) and not is_cut_short(result) else OPEN
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(
-        tone=GOOD if is_good else OPEN,
+        tone=tone,
         headline=_with_limit_hint(outcome, result) if is_unfinished else outcome,
         notes=notes,
         judgements=judgements,
@@ -482,7 +504,7 @@ class _JudgementAdjuster:
             return False
         config = self._result.config
         is_from_search = config.attack is not None or _is_prefix(config)
-        if not config.uses_default_checks and not (is_from_search and _is_cut_short(self._result)):
+        if not config.uses_default_checks and not (is_from_search and is_cut_short(self._result)):
             return False
         return self._has_todos or violation.at_end
 
@@ -497,7 +519,7 @@ class _JudgementAdjuster:
         failures = self._result.failures
         if self._is_deadlock or any(failure.kind == "deadlock" for failure in failures):
             return "the devices wait forever"
-        if _is_cut_short(self._result):
+        if is_cut_short(self._result):
             return "the recording ends before the run does"
         return ""
 
@@ -589,14 +611,16 @@ def _ran_in_processes(result: Result) -> bool:
     return result.config.type in REAL_PROCESS_TYPES and result.config.real_run is None
 
 
-def _is_cut_short(result: Result) -> bool:
+def is_cut_short(result: Result) -> bool:
     """Return whether a run stopped before its end, because there was no more to replay.
 
-    Either it has used up the moves that a search recorded, or it is a stepped run that has not
-    reached its last step.
+    It has used up the moves that a search recorded, it has outlasted the recording of an
+    interrupted run, or it is a stepped run that has not reached its last step.
     """
+    stopped_by = result.emulator.stopped_by
+    has_outlasted = stopped_by == "departed" and not result.departure
     has_ended = getattr(result.emulator, "ended", True)  # only a stepping emulator has `ended`
-    return result.emulator.stopped_by == "moves" or not has_ended
+    return stopped_by == "moves" or has_outlasted or not has_ended
 
 
 def _failed_devices(result: Result) -> set[int]:
@@ -630,7 +654,7 @@ def untouched_parts(config: RunConfig) -> list[str]:
 
 def _describe_outcome(result: Result) -> str:
     """Return how a run without a failure ended, such as "Finished" or "Stopped after ..."."""
-    if _is_cut_short(result):
+    if is_cut_short(result):
         return "Stopped where the recording ends"
     if _has_stalled(result) and not result.failures[0].is_in_print_result:
         return NOT_FINISHED
@@ -652,7 +676,7 @@ def _has_stalled(result: Result) -> bool:
 
 def _should_have_ended(result: Result) -> bool:
     """Return whether a limit has stopped a run that was meant to end by itself."""
-    if _is_cut_short(result) or result.outcome != "limit":
+    if is_cut_short(result) or result.outcome != "limit":
         return False
     # A live run waits for the user's requests, so it is not expected to end by itself.
     return result.config.promises_to_end and not result.config.is_live
@@ -660,7 +684,7 @@ def _should_have_ended(result: Result) -> bool:
 
 def _limit_hint(result: Result) -> str:
     """Return a hint such as "--max-time sets another limit", or "" if no limit ended the run."""
-    if _is_cut_short(result) or result.outcome != "limit":
+    if is_cut_short(result) or result.outcome != "limit":
         return ""
     return f"--max-{result.emulator.stopped_by} sets another limit"
 

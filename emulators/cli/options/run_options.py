@@ -26,9 +26,9 @@ if TYPE_CHECKING:
     from emulators.cli.options.flags import OptionGroup
 
 RUN_STATUSES = (
-    "0 the run finished, was stopped by a limit, or waits for a part that is not implemented yet; "
-    "1 a device failed, the devices deadlocked, a property named by --check was violated or could "
-    "not be decided, or a replay diverged from its recording or reproduced a failure"
+    "0 nothing is known to be wrong, or a part is not implemented yet; 1 a property was violated, "
+    "a device failed, the devices deadlocked or should have ended and did not, a property named "
+    "by --check could not be decided, or a replay diverged from its recording"
 )
 SINGLE_RUN_OPTIONS = ("replay", "gui", "live", "remote", "check_determinism", "pace", "list")
 """The options that a command with many runs, such as `sweep`, refuses."""
