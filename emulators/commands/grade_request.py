@@ -136,8 +136,9 @@ class GradeRequest(_GradingRequest):
         False, "test the provided classes in full, even if they are unchanged", group=SOLUTION_GROUP
     )
     require_all: bool = option(
-        False,
-        "fail if a required task is not implemented yet (bonus tasks do not count); use this in CI",
+        True,
+        "whether a required task that is not implemented yet is a failure (by default, it is)",
+        flags="--no-require-all",
         group=SOLUTION_GROUP,
     )
     locate: bool = option(

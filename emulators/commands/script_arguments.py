@@ -106,6 +106,8 @@ def normalize_keywords(
     declarations = _merge_declarations(*other_classes, request_class)
     field_by_keyword = {}
     for name, declaration in declarations.items():
+        if declaration.default is True:
+            continue  # Its flag means the opposite.
         for flag in declaration.flags:
             field_by_keyword[flag.removeprefix("--").replace("-", "_")] = name
     # The name of a field wins over a flag of another field.

@@ -182,7 +182,7 @@ class Failed(NotPassed):
 class NotYetImplemented(NotPassed):
     """Raise this to end a case as *not implemented yet*: a part that it tests is still missing.
 
-    The case earns no points, but `grade` and pytest do not count it as a failure by default.
+    The case earns no points. Unless it is a bonus, `grade` and pytest fail.
     """
 
     outcome = Outcome.NOT_YET_IMPLEMENTED

@@ -101,7 +101,7 @@ class Option(NamedTuple):
     def to_arguments(self, value: Any) -> list[str]:
         """Return the command-line arguments that set this option to a value."""
         if self.is_switch:
-            return [self.flag] if value else []
+            return [] if value == self.default else [self.flag]
         arguments: list[str] = []
         for text in self.format_values(value):
             arguments.extend(self.arguments_for_text(text))
@@ -134,7 +134,8 @@ def option(
     An example is `runs: int = commands.option(10, "how many runs", commands.values.positive_number,
     "N")`.
 
-    - `default`: False makes the option a switch. With `()` or `{}`, the option may be repeated.
+    - `default`: False makes the option a switch, and True one that its flag turns off. With `()` or
+      `{}`, the option may be repeated.
     - `help`, `metavar` and `group`: how and where the help lists it. `--help` stops at the first
       semicolon, and `--help-all` shows the whole text.
     - `convert`: a function that converts one string from the command line, or one value from a

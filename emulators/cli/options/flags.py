@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 def add_declared_option(group: OptionGroup, option: Option) -> None:
     """Add the flags of a declared option, or a positional argument if it has no flags.
 
-    When the user leaves it out, its parsed value is None, False or an empty list. The declared
-    default is only applied later, when the request is built.
+    When the user leaves it out, its parsed value is None or an empty list, except for a switch.
+    The declared default is only applied later, when the request is built.
     """
     value_settings: dict[str, Any] = {"type": option.convert, "metavar": option.metavar}
     if not option.flags:
@@ -27,7 +27,7 @@ def add_declared_option(group: OptionGroup, option: Option) -> None:
     if option.is_repeated:
         settings = value_settings | {"action": "append", "default": []}
     elif option.is_switch:
-        settings = {"action": "store_true"}
+        settings = {"action": "store_false" if option.default else "store_true"}
     else:
         settings = value_settings
     add_option_with_aliases(group, *option.flags, help=option.help, dest=option.name, **settings)

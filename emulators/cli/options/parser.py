@@ -149,9 +149,9 @@ class CommandParser(argparse.ArgumentParser):
     def _refuse_unknown_argument(self, word: str, arguments: list[str]) -> NoReturn:
         """Raise a `UsageError` for the unknown `word` in `arguments`, with a likely correction.
 
-        Two common mistakes get messages of their own: a list that is written with spaces, and
-        ``grade --seed``. For any other word, the error suggests a similar flag or points to the
-        help.
+        Three mistakes get messages of their own: a list that is written with spaces, a flag of
+        which only the negation exists, and ``grade --seed``. For any other word, the error suggests
+        a similar flag or points to the help.
         """
         single_line_word = " ".join(word.split())
         problem = f"unknown argument {single_line_word or repr(word)}"
@@ -162,6 +162,8 @@ class CommandParser(argparse.ArgumentParser):
         ]
         if joined_list := suggest_joined_list(word, arguments, list_flags):
             self.error(f"{problem}: write a list with commas and no spaces, as in {joined_list}")
+        if f"--no-{flag.removeprefix('--')}" in self.actions_by_flag:
+            raise UsageError(f"{problem}: that is the default, so leave it out")
         if flag == "--seed" and self._command == "grade":
             run_command = command(*_extract_run_arguments(arguments))
             raise UsageError(

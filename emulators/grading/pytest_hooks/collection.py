@@ -27,7 +27,9 @@ from emulators.grading.cases.suite_files import (
     parse_lecture_number,
 )
 from emulators.grading.cases.suites import describe_missing_decorator, load_cases
-from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
+from emulators.grading.outcome import CouldNotRun
+from emulators.grading.pytest_hooks.options import get_exercises_folder, get_named_lectures
+from emulators.grading.submission import Submission
 
 _EXTERNAL_SUITES_KEY = pytest.StashKey[set[Path]]()
 """The files of the external suites that the command line has named by their node ids."""
@@ -58,11 +60,13 @@ def get_case(item: pytest.Item) -> Case | None:
 # -- The hooks, in the order of a session
 
 
-def pytest_sessionstart() -> None:
-    """Stop with a message of one line if the settings of the course have a mistake."""
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Stop with one line if the course's settings have a mistake, or a lecture cannot be graded."""
     try:
         list_lectures_with_suites()
-    except UsageError as error:
+        for lecture in get_named_lectures(session.config):
+            _check_named_lecture(session.config, lecture)
+    except (UsageError, CouldNotRun) as error:
         raise pytest.UsageError(str(error)) from None
 
 
@@ -85,13 +89,15 @@ def pytest_collection(session: pytest.Session) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Ignore the suites that are not asked for, their copies, and other courses inside this one."""
+    """Ignore the tests that are not asked for, copies of suites, and other courses in this one."""
     is_among_suites = collection_path.match("tests*/lectures*/*")
     if is_among_suites and any(map(is_copy, (collection_path, *collection_path.parents[:2]))):
         return True
     lecture = parse_lecture_number(collection_path)
     if lecture is None:
-        is_ignored = _is_other_course(collection_path) and _collects_whole_course(config)
+        is_other_course = _is_other_course(collection_path) and _collects_whole_course(config)
+        is_unwanted_file = bool(get_named_lectures(config)) and collection_path.is_file()
+        is_ignored = is_other_course or is_unwanted_file
     else:
         is_left_out_of_course = _collects_whole_course(config) and lecture not in current_course()
         is_ignored = is_left_out_of_course or not _is_lecture_selected(config, lecture)
@@ -165,18 +171,6 @@ def submission(request: pytest.FixtureRequest) -> Any:
     return request.param
 
 
-def pytest_terminal_summary(terminalreporter: Any, config: pytest.Config) -> None:
-    """Tell the user if the course has no suite for the lecture that ``--lecture`` names."""
-    lecture = get_option(config, "--lecture")
-    known_lectures = list_lectures_with_suites()
-    if lecture is None or lecture in known_lectures or not _collects_whole_course(config):
-        return
-    message = f"there is no suite for lecture {lecture}"
-    if known_lectures:
-        message += f"; there are suites for {describe_known_suites()}"
-    terminalreporter.line(message, red=True)
-
-
 # -- Suites outside the course
 
 
@@ -203,7 +197,7 @@ def _is_lecture_in_use(config: pytest.Config, lecture: Lecture) -> bool:
     if course.is_user_defined(lecture.number) or not defines_lectures(course.folder):
         return True
     exercise_file = get_exercises_folder(config) / f"{lecture.file}.py"
-    return get_option(config, "--lecture") == lecture.number or exercise_file.is_file()
+    return lecture.number in get_named_lectures(config) or exercise_file.is_file()
 
 
 def _create_external_suite_node(parent: pytest.Collector, file: Path) -> pytest.Module:
@@ -214,9 +208,25 @@ def _create_external_suite_node(parent: pytest.Collector, file: Path) -> pytest.
 # -- What the command line asks for
 
 
+def _check_named_lecture(config: pytest.Config, lecture: int) -> None:
+    """Raise `UsageError` if the session lacks a lecture's suite, or `CouldNotRun` if its file."""
+    if not _collects_whole_course(config):
+        name = f"test_lecture{lecture}.py"
+        paths = _resolve_path_arguments(config)
+        if not any(path.name == name or any(path.rglob(name)) for path in paths):
+            raise UsageError(f"--lecture {lecture}: {name} is not among the files to test")
+    elif lecture not in list_lectures_with_suites():
+        raise UsageError(
+            f"there is no suite for lecture {lecture}; there are suites for "
+            f"{describe_known_suites()}"
+        )
+    else:
+        _ = Submission(lecture, get_exercises_folder(config)).file
+
+
 def _is_lecture_selected(config: pytest.Config, lecture: int) -> bool:
-    selected_lecture = get_option(config, "--lecture")
-    return selected_lecture is None or selected_lecture == lecture
+    named_lectures = get_named_lectures(config)
+    return not named_lectures or lecture in named_lectures
 
 
 def _collects_whole_course(config: pytest.Config) -> bool:
@@ -227,7 +237,8 @@ def _collects_whole_course(config: pytest.Config) -> bool:
 
 
 def _resolve_path_arguments(config: pytest.Config) -> set[Path]:
-    return {Path(config.invocation_params.dir, argument).resolve() for argument in config.args}
+    files = (argument.partition("::")[0] for argument in config.args)
+    return {Path(config.invocation_params.dir, file).resolve() for file in files}
 
 
 def _is_other_course(path: Path) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import sys
 from contextlib import ExitStack
@@ -11,14 +12,24 @@ from typing import Any
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.base.usage_error import missing_folder_error
 from emulators.bootstrap.hashing import fix_hashes
+from emulators.bootstrap.required_packages import FRAMEWORK_ROOT
 from emulators.bootstrap.restart import is_pytest_command
 from emulators.course.catalog import current_course, using_course
 from emulators.course.earlier_templates import TEMPLATE_KINDS
+from emulators.grading.cases.suite_files import parse_lecture_number
+from emulators.options.single_value import StoreOnce
 
+_SELECTING_OPTIONS = ("--lecture", "--exercises", "--algorithm")
 _SAME_AS_GRADE_HELP = "the same as for `exercise_runner.py grade`"
 OPTIONS: dict[str, dict[str, Any]] = {
-    "--lecture": {"metavar": "N", "type": int, "help": "grade only this lecture"},
+    "--lecture": {
+        "action": "append",
+        "metavar": "N",
+        "type": int,
+        "help": "grade only this lecture, and run no other tests; may be repeated",
+    },
     "--exercises": {
         "metavar": "DIR",
         "help": "the folder that contains the exercise files to grade",
@@ -29,14 +40,23 @@ OPTIONS: dict[str, dict[str, Any]] = {
     },
     "--require-all": {
         "action": "store_true",
-        "help": "fail if a required task is not implemented yet (bonus tasks do not count)",
+        "default": None,
+        "help": (
+            "fail if a required task is not implemented yet; this is the default, except in the "
+            "framework's own project when nothing to grade is named"
+        ),
+    },
+    "--no-require-all": {
+        "action": "store_false",
+        "dest": "require_all",
+        "default": None,
+        "help": "skip the cases that are not implemented yet",
     },
     "--algorithm": {"action": "append", "metavar": "NAME", "help": _SAME_AS_GRADE_HELP},
     "--template": {"choices": TEMPLATE_KINDS, "help": _SAME_AS_GRADE_HELP},
     "--grading-seeds": {"metavar": "N", "type": int, "help": "the same as `grade --seeds`"},
     "--grading-out": {
         "metavar": "DIR",
-        "default": "grading",
         "help": "the folder for recordings of failing runs (default: grading)",
     },
 }
@@ -52,6 +72,32 @@ def get_exercises_folder(config: pytest.Config) -> Path:
     return Path(get_option(config, "--exercises") or current_course().exercises_folder)
 
 
+def get_named_lectures(config: pytest.Config) -> list[int]:
+    """Return the lectures that ``--lecture`` names, in order. Without it, there are none."""
+    return sorted(set(get_option(config, "--lecture") or ()))
+
+
+def requires_all(config: pytest.Config) -> bool:
+    """Return whether a required case of the current course fails if it is not implemented yet.
+
+    The framework's own project has only templates. A bare `pytest` skips them there, because a
+    newcomer would take the failures for a broken project.
+    """
+    choice: bool | None = get_option(config, "--require-all")
+    if choice is not None:
+        return choice
+    has_option = any(get_option(config, name) for name in _SELECTING_OPTIONS)
+    files = (Path(argument.partition("::")[0]) for argument in config.args)
+    names_suite = any(parse_lecture_number(file) is not None for file in files)
+    return has_option or names_suite or not is_in_checkout()
+
+
+def is_in_checkout() -> bool:
+    """Return whether the current course is the framework's own project, rather than a handout."""
+    has_own_tests = Path(FRAMEWORK_ROOT, "tests", "framework").is_dir()
+    return has_own_tests and os.path.samefile(current_course().folder, FRAMEWORK_ROOT)
+
+
 def is_xdist_worker(config: pytest.Config) -> bool:
     """Return whether this process is one of the workers of pytest-xdist."""
     return hasattr(config, "workerinput")
@@ -64,7 +110,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the options that say which submission and lecture to grade."""
     group = parser.getgroup("grading", "grading of exercise files")
     for name, settings in OPTIONS.items():
-        group.addoption(name, **settings)
+        group.addoption(name, **{"action": StoreOnce, **settings})
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -90,6 +136,9 @@ def pytest_configure(config: pytest.Config) -> None:
     seeds = get_option(config, "--grading-seeds")
     if seeds is not None and seeds < 1:
         raise pytest.UsageError(f"--grading-seeds: {seeds} is not a positive number")
+    exercises = get_option(config, "--exercises")
+    if exercises is not None and not os.path.exists(exercises):
+        raise pytest.UsageError(str(missing_folder_error(Path(exercises))))
     if folder := get_option(config, "--course"):
         exit_stack = ExitStack()
         config.add_cleanup(exit_stack.close)
@@ -104,13 +153,14 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_report_header(config: pytest.Config) -> str | None:
     """Return the line that says which submission is graded, if an option has chosen it."""
-    lecture = get_option(config, "--lecture")
+    lectures = get_named_lectures(config)
     folder = get_option(config, "--exercises")
-    if folder is None and lecture is None:
+    if folder is None and not lectures:
         return None
     course = current_course()
     header = f"submission: {folder or course.exercises_folder}"
     titles = {declaration.number: declaration.title for declaration in course.valid_lectures()}
-    if lecture in titles:
-        header += f", lecture {lecture}: {titles[lecture]}"
+    for lecture in lectures:
+        if lecture in titles:
+            header += f", lecture {lecture}: {titles[lecture]}"
     return header

@@ -2,7 +2,8 @@
 
 A case that could not be tested is an error, as in the file of ``grade --junit``. pytest has errors
 only outside a test's call, so `pytest_runtest_setup` does the grading. `pytest_pyfunc_call` then
-passes, fails or skips the other tests. Each report carries a `CaseGrade` for `score`.
+passes, fails or skips the other tests. A bonus that goes wrong is *xfailed*, which fails nothing.
+Each report carries a `CaseGrade` for `score`.
 """
 
 from __future__ import annotations
@@ -11,15 +12,16 @@ import sys
 from collections.abc import Generator
 from functools import partial
 from pathlib import Path
-from typing import NoReturn, TypedDict
+from typing import TypedDict
 
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.base.outcomes import BAD
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.hashing import needs_other_process
 from emulators.course.catalog import current_course
-from emulators.grading.cases.algorithm_option import parse_algorithm_option
+from emulators.grading.cases.algorithm_option import parse_algorithm_options
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_cases
@@ -28,7 +30,7 @@ from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.case_worker import CaseWorkerInitializer
 from emulators.grading.parallel.parallel_grader import ParallelGrader
 from emulators.grading.pytest_hooks.collection import get_case, using_course_of
-from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option
+from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option, requires_all
 from emulators.grading.reports.causes import compute_mistake_key
 from emulators.grading.reports.text_report import format_locate_offer, format_verdict, get_headline
 from emulators.grading.submission import Submission
@@ -51,6 +53,8 @@ class CaseGrade(TypedDict):
     """One line that says why the test does not pass."""
     cause: str
     """A key that is equal for failures which show the same mistake."""
+    bonus_failure: str | None
+    """The explanation of a bonus case that has gone wrong, which pytest would not show."""
     locate_offer: str | None
     notes: list[str]
     only_rule: bool
@@ -62,6 +66,7 @@ _GRADERS_KEY = pytest.StashKey[dict[Path, Grader]]()
 _POOL_KEY = pytest.StashKey[FixedHashPool]()
 _GRADE_KEY = pytest.StashKey[CaseGrade]()
 _VERDICT_KEY = pytest.StashKey[Verdict]()
+_IS_FAILURE_KEY = pytest.StashKey[bool]()
 _ERROR_OUTCOMES = (Outcome.COULD_NOT_RUN, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR)
 
 
@@ -96,8 +101,9 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
             grade["locate_offer"] = format_locate_offer(grader.submission)
         else:
             grade["summary"] = f"{verdict.outcome.label}: {grade['summary']}"
-    if verdict.outcome in _ERROR_OUTCOMES:
-        _fail(item, verdict)
+        item.stash[_IS_FAILURE_KEY] = verdict.is_failure(requires_all(item.config))
+    if item.stash[_IS_FAILURE_KEY] and verdict.outcome in _ERROR_OUTCOMES:
+        pytest.fail(_explain(item, verdict), pytrace=False)
 
 
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
@@ -105,8 +111,12 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     verdict = pyfuncitem.stash.get(_VERDICT_KEY, None)
     if verdict is None:
         return None
-    if verdict.is_failure(get_option(pyfuncitem.config, "--require-all")):
-        _fail(pyfuncitem, verdict)
+    if pyfuncitem.stash[_IS_FAILURE_KEY]:
+        pytest.fail(_explain(pyfuncitem, verdict), pytrace=False)
+    if verdict.outcome.tone == BAD:
+        grade = pyfuncitem.stash[_GRADE_KEY]
+        grade["bonus_failure"] = _explain(pyfuncitem, verdict)
+        pytest.xfail(f"bonus: {grade['summary']}")
     if verdict.outcome is not Outcome.PASSED:
         pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
     return True
@@ -133,14 +143,15 @@ def _create_empty_grade(suite_file: Path, lecture: int | None, case: Case) -> Ca
         happened="",
         summary="",
         cause="",
+        bonus_failure=None,
         locate_offer=None,
         notes=[],
         only_rule=False,
     )
 
 
-def _fail(item: pytest.Item, verdict: Verdict) -> NoReturn:
-    """Fail a test with the explanation of its cause, which `score` shortens if it is a repeat.
+def _explain(item: pytest.Item, verdict: Verdict) -> str:
+    """Return the explanation of a verdict's cause, and note the cause, so `score` sees a repeat.
 
     The cause may be an earlier case, whose own test does not have to be in this session.
     """
@@ -151,7 +162,7 @@ def _fail(item: pytest.Item, verdict: Verdict) -> NoReturn:
     explanation = format_verdict(cause)
     if cause is not verdict:
         explanation = f"{grade['summary']}\n\nStart with this earlier case: {explanation}"
-    pytest.fail(explanation, pytrace=False)
+    return explanation
 
 
 def _print_stuck_code_uncaptured(config: pytest.Config, location: SourceLocation) -> None:
@@ -176,8 +187,8 @@ def _create_grader(config: pytest.Config, lecture: int) -> Grader:
     )
     cases = load_cases(lecture)
     class_names: dict[str, str] = {}
-    for value in get_option(config, "--algorithm") or ():
-        class_names |= parse_algorithm_option(value, cases, submission.list_classes())
+    if algorithms := get_option(config, "--algorithm"):
+        class_names = parse_algorithm_options(algorithms, cases, submission.list_classes())
     prepare_data(lecture)
     return Grader(
         cases, submission.with_class_names(class_names), full=submission.is_user_defined_solution()
@@ -237,6 +248,8 @@ def pytest_runtest_makereport(
         _file, _line, reason = report.longrepr
         _file, line_index, _name = item.location
         report.longrepr = (str(item.path), (line_index or 0) + 1, reason)
-    elif grade["cause"] and (crash := getattr(report.longrepr, "reprcrash", None)):
+    elif (
+        report.failed and grade["cause"] and (crash := getattr(report.longrepr, "reprcrash", None))
+    ):
         crash.message = grade["summary"]  # pytest shows this in its short summary of the failures.
     return report

@@ -11,14 +11,18 @@ import pytest
 
 from emulators.base.phrases import listed
 from emulators.base.source_locations import display_path
-from emulators.bootstrap.required_packages import FRAMEWORK_ROOT
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import find_copies
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.outcome import Outcome
 from emulators.grading.pytest_hooks.collection import get_case, using_course_of
-from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option, is_xdist_worker
+from emulators.grading.pytest_hooks.options import (
+    get_exercises_folder,
+    get_option,
+    is_in_checkout,
+    is_xdist_worker,
+)
 from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade
 from emulators.grading.reports import text_report
 from emulators.grading.submission import Submission
@@ -49,6 +53,8 @@ class ScorePlugin:
         self._ignored_paths: set[Path] = set()
         self._first_failures: dict[tuple[str, str], str] = {}
         """For each suite and cause, the name of the first test that has failed with it."""
+        self._bonus_failures: dict[tuple[str, str], str] = {}
+        """For each suite and cause, the explanation of the first bonus that it has cost."""
         self._summary_lines: list[str] = []
 
     def pytest_itemcollected(self, item: pytest.Item) -> None:
@@ -67,9 +73,12 @@ class ScorePlugin:
             return
         self._grades.setdefault((grade["lecture"], suite_file), {})[grade["case"]] = grade
 
-        if report.failed and grade["cause"]:
+        cause = (grade["suite"], grade["cause"])
+        if grade["bonus_failure"]:
+            self._bonus_failures.setdefault(cause, grade["bonus_failure"])
+        elif report.failed and grade["cause"]:
             _file, _line, name = report.location
-            first_name = self._first_failures.setdefault((grade["suite"], grade["cause"]), name)
+            first_name = self._first_failures.setdefault(cause, name)
             if first_name != name:
                 # A case that was tested and has failed may also have a mistake of its own.
                 same = "probably the same" if grade["outcome"] == str(Outcome.FAILED) else "same"
@@ -178,6 +187,10 @@ class ScorePlugin:
         finally:
             options.verbose = original_verbosity
 
+        for cause, explanation in self._bonus_failures.items():
+            if cause not in self._first_failures:
+                terminalreporter.section("a bonus is missed, which fails nothing", yellow=True)
+                terminalreporter.line(explanation)
         if self._summary_lines:
             terminalreporter.section("points")
         for line in self._summary_lines:
@@ -185,12 +198,7 @@ class ScorePlugin:
         if self._ignored_paths:
             names = listed(sorted(display_path(str(path)) for path in self._ignored_paths))
             terminalreporter.line(f"Ignored, as a copy or as cases outside a suite: {names}")
-        if (self._grades or self._has_collected_cases) and _is_in_checkout():
+        if (self._grades or self._has_collected_cases) and is_in_checkout():
             subject = "This graded" if self._grades else "These tests grade"
             python = "python" if os.name == "nt" else "python3"
             terminalreporter.line(f"{subject} the exercises; `{python} tests` tests the framework.")
-
-
-def _is_in_checkout() -> bool:
-    has_own_tests = Path(FRAMEWORK_ROOT, "tests", "framework").is_dir()
-    return has_own_tests and os.path.samefile(current_course().folder, FRAMEWORK_ROOT)

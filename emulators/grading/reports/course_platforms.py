@@ -99,15 +99,6 @@ def _build_gradescope_test(verdict: Verdict) -> dict[str, Any]:
 # JUnit XML has no standard. We write the dialect of Ant's junit task and Maven Surefire, which
 # Jenkins, GitLab and Azure document.
 
-_JUNIT_TAGS = {
-    Outcome.FAILED: "failure",
-    Outcome.COULD_NOT_RUN: "error",
-    Outcome.FRAMEWORK_ERROR: "error",
-    Outcome.SUITE_ERROR: "error",
-    Outcome.NOT_YET_IMPLEMENTED: "skipped",
-    Outcome.NOT_ASKED: "skipped",
-}
-
 
 def format_junit(report: Report) -> str:
     """Return a report as JUnit XML."""
@@ -142,13 +133,17 @@ def _build_junit_case(verdict: Verdict, report: Report) -> ET.Element:
     if verdict.outcome is Outcome.PASSED:
         return case_element
 
-    tag = _JUNIT_TAGS[verdict.outcome]
-    if tag == "skipped" and verdict.is_failure(report.require_all):
-        tag = "failure"
     message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
+    if not verdict.is_failure(report.require_all):
+        tag = "skipped"  # This is JUnit's only way to report a failed bonus without failing.
+    elif verdict.outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
+        tag = "failure"
+    else:
+        tag = "error"
     outcome_element = ET.SubElement(case_element, tag, message=message)
     if tag != "skipped":
         outcome_element.set("type", str(verdict.outcome).replace(" ", "_"))
+    if tag != "skipped" or verdict.outcome is Outcome.FAILED:
         outcome_element.text = format_verdict(verdict)
     return case_element
 
@@ -174,10 +169,9 @@ def build_classroom_result(report: Report) -> dict[str, Any]:
             f"\n\nYour result: {format_total(report)}. "
             "The totals below may differ, because they count every case the same."
         )
-    test_statuses = {test["status"] for test in tests}
-    if "error" in test_statuses:
+    if any(verdict.is_grader_error for verdict in report.verdicts):
         status = "error"
-    elif "fail" in test_statuses:
+    elif report.exit_status:
         status = "fail"
     else:
         status = "pass"

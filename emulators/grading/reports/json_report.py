@@ -39,6 +39,7 @@ def serialize_report(report: Report) -> dict[str, Any]:
         values["template"] = report.template
     if report.note:
         values["note"] = report.note
+    values["tone"] = report.tone
     values["points"] = report.points
     values["most"] = report.max_points
     values["most_bonus"] = report.max_bonus

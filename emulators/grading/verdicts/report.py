@@ -6,6 +6,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
@@ -23,7 +24,7 @@ class Report:
     """The verdict on each case, in the order of the suite."""
     template: str = ""
     """The template that the file is based on, if the lecture has more than one."""
-    require_all: bool = False
+    require_all: bool = True
     """Whether a case that is not implemented yet counts as a failure, unless it is a bonus."""
     note: str = ""
     """Which provided code the submission has changed, if any."""
@@ -62,6 +63,21 @@ class Report:
 
     @property
     def exit_status(self) -> int:
-        """The exit status of `grade`: 1 if a case has failed or could not run, and otherwise 0."""
+        """The exit status of `grade`: 1 if a verdict `is_failure`, and otherwise 0."""
         has_failure = any(verdict.is_failure(self.require_all) for verdict in self.verdicts)
         return 1 if has_failure else 0
+
+    @property
+    def tone(self) -> str:
+        """`BAD` for the exit status 1, `GOOD` for full points, and `OPEN` for anything between.
+
+        If there are only bonus points to earn, `GOOD` takes some, and no mistake in any case.
+        """
+        if self.exit_status:
+            return BAD
+        is_complete = all(
+            verdict.has_full_points or verdict.case.bonus for verdict in self.verdicts
+        )
+        has_mistake = any(verdict.outcome.tone == BAD for verdict in self.verdicts)
+        is_good = is_complete and self.points and (self.max_points or not has_mistake)
+        return GOOD if is_good else OPEN

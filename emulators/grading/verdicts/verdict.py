@@ -85,14 +85,17 @@ class Verdict:
         """The points of this case that were not earned."""
         return self.case.points - self.points
 
-    def is_failure(self, require_all: bool = False) -> bool:
-        """Return whether this verdict makes `grade` or pytest report a failure.
+    def is_failure(self, require_all: bool = True) -> bool:
+        """Return whether this verdict makes `grade` or pytest fail.
 
-        A case that is not implemented yet does so only with `require_all`, and never as a bonus.
+        A bonus does so only if the grader has a bug. Without `require_all`, a case that is not
+        implemented yet does not.
         """
+        if self.case.bonus:
+            return self.is_grader_error
         if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
-            return require_all and not self.case.bonus
-        return self.outcome not in (Outcome.PASSED, Outcome.NOT_ASKED)
+            return require_all
+        return not self.has_full_points
 
     def blocks(self, later: Case) -> bool:
         """Return whether `later`, a case that builds on this one, has to stay untested."""
