@@ -17,7 +17,7 @@ from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError
-from emulators.base.missing_modules import remember_missing_module
+from emulators.base.surroundings import remember_error
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables
@@ -66,7 +66,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     except SyntaxError as error:
         raise unparsable_file_error(Path(error.filename or path), error) from None
     except _LOAD_FAILURES as error:
-        remember_missing_module(error)
+        remember_error(error)
         raise execution_error(path, error) from None
 
     course = current_course()

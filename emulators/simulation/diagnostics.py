@@ -18,7 +18,6 @@ from emulators.base.errors import (
     location_of_error,
     safe_str,
 )
-from emulators.base.missing_modules import remember_missing_module
 from emulators.base.source_locations import (
     ProvidedCodeTest,
     SourceLocation,
@@ -26,6 +25,7 @@ from emulators.base.source_locations import (
     location_of_frame,
     location_of_function,
 )
+from emulators.base.surroundings import remember_error
 from emulators.base.time_units import ticks
 from emulators.Device import explain_missing_init
 from emulators.events.envelopes import SENDER, open_envelope
@@ -141,7 +141,7 @@ class Diagnostics:
         `where` names the code that raised it, such as "in print_result", and is empty for `run`.
         `default_location` is shown if the exception points at no line of the student's.
         """
-        remember_missing_module(error)  # A library that the device calls may lack one.
+        remember_error(error)  # A library that the device calls may lack one.
         student_line = location_of_error(error, self.is_provided)
         # Without `is_provided`, the result may be a line of provided code that the student called.
         raising_line = location_of_error(error)

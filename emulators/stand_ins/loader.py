@@ -34,8 +34,8 @@ from types import CodeType, ModuleType
 from typing import Any, NamedTuple, Protocol
 
 from emulators.base.file_cache import cached_while_files_unchanged
-from emulators.base.missing_modules import remember_missing_module
 from emulators.base.source_locations import is_library_file
+from emulators.base.surroundings import remember_error
 from emulators.bootstrap import file_locations
 from emulators.bootstrap.course_folders import course_roots
 from emulators.stand_ins import (
@@ -319,12 +319,12 @@ class Loader:
         except ModuleNotFoundError as error:
             # Even if the program catches the error, it may do worse without the module.
             if not is_library_file(importer) and importer not in self._lecture_files:
-                remember_missing_module(error)
+                remember_error(error)
             raise
         if name.partition(".")[0] in _VERSIONED_PACKAGES and not is_library_file(importer):
             for child in imported_names:
                 if child != "*" and not hasattr(module, child):
-                    remember_missing_module(ModuleNotFoundError(name=f"{name}.{child}"))
+                    remember_error(ModuleNotFoundError(name=f"{name}.{child}"))
         if on_import is not None and not is_library_file(importer):
             on_import(name, imported_names)
         return module
@@ -421,7 +421,7 @@ class Loader:
             submodule = self._find_module(submodule_name, importer)  # now an attribute of `module`
             if submodule is None and "__path__" in vars(module):
                 # Python will raise a plain ImportError, which names only the package.
-                remember_missing_module(ModuleNotFoundError(name=submodule_name))
+                remember_error(ModuleNotFoundError(name=submodule_name))
 
     def _find_module(self, name: str, importer: str) -> ModuleType | None:
         """Return this run's module for an import, or None if Python should import it.

@@ -2,6 +2,6 @@
 
 Start with `isolated_process`, which starts a `worker` for each submission and reads the
 `worker_answer` into a `record`. `supervision` enforces the time limit. `sandbox`, `os_isolation`
-and `tamper_detection` protect the machine and the grader from student code, together with
-`emulators.grading.isolation.confinement`.
+with its `visible_files`, and `tamper_detection` protect the machine and the grader from student
+code, together with `emulators.grading.isolation.confinement`.
 """

@@ -53,7 +53,7 @@ from emulators.classroom.batch.versions import choose_version
 from emulators.classroom.batch.worker_answer import read_answer, read_recordings
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.course_errors import describe_course_error
-from emulators.grading.isolation.access_rules import find_package_folders, list_spoiler_paths
+from emulators.grading.isolation.access_rules import find_package_folders
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.provided_changes import list_solution_edits
 from emulators.workers.pool import ClusterErrorText, Pool, ThreadPool
@@ -309,8 +309,7 @@ def _run_worker(
     """Start a worker in its prepared folder, and wait until it has ended or has been killed."""
     # -s ignores the user's site-packages, and -B writes no bytecode.
     python = [sys.executable, "-s", "-B", "-c", _WORKER_CODE, *_list_import_folders()]
-    hidden_paths = [Path(path) for path in job.hidden] + list_spoiler_paths(course)
-    command = wrap_in_sandbox(isolation, python, folder, hidden_paths, Path(course.folder))
+    command = wrap_in_sandbox(isolation, python, folder, map(Path, job.hidden), course)
     request = _build_request(job, course, folder, secret)
     with (
         (folder / ERROR_LOG).open("wb") as error_log,

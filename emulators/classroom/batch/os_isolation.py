@@ -1,8 +1,8 @@
 """Isolates a grading process with Linux namespaces, with or without bubblewrap.
 
-There are three kinds of isolation. `BUBBLEWRAP` cuts off the network and other processes, makes the
-file system read-only, and hides the solutions. `NAMESPACES` only cuts off the network and other
-processes. With `LIMITS_ONLY`, nothing but the protections inside the process applies.
+There are three kinds of isolation. `BUBBLEWRAP` cuts off the network and other processes, and shows
+only the `visible_files`, read-only. `NAMESPACES` only cuts off the network and other processes.
+With `LIMITS_ONLY`, nothing but the protections inside the process applies.
 """
 
 from __future__ import annotations
@@ -11,18 +11,14 @@ import contextlib
 import os
 import shutil
 import sys
-import tempfile
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from pathlib import Path
 
 from emulators.base.clock import run_up_to
-from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
-from emulators.grading.isolation.access_rules import (
-    SOLUTION_FOLDERS,
-    SOLUTION_SUBFOLDERS,
-    find_package_folders,
-)
+from emulators.classroom.batch.visible_files import list_course_paths, list_python_paths
+from emulators.course.catalog import BUILTIN_COURSE, Course
+from emulators.grading.isolation.access_rules import list_spoiler_paths
 
 BUBBLEWRAP = "bubblewrap"
 NAMESPACES = "namespaces"
@@ -40,15 +36,16 @@ _UNSHARE_COMMAND = (
 )
 # With an init process of its own, or with a new session, bubblewrap would hide the CPU time of the
 # command. So whoever starts it has to give it a session without a terminal.
-_BUBBLEWRAP_COMMAND = ("bwrap", "--unshare-all", "--die-with-parent", "--as-pid-1")
-_BASIC_MOUNTS = ("--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc")
+_BUBBLEWRAP_COMMAND = (
+    *("bwrap", "--unshare-all", "--die-with-parent", "--as-pid-1"),
+    *("--cap-drop", "ALL"),  # Under root, as in a container, it would keep nearly all.
+    *("--dev", "/dev", "--proc", "/proc"),
+)
 _PROBE_TIMEOUT = 20
 
 _WEAK_ISOLATION = "a submission is confined only by limits and rules, see docs/reference/sandbox.md"
 _APPARMOR_SWITCH = Path("/proc/sys/kernel/apparmor_restrict_unprivileged_userns")
 """Contains 1 if AppArmor permits namespaces only to programs with a profile, as in Ubuntu 23.10."""
-
-_FRAMEWORK_ROOT = Path(PROVIDED_COURSE_DIR).resolve()
 
 
 @lru_cache(maxsize=1)
@@ -60,7 +57,9 @@ def find_strongest_isolation() -> str:
 def find_available_isolations() -> Iterator[str]:
     """Yield the kinds of isolation that work on this machine, the strongest first."""
     if sys.platform == "linux":
-        if _runs_successfully([*_BUBBLEWRAP_COMMAND, *_BASIC_MOUNTS, "true"]):
+        # An unusual Python may need files that the sandbox does not show.
+        python = [sys.executable, "-I", "-S", "-c", "import zlib"]
+        if _runs_successfully([*_BUBBLEWRAP_COMMAND, *_build_mounts(list_python_paths()), *python]):
             yield BUBBLEWRAP
         if _runs_successfully([*_UNSHARE_COMMAND, "true"]):
             yield NAMESPACES
@@ -97,65 +96,55 @@ def wrap_in_sandbox(
     command: list[str],
     own: Path,
     hidden: Iterable[Path] = (),
-    course: Path = _FRAMEWORK_ROOT,
+    course: Course = BUILTIN_COURSE,
 ) -> list[str]:
     """Return a command line that runs `command` with the kind of isolation that `wall` names.
 
     The other parameters matter only with bubblewrap. The command may then write only inside the
-    folder `own`. It sees neither the `hidden` files and folders, nor the solutions of the `course`,
-    nor other temporary files.
+    folder `own`. Apart from that, it sees only Python and what grading needs of the `course`,
+    without the `hidden` files and folders.
     """
     if wall == NAMESPACES:
         return [*_UNSHARE_COMMAND, *command]
     if wall != BUBBLEWRAP:
         return command
 
-    # A later mount covers an earlier one, so the order matters.
-    options = list(_BASIC_MOUNTS)
-    options += _build_mounts_to_hide_temporary_files(course)
-    options += _build_mounts_to_hide_secrets(hidden, course)
-    options += ["--bind", str(own), str(own), "--chdir", str(own / "work")]
+    visible_paths = [*list_python_paths(), *list_course_paths(course)]
+    options = _build_mounts(visible_paths, secrets=[*hidden, *list_spoiler_paths(course)])
+    options += ["--bind", str(own), str(own), "--remount-ro", "/", "--chdir", str(own / "work")]
     return [*_BUBBLEWRAP_COMMAND, *options, "--", *command]
 
 
-def _build_mounts_to_hide_temporary_files(course: Path) -> list[str]:
-    """Return bubblewrap's options to empty the temporary folder, but for packages and the course.
+def _build_mounts(paths: Iterable[Path], secrets: Iterable[Path] = ()) -> list[str]:
+    """Return bubblewrap's options to show some files and folders, but no `secrets` inside them."""
+    links: set[Path] = set()
+    real_paths: set[Path] = set()
+    for path in filter(os.path.exists, paths):
+        links.update(_follow_links(path))
+        real_paths.add(path.resolve())
 
-    There are none if Python or the framework is installed in that folder.
-    """
-    folder = Path(tempfile.gettempdir()).resolve()
-    installations = [_FRAMEWORK_ROOT, Path(sys.prefix), Path(sys.base_prefix), Path(sys.executable)]
-    if any(folder in path.resolve().parents for path in installations):
-        return []
-    if not _can_hide_folder(folder, _FRAMEWORK_ROOT):
-        return []
-
-    options = ["--tmpfs", str(folder)]
-    needed_folders = find_package_folders()
-    needed_folders.append(str(course.resolve()))
-    for path in needed_folders:
-        if folder in Path(path).parents:
-            options += ["--ro-bind", path, path]
-    return options
-
-
-def _build_mounts_to_hide_secrets(hidden: Iterable[Path], course: Path) -> list[str]:
-    course_solutions = [course / name for name in SOLUTION_SUBFOLDERS]
-    paths = [*SOLUTION_FOLDERS, *course_solutions, *hidden]
+    # A later mount covers an earlier one, so the order matters.
     options = []
-    for path in paths:
-        if path.is_file():
-            options += ["--ro-bind", os.devnull, str(path.resolve())]
-    # The folders come last, because a file cannot be covered once its folder has been emptied.
-    for path in paths:
-        if _can_hide_folder(path, course):
-            options += ["--tmpfs", str(path.resolve())]
+    for path in sorted(real_paths):
+        if real_paths.isdisjoint(path.parents):
+            options += ["--ro-bind", str(path), str(path)]
+    for link in sorted(links):
+        if real_paths.isdisjoint(link.parents):
+            options += ["--symlink", str(link.readlink()), str(link)]
+    real_secrets = {path.resolve() for path in secrets}
+    for path in sorted(real_secrets):
+        if real_paths.isdisjoint(path.parents) or not real_secrets.isdisjoint(path.parents):
+            continue
+        if path.is_dir():
+            options += ["--tmpfs", str(path)]
+        elif path.is_file():
+            options += ["--ro-bind", os.devnull, str(path)]
     return options
 
 
-def _can_hide_folder(path: Path, course: Path) -> bool:
-    if not path.is_dir():
-        return False
-    folder = path.resolve()
-    needed_folders = (_FRAMEWORK_ROOT, course.resolve())
-    return not any(needed.is_relative_to(folder) for needed in needed_folders)
+def _follow_links(path: Path) -> Iterator[Path]:
+    """Yield the symbolic links on the way to an existing path, as from a venv to its Python."""
+    while link := next(filter(Path.is_symlink, (*reversed(path.parents), path)), None):
+        link_folder = link.parent.resolve()
+        yield link_folder / link.name
+        path = link_folder / link.readlink() / path.relative_to(link)

@@ -28,8 +28,8 @@ import msgspec
 
 from emulators.base import clock
 from emulators.base.clock import wait_up_to
-from emulators.base.missing_modules import missing_module_names
 from emulators.base.source_locations import SourceLocation
+from emulators.base.surroundings import latest_doubt, missing_module_names, watch_environment
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import declaration_folders
 from emulators.classroom.batch import diagnosis, suite_time_file, tamper_detection
@@ -105,6 +105,7 @@ def _grade_and_exit(
     limits = ProcessLimits(**job["limits"])
     _apply_limits(limits, job["available_memory"], Path(job["out"]))
     disable_unaudited_functions()
+    watch_environment()
     detector = tamper_detection.load_private_copy()
     snapshot = detector.take_snapshot()
     restore_stdlib = detector.make_restorer()
@@ -112,6 +113,7 @@ def _grade_and_exit(
     graded_names: list[str] = []
     time_outs = clock.time_outs  # Student code could replace these globals.
     missing_modules = missing_module_names
+    doubt = latest_doubt
 
     def grade_confined(case: Case, submission: Submission) -> Verdict:
         send("uses", _list_used_files(file_tracker))
@@ -149,7 +151,10 @@ def _grade_and_exit(
             hindrances += confinement.hindrances
             if time_outs:
                 send("timed_out", None)
+            if doubt:
+                send("doubt", doubt.decode(errors="replace"))
         del time_outs[:]
+        del doubt[:]
         confinement.hindrances.clear()
     else:
         # The loop has found no tampering, so it is safe to run student code once more.

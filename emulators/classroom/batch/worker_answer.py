@@ -18,9 +18,8 @@ from emulators.explanation.answer import Why
 from emulators.grading.outcome import Outcome
 
 ISOLATION_HINT = (
-    "when a class is graded, the suite runs in an empty folder, and sees no solutions and no "
-    "temporary files: put what it needs into tests/lectures, and open it relative to "
-    "Path(__file__)"
+    "when a class is graded, the suite runs in an empty folder, and sees only the lectures and "
+    "their data: put what it needs into tests/lectures, and open it relative to Path(__file__)"
 )
 _MAX_RECORDING_BYTES = 20_000_000
 _MAX_OFFENCES = 20
@@ -88,6 +87,12 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
             # A person has to decide, because the program may be right outside the sandbox.
             if not record.problem:
                 record.problem = value
+                record.undecided = True
+        case "doubt":  # It is about the verdict before it.
+            verdict = record.verdicts[-1]
+            if verdict["most"] and not record.problem:
+                error, _, _ = verdict["happened"].partition("\n")
+                record.problem = f"{error.rstrip('.')}; {replace_unprintable(value)}"
                 record.undecided = True
         case "remark":
             record.remark = join_remarks(record.remark, replace_unprintable(value))

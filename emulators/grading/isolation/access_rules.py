@@ -23,11 +23,10 @@ from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER
 from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
 from emulators.course.catalog import Course
+from emulators.course.course_errors import SOLUTION_FOLDERS
 from emulators.course.manifest import MANIFEST_NAME
 from emulators.stand_ins.threads import Thread
 
-SOLUTION_SUBFOLDERS = ("tests/solutions", "tests/mutants")
-SOLUTION_FOLDERS = tuple(Path(PROVIDED_COURSE_DIR).resolve() / name for name in SOLUTION_SUBFOLDERS)
 NULL_DEVICE = os.path.realpath(os.devnull)
 _SYSTEM_FILES = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
 """Files that the standard library reads, and that reveal nothing about any user."""
@@ -77,6 +76,10 @@ UNAUDITED_FUNCTIONS = (
     "_xxsubinterpreters.create",
     "_posixshmem.shm_open",
     "_remote_debugging.RemoteUnwinder",
+    "_dbm.open",  # `shelve` uses these.
+    "_gdbm.open",
+    "dbm.ndbm.open",
+    "dbm.gnu.open",
     "readline.read_history_file",
     "readline.write_history_file",
     "readline.append_history_file",
@@ -171,7 +174,7 @@ class FileRules:
 
     def __init__(self, course: Course, student_folders: Iterable[str]) -> None:
         roots = [Path(root) for root in course.roots]
-        data_paths = _list_data_paths(course)
+        data_paths = list_data_paths(course)
         suite_folders = [root / SUITES_FOLDER for root in roots]
 
         # Whose code is trusted
@@ -183,7 +186,7 @@ class FileRules:
 
         # What is secret, even inside a readable folder
         suite_prefixes = _make_prefixes(suite_folders)
-        solution_prefixes = _make_prefixes([*list_spoiler_paths(course), *SOLUTION_FOLDERS])
+        solution_prefixes = _make_prefixes(list_spoiler_paths(course))
         self._secret_prefixes = suite_prefixes + solution_prefixes
         # A lecture's data stays readable even if it is stored among the suites.
         self._suite_data_prefixes = tuple(
@@ -285,7 +288,7 @@ def find_package_folders() -> list[str]:
 
 def list_spoiler_paths(course: Course) -> list[Path]:
     """Return the files and folders that give away the solution of any lecture of a course."""
-    paths: list[Path] = []
+    paths = [Path(root, folder) for root in course.roots for folder in SOLUTION_FOLDERS]
     for lecture in course.valid_lectures():
         paths += course.spoiler_paths(lecture.number)
     return paths
@@ -305,7 +308,8 @@ def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
     return folders
 
 
-def _list_data_paths(course: Course) -> list[Path]:
+def list_data_paths(course: Course) -> list[Path]:
+    """Return the files and folders that hold the `data` of a course's lectures."""
     paths = []
     for lecture in course.valid_lectures():
         for pattern in lecture.data:

@@ -265,7 +265,7 @@ def disable_unaudited_functions() -> None:
     The `THREAD_STARTERS` then refuse only student code.
     """
     for qualified_name in UNAUDITED_FUNCTIONS + THREAD_STARTERS:
-        module_name, _, function_name = qualified_name.partition(".")
+        module_name, _, function_name = qualified_name.rpartition(".")
         module_names = [module_name]
         if module_name == "os":
             module_names.append(os.name)  # `os` imports its functions from `posix` or `nt`.

@@ -34,8 +34,6 @@ _MAX_COPIED_FILES = 500
 _MAX_COPIED_BYTES = 20_000_000
 _UNAUDITED_FUNCTIONS = (
     *access_rules.UNAUDITED_FUNCTIONS,
-    "dbm.gnu.open",
-    "dbm.ndbm.open",
     *access_rules.THREAD_STARTERS,
 )
 _DEFERRING_FUNCTIONS = ("atexit.register", "weakref.finalize.__init__")

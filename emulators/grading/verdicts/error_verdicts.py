@@ -20,8 +20,8 @@ from types import ModuleType
 from emulators.base.blame import FrameworkFault
 from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Unresponsive, describe, location_of_error
-from emulators.base.missing_modules import remember_missing_module
 from emulators.base.source_locations import display_path, is_engine_file, is_library_file
+from emulators.base.surroundings import remember_error
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import SUITES_FOLDER, course_roots
 from emulators.bootstrap.file_locations import PACKAGE_DIR
@@ -92,7 +92,7 @@ def build_error_verdict(
     # An exception in the student's own code fails the case.
     location = location_of_error(cause)
     if location is not None and _has_passed_through_submission(cause, submission):
-        remember_missing_module(cause)
+        remember_error(cause)
         gist = format_error(cause)
         problem = f"{gist}, at {location}"
         return Verdict(case, Outcome.FAILED, problem, case.sentence, gist=gist, place=location)
