@@ -34,6 +34,7 @@ from emulators.grading.pytest_hooks.options import get_exercises_folder, get_opt
 from emulators.grading.reports.causes import compute_mistake_key
 from emulators.grading.reports.text_report import format_locate_offer, format_verdict, get_headline
 from emulators.grading.submission import Submission
+from emulators.grading.verdicts.report import is_nothing_tested
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code, print_stuck_code
 from emulators.workers.local import FixedHashPool
@@ -101,7 +102,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
             grade["locate_offer"] = format_locate_offer(grader.submission)
         else:
             grade["summary"] = f"{verdict.outcome.label}: {grade['summary']}"
-        item.stash[_IS_FAILURE_KEY] = verdict.is_failure(requires_all(item.config))
+        item.stash[_IS_FAILURE_KEY] = _is_failure(item.config, verdict, grader)
     if item.stash[_IS_FAILURE_KEY] and verdict.outcome in _ERROR_OUTCOMES:
         pytest.fail(_explain(item, verdict), pytrace=False)
 
@@ -148,6 +149,13 @@ def _create_empty_grade(suite_file: Path, lecture: int | None, case: Case) -> Ca
         notes=[],
         only_rule=False,
     )
+
+
+def _is_failure(config: pytest.Config, verdict: Verdict, grader: Grader) -> bool:
+    """Decide as `Report.is_failure` does, but grade other cases only if the answer needs them."""
+    if verdict.is_failure(requires_all(config)):
+        return True
+    return verdict.outcome is Outcome.COULD_NOT_RUN and is_nothing_tested(grader.grade_all())
 
 
 def _explain(item: pytest.Item, verdict: Verdict) -> str:

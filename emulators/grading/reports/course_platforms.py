@@ -134,7 +134,7 @@ def _build_junit_case(verdict: Verdict, report: Report) -> ET.Element:
         return case_element
 
     message = f"{verdict.outcome.label}: {verdict.happened_with_names}"
-    if not verdict.is_failure(report.require_all):
+    if not report.is_failure(verdict):
         tag = "skipped"  # This is JUnit's only way to report a failed bonus without failing.
     elif verdict.outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED):
         tag = "failure"

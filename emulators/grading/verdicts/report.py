@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -13,6 +14,14 @@ from emulators.grading.verdicts.verdict import Verdict
 
 if TYPE_CHECKING:
     from emulators.grading.verdicts.findings import Findings
+
+
+def is_nothing_tested(verdicts: Iterable[Verdict]) -> bool:
+    """Return whether no case could be tested, as with a file that does not load.
+
+    That is a failure even if all cases are a bonus.
+    """
+    return all(verdict.outcome is Outcome.COULD_NOT_RUN for verdict in verdicts)
 
 
 @dataclass(frozen=True)
@@ -61,11 +70,14 @@ class Report:
             notes.extend(verdict.notes)
         return list(dict.fromkeys(notes))
 
+    def is_failure(self, verdict: Verdict) -> bool:
+        """Return whether one of the verdicts gives `grade` the exit status 1."""
+        return verdict.is_failure(self.require_all) or is_nothing_tested(self.verdicts)
+
     @property
     def exit_status(self) -> int:
         """The exit status of `grade`: 1 if a verdict `is_failure`, and otherwise 0."""
-        has_failure = any(verdict.is_failure(self.require_all) for verdict in self.verdicts)
-        return 1 if has_failure else 0
+        return 1 if any(map(self.is_failure, self.verdicts)) else 0
 
     @property
     def tone(self) -> str:
