@@ -469,6 +469,10 @@ class Lecture(NamedTuple):
     at that number, so that a flood in a small network need not go on to the one in `limits`.
     It does not apply with `--set`, `--record` or another limit, nor in real processes.
     """
+    template_points: float = 0
+    """The points that the template is meant to earn as it is. `handout` and `site` refuse a
+    template that earns more, because it gives a solution away.
+    """
 
     def __str__(self) -> str:
         return "this file" if self.number == NO_LECTURE else f"lecture {self.number}"

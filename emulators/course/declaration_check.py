@@ -105,7 +105,7 @@ def _is_count(value: object) -> bool:
     return type(value) is int and value >= 0
 
 
-def _is_duration(value: Any) -> bool:
+def _is_non_negative(value: Any) -> bool:
     return type(value) in (int, float) and bool(value >= 0)
 
 
@@ -193,7 +193,7 @@ _COUNT: FieldRule = (
     lambda value: _is_count(value) or callable(value),
     "a whole number or a function",
 )
-_DURATION: FieldRule = (_is_duration, "a non-negative number of seconds")
+_DURATION: FieldRule = (_is_non_negative, "a non-negative number of seconds")
 # One table serves all declaration types, because fields of the same name take the same values.
 _RULES: dict[str, FieldRule] = {
     **dict.fromkeys(("promises", "breaks", "roles", "reads", "harness", "editable"), _NAMES),
@@ -237,6 +237,7 @@ _RULES: dict[str, FieldRule] = {
         lambda value: type(value) is int and value > 0,
         "a positive whole number",
     ),
+    "template_points": (_is_non_negative, "a non-negative number"),
     "properties": (_are_properties, "a tuple of properties, or a function that returns one"),
     "picture": (lambda value: isinstance(value, Picture), "a Picture(…)"),
     "assumes": (lambda value: isinstance(value, Assumptions), "Assumptions(…)"),
@@ -247,7 +248,7 @@ _RULES: dict[str, FieldRule] = {
     **dict.fromkeys(("most_crashes", "most_liars"), _COUNT),
     "most_losses": (_is_count, "a non-negative whole number"),
     "longest_delay": (
-        lambda value: callable(value) or _is_duration(value),
+        lambda value: callable(value) or _is_non_negative(value),
         "seconds or a function",
     ),
     **dict.fromkeys(("longest_outage", "faults_until"), _DURATION),
