@@ -59,7 +59,9 @@ SLOW_RATIO = 5
 LATE_FAILURE_MESSAGES = (20_000, 80_000)
 _LATE_FAILURE_CAUSE = re.compile(r"self\.count -= 3\s+# .*count = ")
 """The faulty line of data/late_failure.py, as a report shows it together with its values."""
-_EXIT_CASE_FAILED = 1
+_TOTAL_LINE = re.compile(r"^[\d.]+ of [\d.]+ .*points.*: .*", re.MULTILINE)
+_LOSS_COUNT = re.compile(r"\d (failed|not tested|could not run)")
+"""The exit status does not tell: a failed bonus has 0, and an unfinished task has 1."""
 
 
 class LateFailureCost(NamedTuple):
@@ -95,10 +97,11 @@ def score_program(
         file.write_text(report, encoding="utf-8")
 
     label = f"{program.name}, {installation.name}"
-    if result.status == 0:
+    totals = _TOTAL_LINE.findall(result.stdout)
+    if totals and not _LOSS_COUNT.search(totals[-1]):
         print(f"{label}: passes", flush=True)
         return None
-    if result.status == _EXIT_CASE_FAILED:
+    if totals:
         shown_lines = sorted({row.number for row in parse_code_rows(report)})
         print(f"{label}: shown {shown_lines}, faulty {list(program.faulty_lines)}", flush=True)
     else:

@@ -106,7 +106,8 @@ def test_the_first_command_of_a_text_works_in_an_untouched_handout(lecture, whol
 def test_a_text_names_classes_that_are_graded(page, scratch):
     for arguments, status in commands_of(page):
         if "grade" in arguments:
-            assert answer((*arguments, "--seeds", "1"), scratch).status == status, arguments
+            graded = answer((*arguments, "--seeds", "1", "--no-require-all"), scratch)
+            assert graded.status == status, arguments
 
 
 def other_commands(page):

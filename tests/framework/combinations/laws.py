@@ -529,7 +529,10 @@ def grade_adds_up(shell: Shell, grade: Result) -> None:
     outcomes = {case["outcome"] for case in cases}
     observation = f"status {status}: {grade.output.last_line}"
     assert not outcomes & {"framework error", "suite error"}, observation
-    assert status == int(bool(outcomes & {"failed", "could not run"})), observation
+    required = {case["outcome"] for case in cases if not case["bonus"]}
+    is_failure = bool(required - {"passed", "not asked"}) or outcomes == {"could not run"}
+    assert status == int(is_failure), observation
+    assert (grade.data["tone"] == "bad") == is_failure, observation
     assert grade.data["points"] == sum(case["points"] for case in cases), observation
 
 
@@ -576,6 +579,7 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
     assert f": {points}" in output.out, observation
 
     outcomes = {case["name"]: Outcome(case["outcome"]) for case in grade.data["cases"]}
+    bonuses = {case["name"] for case in grade.data["cases"] if case["bonus"]}
     for test in ET.parse("out/pytest.xml").iter("testcase"):
         name = test.get("name").removeprefix("test_")
         if name not in outcomes:  # `grade` adds the algorithm only if the case has several.
@@ -583,10 +587,18 @@ def pytest_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None
         outcome = outcomes.pop(name, None)
         skip = test.find("skipped")
         if skip is not None:
-            is_open = outcome in (Outcome.NOT_YET_IMPLEMENTED, Outcome.NOT_ASKED)
-            agrees = outcome is None or (is_open and skip.get("message").startswith(outcome.label))
+            if skip.get("type") == "pytest.xfail":
+                agrees = name in bonuses and outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN)
+            else:
+                is_open = outcome is Outcome.NOT_ASKED or (
+                    name in bonuses and outcome is Outcome.NOT_YET_IMPLEMENTED
+                )
+                agrees = outcome is None or (
+                    is_open and skip.get("message").startswith(outcome.label)
+                )
         elif test.find("failure") is not None:
-            agrees = outcome is Outcome.FAILED
+            is_missed = outcome in (Outcome.FAILED, Outcome.NOT_YET_IMPLEMENTED)
+            agrees = is_missed and name not in bonuses
         elif test.find("error") is not None:
             agrees = outcome is Outcome.COULD_NOT_RUN
         else:
