@@ -63,7 +63,7 @@ class AtomicWriter:
         try:
             self.file: BinaryIO = (self._partial_path or path).open("wb")
         except OSError as error:
-            error.filename = str(path)  # the user does not know the partial file
+            error.filename = f"{path}"  # the user does not know the partial file
             raise
         if replaces_file and self._partial_path is not None:
             _copy_permissions(self._target, self._partial_path)

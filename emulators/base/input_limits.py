@@ -162,7 +162,7 @@ def read_text(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> str:
         raise UsageError(
             f"{path}, line {line_number} is not UTF-8: save the file as UTF-8"
         ) from None
-    check_digits(text, str(path))
+    check_digits(text, f"{path}")
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 

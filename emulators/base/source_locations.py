@@ -23,6 +23,7 @@ from emulators.bootstrap.file_locations import (
     BUNDLED_COURSE_DIR,
     PACKAGE_DIR,
     SCRIPT_BY_TEMP_FILE,
+    users_folder,
 )
 
 _FRAMEWORK_PREFIX = PACKAGE_DIR + os.sep
@@ -43,7 +44,7 @@ CodeLine = tuple[CodeType, int]
 
 @dataclass(frozen=True)
 class SourceLocation:
-    """A line of source code. The path is relative if the file is below the working directory."""
+    """A line of source code. The path is relative if the file is below the user's folder."""
 
     file: str
     line: int
@@ -52,24 +53,31 @@ class SourceLocation:
     @property
     def source(self) -> str:
         """The text of the line, or an empty string if the file cannot be read."""
-        return linecache.getline(os.path.abspath(self.file), self.line).strip()
+        return linecache.getline(_absolute(self.file), self.line).strip()
 
     def __str__(self) -> str:
         return f"{self.file}, line {self.line}, in {self.function}"
 
 
 def display_path(file: str) -> str:
-    """Return a path as messages show it: relative if it is below the working directory.
+    """Return a path as messages show it: relative if it is below the user's folder.
 
     A temporary copy of a script's classes is shown under the name of the script.
     """
-    absolute = os.path.abspath(SCRIPT_BY_TEMP_FILE.get(file, file))
+    absolute = _absolute(SCRIPT_BY_TEMP_FILE.get(file, file))
     try:
-        relative = os.path.relpath(absolute)
+        relative = os.path.relpath(absolute, users_folder())
     except ValueError:  # it is on another drive, on Windows
         relative = absolute
     path = absolute if relative.startswith(os.pardir) else relative
     return path.replace(os.sep, "/")
+
+
+def _absolute(file: str) -> str:
+    """Undo `display_path`."""
+    if not os.path.isabs(file):
+        file = os.path.join(users_folder(), file)
+    return os.path.abspath(file)
 
 
 # -- who owns a file
@@ -81,7 +89,7 @@ def is_per_run_file(file: str) -> bool:
     Such a module is part of the program that imports it (see `stand_ins.per_run_modules`). So it
     counts neither as the framework's nor, in an installed package, as a library's.
     """
-    path = os.path.abspath(file)
+    path = _absolute(file)
     return path.startswith(declaration_folders()) and _has_per_run_line(path)
 
 
@@ -99,7 +107,7 @@ def _has_per_run_line(path: str) -> bool:
 @cached_while_files_unchanged
 def is_framework_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, or to a lecture's declaration."""
-    path = os.path.abspath(file)
+    path = _absolute(file)
     if path.startswith(declaration_folders()):
         return not _has_per_run_line(path)
     return path.startswith(_FRAMEWORK_PREFIX)
@@ -110,12 +118,12 @@ def is_engine_file(file: str) -> bool:
     if not is_framework_file(file):
         return False
     course_prefixes = (BUNDLED_COURSE_DIR + os.sep, *declaration_folders())
-    return not os.path.abspath(file).startswith(course_prefixes)
+    return not _absolute(file).startswith(course_prefixes)
 
 
 def is_device_runner_file(file: str) -> bool:
     """Return whether a file belongs to the code that runs devices, where their call stacks end."""
-    return os.path.abspath(file).startswith(_DEVICE_RUNNER_PREFIXES)
+    return _absolute(file).startswith(_DEVICE_RUNNER_PREFIXES)
 
 
 def is_library_file(file: str) -> bool:

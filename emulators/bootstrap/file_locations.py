@@ -72,6 +72,34 @@ IMPORT_PATHS_GLOBAL = "__folders__"
 """The variable in such a temporary file that lists where the script has found its own modules."""
 
 
+# -- the user's folder
+
+USERS_FOLDER_VARIABLE = "TEACHING_FRAMEWORK_USERS_FOLDER"
+"""The environment variable that passes `users_folder` on to a worker process."""
+USERS_FOLDERS: "list[str]" = []
+"""The folder in which each running command was started. A script's commands can be nested."""
+if USERS_FOLDER_VARIABLE in os.environ:
+    USERS_FOLDERS.append(os.environ.pop(USERS_FOLDER_VARIABLE))
+
+
+def users_folder() -> str:
+    """Return the folder in which the command was started, wherever a program has gone since."""
+    if USERS_FOLDERS:
+        return USERS_FOLDERS[-1]
+    try:
+        return os.getcwd()
+    except OSError:  # it was removed, so no relative path leads anywhere
+        return os.curdir
+
+
+def strip_users_folder(path: str) -> str:
+    """Make an absolute path relative if it begins with the user's folder."""
+    folder = users_folder()
+    if path == folder:
+        return os.curdir
+    return path.removeprefix(os.path.join(folder, ""))
+
+
 # -- command lines for hints
 
 
@@ -83,7 +111,7 @@ def command(*arguments: object) -> str:
     if IS_INSTALLED:
         return format_command_line([PROGRAM_NAME, *words])
     python = "python" if os.name == "nt" else "python3"
-    if os.path.exists(RUNNER_SCRIPT):
+    if os.path.exists(os.path.join(users_folder(), RUNNER_SCRIPT)):
         script = RUNNER_SCRIPT
     else:
         script = os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)
@@ -100,17 +128,11 @@ def _add_course_option(arguments: "list[object]") -> "list[object]":
     has_options = any(str(word).startswith("--") and word != "--help" for word in arguments)
     if not course or not has_options:
         return arguments
-    course_option = ["--course", _strip_current_folder(course)]
+    course_option = ["--course", strip_users_folder(course)]
     if str(arguments[0]).startswith("-"):
         return [*course_option, *arguments]
     subcommand, *options = arguments
     return [subcommand, *course_option, *options]
-
-
-def _strip_current_folder(path: str) -> str:
-    """Make an absolute path relative if it lies inside the current folder."""
-    folder_with_separator = os.path.join(os.getcwd(), "")
-    return path.removeprefix(folder_with_separator)
 
 
 _SAFE_ON_WINDOWS = r"[\w./\\:=+-]+"
@@ -122,7 +144,7 @@ def format_command_line(words: "Iterable[object]", windows: bool = os.name == "n
     import shlex
 
     quote = _quote_for_windows if windows else shlex.quote
-    return " ".join(quote(str(word)) for word in words)
+    return " ".join(quote(f"{word}") for word in words)
 
 
 def _quote_for_windows(word: str) -> str:

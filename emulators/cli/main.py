@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UnknownArgument, UsageError
+from emulators.base.user_paths import keeping_users_folder
 from emulators.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
 from emulators.cli.command_table import (
     COMMANDS,
@@ -93,7 +94,7 @@ def dispatch_command(
         input_limits.check_limit(len(argument), max_length, "characters in one argument")
         input_limits.check_digits(argument, "the command line")
 
-    with select_course(arguments) as remaining_arguments:
+    with keeping_users_folder(), select_course(arguments) as remaining_arguments:
         try:
             return _Dispatcher(host, options, owns_process).dispatch(remaining_arguments)
         except UnknownArgument as error:

@@ -82,7 +82,7 @@ def _collect_config_fields(request: ProgramRequest) -> dict[str, Any]:
     if request.program is not None:
         fields["exercises"] = request.program
     if request.script is not None:
-        return _with_script(fields, Path(request.script))
+        return _with_script(fields, request.script)
     return fields
 
 
@@ -214,7 +214,7 @@ def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
     """Return arguments that select a program, using whichever part of it the user has named."""
     lecture = current_course().get(fields.get("lecture", NO_LECTURE))
     if _is_standalone_file(fields):
-        file = str(fields["exercises"])
+        file = format(fields["exercises"])
         arguments = suggest_run_options(file).split()  # they end with the name of an algorithm
         algorithm = arguments[-1] if arguments else "NAME"
         return ["--file", file, "--algorithm", algorithm]

@@ -147,8 +147,7 @@ class ProgramRequest(Request, RunOptions):
     @property
     def program(self) -> Path | None:
         """The file or the folder of exercise files that the request names, or None."""
-        path = self.file or self.exercises
-        return Path(path) if path else None
+        return self.file or self.exercises
 
     def with_detected_lecture(self) -> Self:
         """If the request names a file but no lecture, return a copy with that file's lecture."""
@@ -156,7 +155,7 @@ class ProgramRequest(Request, RunOptions):
             return self
         from emulators.commands.lecture_detection import detect_lecture  # slow to import
 
-        return replace(self, lecture=detect_lecture(Path(self.file)))
+        return replace(self, lecture=detect_lecture(self.file))
 
     def run_options(self) -> dict[str, Any]:
         """Return the values of the options that all commands share with `run`, by name."""

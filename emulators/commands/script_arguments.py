@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, ParamSpec, Protocol, TypeVar
 
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.user_paths import anchor_path, keeping_users_folder
 from emulators.bootstrap.host import is_notebook
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
@@ -66,7 +67,8 @@ def make_command_function(
         caller_globals = sys._getframe(1).f_globals
         try:
             options = normalize_keywords(request_class, keywords)
-            result = handler(_build_request(request_class, program, options, caller_globals))
+            with keeping_users_folder():
+                result = handler(_build_request(request_class, program, options, caller_globals))
         except UsageError as error:
             raise error.with_traceback(None) from None  # hide the framework's frames
         if result.status == EXIT_INTERRUPTED:  # otherwise Ctrl-C could not end a loop of calls
@@ -242,7 +244,7 @@ def with_default_algorithm(options: dict[str, Any]) -> dict[str, Any]:
     if type(options.get("lecture")) is not int or options.get("algorithm"):
         return options
     program_path = options.get("file") or options.get("exercises") or default_exercises_folder()
-    config = RunConfig(options["lecture"], "", exercises=Path(program_path))
+    config = RunConfig(options["lecture"], "", exercises=anchor_path(program_path))
     lecture = config.declared_lecture
     try:
         algorithms, _ = algorithms_and_parts(lecture, exercise_file(config))

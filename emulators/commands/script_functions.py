@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from emulators.base.usage_error import UsageError
+from emulators.base.user_paths import keeping_users_folder
 from emulators.commands import explore as explore_command
 from emulators.commands import grade as grade_command
 from emulators.commands import grade_class as grade_class_command
@@ -102,8 +103,9 @@ def sweep(
     finished.
     """
     try:
-        request, is_reloadable = _build_sweep_request(algorithm, settings or {}, options)
-        result = sweep_command.sweep(request, is_reloadable=is_reloadable)
+        with keeping_users_folder():
+            request, is_reloadable = _build_sweep_request(algorithm, settings or {}, options)
+            result = sweep_command.sweep(request, is_reloadable=is_reloadable)
     except UsageError as error:
         raise UsageError(str(error)) from None  # hide the framework's frames
     for warning in result.warnings:

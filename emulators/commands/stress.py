@@ -127,7 +127,7 @@ class StressResult(CommandResult):
             why = Why() if self.why is None else self.why
             counterexample_data = {
                 **report.counterexample_to_json(self.counterexample, self.narrative),
-                "recording": str(self.recording) if self.recording else None,
+                "recording": f"{self.recording}" if self.recording else None,
                 "why": why.as_dict(),
             }
         return {

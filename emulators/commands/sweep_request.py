@@ -242,7 +242,7 @@ def _format_item(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, Path):
-        return str(value)
+        return f"{value}"
     return values.format_option_value(value, is_interval=True)
 
 

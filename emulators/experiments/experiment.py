@@ -10,11 +10,11 @@ import os
 import sys
 from collections.abc import Iterable
 from functools import cached_property
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, warn, write_bytes, write_text
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.required_packages import SetupError
 from emulators.experiments import data_files, report
@@ -88,7 +88,7 @@ class Experiment:
 
     def save(self, file: str | os.PathLike[str], kind: str = "") -> None:
         """Write an `.svg`, `.png`, `.pdf`, `.csv` or `.json` file. `kind` overrides the suffix."""
-        path = Path(file)
+        path = anchor_path(file)
         kind = kind or path.suffix[1:].lower()
         if kind == "csv":
             text = data_files.format_csv(self.results)

@@ -326,7 +326,7 @@ def _counterexample_to_json(example: Counterexample) -> dict[str, Any]:
         ],
         "change": example.prevention,
         "schedule": example.schedule,
-        "recording": str(example.recording) if example.recording else None,
+        "recording": f"{example.recording}" if example.recording else None,
     }
     if not example.is_goal:
         result["why"] = add_fallback_line(example.why, location).as_dict()

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import MAX_LINE_BYTES
 from emulators.base.usage_error import UsageError, reporting_write_errors, warn
+from emulators.base.user_paths import anchor_path
 from emulators.events.recording_reader import Recorded
 from emulators.export.repeated_run import create_recorder, replay_with_recorder, run_with_recorder
 from emulators.export.run_data import MAX_DETAILED_STEPS, describe_run_setup
@@ -49,7 +50,7 @@ def save_run(config: RunConfig, stepper: Stepper, path: str | os.PathLike[str]) 
     Without bookmarks, the recording ends at the current step. With bookmarks, it ends at the
     furthest step that was reached. Raises `UsageError` if the file cannot be written.
     """
-    path = Path(path)
+    path = anchor_path(path)
     if not stepper.bookmarks:
         save_recording(config, stepper, path)
         return

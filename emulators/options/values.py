@@ -10,6 +10,7 @@ from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 
 FIGURE_FORMATS = ("png", "svg", "pdf")
@@ -146,8 +147,11 @@ def dotted_name(text: object) -> str:
 
 
 def path(text: object) -> Path:
-    """Convert a value to a `Path`, which need not exist."""
-    return Path(str(text))
+    """Convert a value to an absolute `Path`, which need not exist.
+
+    An f-string shows the path as it was typed.
+    """
+    return anchor_path(text if isinstance(text, Path) else str(text))
 
 
 def output_path(text: object) -> Path:
@@ -172,13 +176,13 @@ def figure_file(text: object) -> Path:
     """Return the path of a figure. Raises `BadValue` unless it ends in .svg, .png or .pdf."""
     file = path(text)
     if file.suffix.removeprefix(".").lower() not in FIGURE_FORMATS:
-        raise BadValue(f"{str(text)!r} must end in .svg, .png or .pdf")
+        raise BadValue(f"{format(text)!r} must end in .svg, .png or .pdf")
     return file
 
 
 def scenario(value: Any) -> Any:
     """Return the name or path of a scenario as a string, or a scenario object as it is."""
-    return str(value) if isinstance(value, Path) else value
+    return f"{value}" if isinstance(value, Path) else value
 
 
 def setting(text: object) -> tuple[str, Any]:
@@ -216,7 +220,7 @@ def format_option_value(value: object, is_interval: bool = False) -> str:
     The items of a sequence are separated by commas, or by a colon if `is_interval` is set.
     """
     if isinstance(value, Path):
-        return SCRIPT_BY_TEMP_FILE.get(str(value), str(value))
+        return SCRIPT_BY_TEMP_FILE.get(str(value), f"{value}")
     if isinstance(value, range):  # typed as FIRST:LAST, including both ends
         return f"{value[0]}:{value[-1]}" if len(value) > 1 else str(value[0])
     if isinstance(value, (tuple, list)):

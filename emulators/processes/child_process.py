@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from emulators.bootstrap.dependencies import child_main_code
-from emulators.bootstrap.file_locations import IN_BROWSER
+from emulators.bootstrap.file_locations import IN_BROWSER, USERS_FOLDER_VARIABLE, users_folder
 from emulators.stand_ins.loader import PROJECT_ROOT
 
 _MAX_OPEN_FILES = 10_240
@@ -72,6 +72,7 @@ def start_process(module: str) -> subprocess.Popen[bytes]:
     raise_open_file_limit()
     # With a fixed hash seed, a set of strings has the same order in every child.
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
+    environment[USERS_FOLDER_VARIABLE] = users_folder()
     with blocking_ctrl_c():
         return subprocess.Popen(
             [sys.executable, "-c", child_main_code(module), str(PROJECT_ROOT)],

@@ -32,7 +32,7 @@ class Hosts:
     def load(cls, path: Path) -> Hosts:
         """Read a hosts file. Raise `UsageError` if it contains a mistake."""
         settings = input_limits.read_toml(path, "hosts")
-        reject_unknown_keys(settings, _SETTINGS, str(path))
+        reject_unknown_keys(settings, _SETTINGS, f"{path}")
         folder = settings.get("keys")
         if folder is not None and not isinstance(folder, str):
             raise UsageError(f"{path}: keys is {folder!r}; it must be the folder with the keys")

@@ -16,6 +16,7 @@ from typing import Any, NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.base.user_paths import anchor_path
 from emulators.properties.assert_rewriting import compile_with_assertions
 from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.properties.mistakes import (
@@ -76,7 +77,7 @@ def parse_reference(text: str) -> PropertyReference | None:
     match = _REFERENCE.fullmatch(text)
     if match is None:
         return None
-    path = Path(match["file"]).expanduser()
+    path = anchor_path(Path(match["file"]).expanduser())
     name = match["name"] or ""
     input_limits.read_bytes(path, "file of properties")  # Only to raise if it cannot be read.
     if not name.isidentifier():

@@ -14,6 +14,7 @@ from emulators.base.errors import (
 )
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import closest_match
+from emulators.bootstrap.file_locations import users_folder
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.roles import algorithms_and_parts
@@ -184,6 +185,6 @@ def _find_lecture_with_class(name: str, config: RunConfig) -> Lecture | None:
 
 def _shorten_path(path: Path) -> str:
     try:
-        return path.resolve().relative_to(Path.cwd()).as_posix()
+        return path.resolve().relative_to(users_folder()).as_posix()
     except ValueError:
-        return str(path)
+        return f"{path}"

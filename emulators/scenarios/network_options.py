@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 from typing import Any
 
 from emulators.base.usage_error import UsageError
+from emulators.base.user_paths import anchor_path
 from emulators.scenarios.config_table import (
     InvalidValue,
     TimeSpec,
@@ -59,7 +59,7 @@ def network_from_options(
 
 def _parse_topology(text: str) -> Topology:
     """Parse the value of ``--topology``, which is either a shape or a file of channels."""
-    path = Path(text)
+    path = anchor_path(text)
     shape, _, _ = text.partition(":")
     # A shape such as "random:0.3" seems to have a file suffix too.
     looks_like_file = path.suffix != "" and shape not in TOPOLOGY_SHAPES

@@ -327,4 +327,4 @@ def read_edge_file(path: Path) -> Topology:
             edges.append(_read_edge([int(word) for word in words]))
         except UsageError as error:
             raise UsageError(f"{where}: {error}") from None
-    return Topology.read({"shape": "edges", "edges": edges}, str(path))
+    return Topology.read({"shape": "edges", "edges": edges}, f"{path}")

@@ -6,7 +6,6 @@ Each raises a `Refusal` that gives the reason and says what to use instead.
 from __future__ import annotations
 
 import inspect
-import os
 import sys
 from types import ModuleType
 from typing import Any
@@ -88,7 +87,7 @@ def _make_refusing_class(name: str, real: Any, problem: str, hint: str) -> type:
                 if inspect.iscoroutine(argument):
                     argument.close()  # or Python warns that it was never awaited
             location = location_of_frame(sys._getframe())
-            if location is not None and is_library_file(os.path.abspath(location.file)):
+            if location is not None and is_library_file(location.file):
                 location = None  # a line of a library is not one that the student can change
             refusal = Refusal(problem, hint, location)
             scheduler.on_refusal(refusal)

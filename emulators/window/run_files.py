@@ -14,6 +14,7 @@ from PyQt6.QtCore import QObject, Qt, QTimer
 from PyQt6.QtWidgets import QApplication, QFileDialog, QMessageBox, QWidget
 
 from emulators.base.usage_error import UsageError
+from emulators.base.user_paths import anchor_path
 from emulators.export.formats import FORMATS, SLIDE_FORMATS
 from emulators.visualization.story import Story
 from emulators.window.diagram_picture import DiagramPicture
@@ -52,7 +53,7 @@ class RunFiles(QObject):
         self._window = window
         self._editor = editor
         self._picture = picture
-        self._path = Path(session.path or "run.jsonl")
+        self._path = anchor_path(session.path or "run.jsonl")
         self._path_being_opened = session.path
         self._after_saving: Callable[[], object] | None = None
         self._is_close_confirmed = False

@@ -22,7 +22,8 @@ from emulators.base import input_limits
 from emulators.base.files import temporary_folder
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError, warn
-from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.base.user_paths import keeping_users_folder
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR, users_folder
 from emulators.bootstrap.version import __version__
 from emulators.course.catalog import current_course, using_course
 from emulators.course.used_files import FileUse, changed_paths, path_fingerprint
@@ -75,7 +76,7 @@ class FileBundle:
         named_files = {main_file} | {reference.path for reference in checks.values()}
 
         # If the lecture generates its data files, a worker does not need our working directory.
-        directory = None if _generates_data(config) else Path.cwd()
+        directory = None if _generates_data(config) else Path(users_folder())
         folders = {path.parent for path in named_files}
         if directory is not None:
             folders.add(directory)
@@ -116,6 +117,7 @@ class FileBundle:
             if self.directory is not None:
                 stack.callback(os.chdir, os.getcwd())
                 os.chdir(paths.to_local(self.directory))
+            stack.enter_context(keeping_users_folder())
             yield paths
 
     def _is_present_locally(self) -> bool:
@@ -196,7 +198,7 @@ class BundleSender:
     def __init__(self, config: RunConfig) -> None:
         self.bundle = FileBundle.pack(config)
         self._sendable_folders = {
-            Path.cwd(),
+            Path(users_folder()),
             Path(current_course().folder),
             exercise_file(config).resolve().parent,
         }

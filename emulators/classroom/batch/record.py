@@ -17,6 +17,7 @@ import msgspec
 from emulators.base.files import write_atomically
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
+from emulators.base.user_paths import format_portably
 from emulators.bootstrap.file_locations import command
 from emulators.explanation.answer import Why
 from emulators.grading.cases.case import Case
@@ -227,7 +228,9 @@ def _build_replay_command(recording: Path | None, options: tuple[str, ...]) -> s
     if recording is None or not recording.is_file():
         return ""
     folder = recording.parent / SUBMISSION_FOLDER
-    return command("--replay", recording.as_posix(), "--exercises", folder.as_posix(), *options)
+    return command(
+        "--replay", format_portably(recording), "--exercises", format_portably(folder), *options
+    )
 
 
 def parse_untrusted_why(data: Any) -> Why | None:

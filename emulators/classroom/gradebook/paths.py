@@ -11,6 +11,7 @@ from pathlib import Path
 
 from emulators.base.errors import UsageError
 from emulators.base.file_copies import append_to_stem
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.classroom.gradebook.table import LEADING_COLUMNS, read_gradebook
 from emulators.grading.cases.case import Case
@@ -40,7 +41,7 @@ def choose_paths(
         lecture,
         option="--gradebook",
         requested_path=gradebook,
-        default_path=Path("grades.csv"),
+        default_path=anchor_path("grades.csv"),
         find_other_lecture=partial(_find_other_lecture_in_gradebook, lecture, cases),
     )
     results_path = _choose_free_path(

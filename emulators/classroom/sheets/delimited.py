@@ -74,7 +74,7 @@ class DelimitedTable:
     lacks_values = False
 
     def __init__(self, path: Path, content: bytes) -> None:
-        self.label = str(path)
+        self.label = f"{path}"
         self._text, self.encoding = _decode(content)
         if "\0" in self._text:
             raise UsageError(f"{path} is not a readable table: save it as .csv or .xlsx")

@@ -75,7 +75,7 @@ class WorkbookTable:
             rows = self._read_rows(active_sheet, values_only=True)
             self.rows = [[_format_value(value) for value in row] for row in rows]
 
-        self.label = str(path)
+        self.label = f"{path}"
         if len(book.sheetnames) > 1:
             title = replace_unprintable(self._title)
             self.label += f' (its sheet "{title}", which was shown when it was saved)'

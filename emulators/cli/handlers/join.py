@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 from emulators.base.output_checks import is_same_file
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
@@ -11,6 +9,7 @@ from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import build_simple_parser
 from emulators.events.header_schema import StopReason
 from emulators.events.recorder import write_recording
+from emulators.options import values
 from emulators.processes.history_files import join_history_parts
 from emulators.runs.prepared_run import open_recording_for_writing
 
@@ -24,10 +23,10 @@ def main(arguments: list[str]) -> int:
         "Merges the partial recordings of a run on several machines into one recording that can "
         "be replayed.",
     )
-    parser.add_argument("file", type=Path, metavar="FILE", help="the recording to write")
+    parser.add_argument("file", type=values.path, metavar="FILE", help="the recording to write")
     parser.add_argument(
         "parts",
-        type=Path,
+        type=values.path,
         nargs="+",
         metavar="PART",
         help="the partial recordings, one for each device",

@@ -7,9 +7,10 @@ from pathlib import Path
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
+from emulators.base.user_paths import format_portably
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import build_simple_parser
-from emulators.options.values import whole_number
+from emulators.options.values import path, whole_number
 from emulators.processes.hosts import public_key_file, secret_key_file, write_keys
 
 
@@ -18,7 +19,7 @@ def main(arguments: list[str]) -> int:
     parser = build_simple_parser(
         "keys", "Generates the encryption keys (CURVE) for a run on several machines."
     )
-    parser.add_argument("folder", type=Path, metavar="DIR", help="the folder to write the keys to")
+    parser.add_argument("folder", type=path, metavar="DIR", help="the folder to write the keys to")
     parser.add_argument(
         "--devices", type=whole_number, required=True, metavar="N", help="the number of devices"
     )
@@ -42,5 +43,5 @@ def main(arguments: list[str]) -> int:
             "On Windows, anyone who can read the folder can read the keys: keep it inside your "
             "user folder"
         )
-    print_unless_quiet(options, f'In hosts.toml: keys = "{folder.as_posix()}"')
+    print_unless_quiet(options, f'In hosts.toml: keys = "{format_portably(folder)}"')
     return 0

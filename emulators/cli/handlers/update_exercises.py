@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from emulators.base.usage_error import UsageError, warn
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.file_locations import (
     COURSE_VARIABLE,
     IS_INSTALLED,
@@ -111,7 +112,7 @@ def _find_handout(options: argparse.Namespace, folder: StudentFolder) -> Path | 
     last the handout from which this program is running.
     """
     if options.source is not None:
-        return Path(options.source).expanduser()
+        return anchor_path(Path(f"{options.source}").expanduser())
     candidates = []
     if course_folder := os.environ.get(COURSE_VARIABLE):
         candidates.append(Path(course_folder))

@@ -67,7 +67,7 @@ class _JsonAction(argparse.Action):
     """Sets `json_file` for ``--json FILE``, and `json` for a bare ``--json`` or ``--json -``."""
 
     def __call__(self, parser: Any, options: Any, file: Any, option_string: Any = None) -> None:
-        uses_stdout = file is None or str(file) == "-"
+        uses_stdout = file is None or f"{file}" == "-"
         options.json = uses_stdout
         options.json_file = None if uses_stdout else file
 

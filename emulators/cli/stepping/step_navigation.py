@@ -15,6 +15,7 @@ from pathlib import Path
 
 from emulators.base.device_names import Names, device_name, with_names
 from emulators.base.errors import UsageError
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.progress import Progress
 from emulators.cli.stepping.step_printer import StepPrinter, print_messages_in_transit
 from emulators.cli.stepping.step_why import WhyCommand
@@ -444,7 +445,7 @@ class TerminalStepper:
 
     def save(self, file: str) -> None:
         """Write the run so far as a recording, with its bookmarks, and say how to open it."""
-        path = Path(file).expanduser()
+        path = anchor_path(Path(file).expanduser())
         save_run(self.config, self.stepper, path)
         print(f"Saved {path}; --replay {path} replays it; add --type stepping to step through it")
         if self.stepper.bookmarks.on_branch(self.stepper.branch):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from emulators.base.user_paths import format_portably
 from emulators.course.catalog import current_course
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.outcome import Evidence, Outcome
@@ -101,7 +102,9 @@ def _serialize_evidence(evidence: Evidence) -> dict[str, Any]:
     if evidence.exempt:
         values["exempt"] = evidence.exempt
     values["events"] = list(evidence.lines)
-    values["recording"] = None if evidence.recording is None else evidence.recording.as_posix()
+    values["recording"] = (
+        None if evidence.recording is None else format_portably(evidence.recording)
+    )
     values["replay"] = evidence.replay
     values["window"] = evidence.window
     return values

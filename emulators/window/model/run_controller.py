@@ -17,6 +17,7 @@ from msgspec import structs
 from emulators.base.device_names import Names, with_names
 from emulators.base.errors import UsageError
 from emulators.base.usage_error import reporting_write_errors
+from emulators.base.user_paths import anchor_path
 from emulators.export.formats import FORMATS, SLIDE_FORMATS, TEXT_FORMATS, check_path, write_export
 from emulators.export.repeated_run import run_again
 from emulators.export.run_data import story_to_data
@@ -289,7 +290,7 @@ class RunController(RunNavigator):
     def export(self, path: str) -> None:
         """Export the current branch in the format that the suffix of the path selects."""
         self.rebuild_if_closed()
-        file = Path(path)
+        file = anchor_path(path)
         check_path(file, *FORMATS, *SLIDE_FORMATS)
         suffix = file.suffix.lower()
         stepper = self.stepper
