@@ -255,6 +255,7 @@ class RunResult(CommandResult):
           if a replay has stopped before the run's end, or "not implemented yet" if the devices wait
           for such a part.
         - `verdict`: its `text`, and its `tone`, which is "good", "bad" or "open".
+        - `missed_faults`: the requested faults that never happened, each with `kind` and `text`.
         - `failures`: each with `device`, `when`, `problem`, `file`, `line` and `hint`.
         - `properties`: each with `name`, `sentence`, `outcome`, `holds` (None if that is left
           open), `judged`, `looked_at`, the `exempt` devices, `reason`, `hint`, `events`, and
@@ -275,6 +276,7 @@ class RunResult(CommandResult):
             "failures": [_serialize_failure(failure) for failure in self.failures],
             "properties": self._serialize_properties(),
             "byzantine": sorted(run.emulator.liars),
+            "missed_faults": [fault._asdict() for fault in self._verdict.missed_faults],
             "verdict": self._verdict.as_dict(),
             "departure": run.departure,
         }

@@ -33,8 +33,8 @@ class SweepResult(Experiment, CommandResult):
     """The measurements of a sweep.
 
     A notebook shows the result as its figure, its growth rates and its table. `failed` is true if
-    any of the runs failed. `passed` is never true for a sweep, but the result is always true in a
-    Boolean context.
+    any of the runs failed or violated a property. `passed` is never true for a sweep, but the
+    result is always true in a Boolean context.
     """
 
     def __init__(self, results: ExperimentResults, fits: bool) -> None:
@@ -87,7 +87,7 @@ def _summarize(results: ExperimentResults) -> str:
     parts = [f"Measured {run_count:,} runs"]
     if failed_count := sum(row.failed_count for row in results.rows):
         parts.append(f"{failed_count:,} of them failed")
-    violated_names = []
+    violated_names = [name for sample in results.samples for name in sample.violated]
     for row in results.rows:
         violated_names += [name for name, tally in row.tallies.items() if tally.is_bad]
     parts += [describe_violated(name) for name in distinct(violated_names)]
@@ -104,7 +104,7 @@ def _build_table(results: ExperimentResults) -> Table:
         if run := next(iter(row.bad_runs), None):
             config = run.point.config
             options = dict(
-                run.point.run_options, seed=run.seed, checks=config.checks, load=config.load
+                run.point.run_options, seed=run.seed, checks=run.point.checks, load=config.load
             )
             request = RunRequest(**options)
         rows.append(Row(cells, BAD if row.is_bad else OPEN, request))

@@ -42,7 +42,8 @@ from emulators.options import values as option_values
 from emulators.options.value_lists import expand_range, is_list_of_numbers
 from emulators.options.values import BadValue
 from emulators.properties.property_files import parse_reference
-from emulators.runs.config import NO_CHECKS, RunConfig
+from emulators.runs.config import RunConfig
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.load_errors import Misfit, UnknownAlgorithm
 from emulators.runs.program import constant_of, load_silently
 from emulators.runs.validation import validate_config
@@ -316,9 +317,8 @@ def _adapt_to_columns(
         # The textbook figures for this measure assume one request at a time.
         config = replace(config, load="low")
         arguments = {**arguments, "load": ("--load", "low")}
-    if checks:
-        all_checks = [name for name in (*config.checks, *checks) if name != NO_CHECKS]
-        config = replace(config, checks=tuple(distinct(all_checks)))
+    all_checks = (*with_default_checks(config).checks, *checks)
+    config = replace(config, checks=tuple(distinct(all_checks)))
     return point._replace(config=config, options=arguments)
 
 

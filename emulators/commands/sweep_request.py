@@ -59,8 +59,8 @@ class SweepRequest(Request):
     checks: Sequence[str] = option(
         (),
         "add a column with the fraction of runs in which a property holds, as in "
-        "`mutual_exclusion` or `safety.py:one_leader`; use `all` for the properties that the "
-        "algorithm promises",
+        "`mutual_exclusion` or `safety.py:one_leader`, or `all` for those that the algorithm "
+        "promises. Without --check, a run that violates a promise fails; `none` only measures",
         metavar="NAME",
         flags="--check",
         group=PROGRAM_GROUP,

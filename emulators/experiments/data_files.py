@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+from collections import Counter
 from collections.abc import Container, Sequence
 from dataclasses import asdict
 from typing import Any
@@ -29,6 +30,7 @@ _RESERVED_JSON_KEYS = (
     "runs",
     "failed",
     "bad_runs",
+    "missed_faults",
     "published",
     "properties",
 )
@@ -140,6 +142,9 @@ def _row_to_json(results: ExperimentResults, row: PointResults) -> Record:
         "runs": len(row.samples),
         "failed": row.failed_count,
         "bad_runs": [_bad_run_record(run) for run in row.bad_runs],
+        "missed_faults": dict(
+            Counter(text for sample in row.samples.values() for text in sample.missed_faults)
+        ),
     }
     for measure, summary in summaries.items():
         key = _prefix_if_taken(measure, _RESERVED_JSON_KEYS, "measure")

@@ -9,7 +9,7 @@ from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from emulators.course.declaration import Algorithm, Measure
-from emulators.runs.config import RunConfig
+from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
 
 DEVICES = "devices"
 PROGRAM_OPTIONS = ("lecture", "algorithm", "file", "exercises")
@@ -38,12 +38,21 @@ class SweepPoint(NamedTuple):
     run_options: Mapping[str, Any] = MappingProxyType({})
 
     @property
+    def checks(self) -> tuple[str, ...]:
+        """The arguments of ``--check`` with which a single run checks what this point does."""
+        checks = self.config.checks
+        columns = tuple(name for name in checks if name not in (DEFAULT_CHECKS, NO_CHECKS))
+        if DEFAULT_CHECKS not in checks:
+            return columns or checks
+        return ("all", *columns) if columns and self.config.promises else columns
+
+    @property
     def arguments(self) -> tuple[str, ...]:
         """The command-line arguments of a run, without its seed."""
         arguments: list[str] = []
         for option_arguments in self.options.values():
             arguments += option_arguments
-        for check in self.config.checks:
+        for check in self.checks:
             arguments += ["--check", check]
         return tuple(arguments)
 

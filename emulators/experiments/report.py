@@ -6,7 +6,13 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from emulators.base.outcomes import NOT_CHECKED, UNDECIDED, describe_holds, format_not_implemented
+from emulators.base.outcomes import (
+    NOT_CHECKED,
+    UNDECIDED,
+    describe_holds,
+    describe_violated,
+    format_not_implemented,
+)
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
 from emulators.experiments.findings import GrowthFinding, has_size_axis, needs_fit
@@ -21,6 +27,7 @@ from emulators.experiments.plan import DEVICES, format_option_value
 from emulators.experiments.results import ExperimentResults, PointResults, describe_point
 from emulators.experiments.summary import Summary
 from emulators.properties.tally import format_tallies
+from emulators.runs.missed_faults import describe_missed_faults
 
 MAX_LISTED_BAD_RUNS = 10
 """The text lists at most this many bad runs. CSV and JSON files have all of them."""
@@ -157,6 +164,10 @@ def verdict_lines(results: ExperimentResults) -> Iterator[str]:
     for name in results.properties:
         tallies = [row.tallies[name] for row in results.rows if name in row.tallies]
         yield from format_tallies(tallies)
+    runs = len(results.rows) * len(results.plan.seeds)
+    violations = Counter(name for sample in results.samples for name in sample.violated)
+    for name, count in violations.items():
+        yield f"{describe_violated(name)} in {count} of {runs} runs"
 
 
 def bad_run_lines(results: ExperimentResults) -> Iterator[str]:
@@ -214,6 +225,7 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
     """Yield what a reader of the table needs to know: what is missing from it, and why."""
     runs = len(results.rows) * len(results.plan.seeds)
     yield from _warn_about_missing_values(results, runs)
+    yield from _warn_about_missed_faults(results, runs)
     yield from _warn_about_load_option(results)
     yield from _warn_about_misspelled_laws(results)
     for todo in results.todos:
@@ -246,6 +258,12 @@ def _warn_about_missing_values(results: ExperimentResults, runs: int) -> Iterato
                 f"{missing_count:,} of {runs:,} runs have no {measure}, "
                 "and do not count toward its mean"
             )
+
+
+def _warn_about_missed_faults(results: ExperimentResults, runs: int) -> Iterator[str]:
+    counts = Counter(text for sample in results.samples for text in set(sample.missed_faults))
+    for text, count in sorted(counts.items()):
+        yield f"In {count:,} of {runs:,} runs {describe_missed_faults([text])}"
 
 
 def _warn_about_absent_measures(

@@ -9,14 +9,14 @@ from pathlib import Path
 import msgspec
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.base.outcomes import VIOLATED, describe_violated
+from emulators.base.outcomes import BAD, VIOLATED, describe_violated
 from emulators.course.used_files import FileUse
 from emulators.experiments.measures import MeasureReader
 from emulators.properties.guard import raise_first_mistake
 from emulators.properties.tally import TallyEntry
-from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
+from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared
-from emulators.runs.verdict import unfinished_parts, verdict_of
+from emulators.runs.verdict import judgements_of, unfinished_parts, verdict_of
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
@@ -25,7 +25,9 @@ class Sample(msgspec.Struct, omit_defaults=True):
     """The measures of one run, and how it ended. The field names are keys in the journal.
 
     - `values`: The value of each measure that the run has.
-    - `failure`: Why the run failed, if it did.
+    - `failure`: Why the run failed, if it did, unless that is only a violation in `votes`.
+    - `violated`: The names of the promises that the run has violated, other than those in `votes`.
+    - `missed_faults`: The requested faults that never happened.
     - `limit`: The limit that stopped the run, if any: "rounds", "time" or "messages".
     - `votes`: The verdict of each property that the user asked to check.
     - `todos`: The parts of the exercise that are not implemented yet.
@@ -38,6 +40,8 @@ class Sample(msgspec.Struct, omit_defaults=True):
 
     values: dict[str, float] = {}
     failure: str = ""
+    violated: list[str] = []
+    missed_faults: list[str] = []
     limit: str = ""
     votes: list[TallyEntry] = []
     todos: list[str] = []
@@ -69,7 +73,7 @@ class Sampler:
         reader = MeasureReader(measures, config.declared_lecture.measures)
         user_checks = [name for name in config.checks if name != NO_CHECKS]
         user_property_count = len(config.chosen_properties(user_checks))
-        # The properties that only a measure needs come last, so their verdicts can be left out.
+        # The properties that only a measure needs come later, so their verdicts can be left out.
         full_config = replace(config, checks=(*user_checks, *reader.checks))
         program_key = (exercise_file(config), config.algorithm)
         program = self._programs.setdefault(program_key, ProgramCode())
@@ -80,14 +84,15 @@ class Sampler:
             result = run.go_in_series()
             raise_if_framework_fault(result.failures)
             raise_first_mistake(result.emulator.properties)
-            return _build_sample(result, reader, user_property_count)
+            return _build_sample(result, reader, config.checks, user_property_count)
 
 
-def _build_sample(result: Result, reader: MeasureReader, property_count: int) -> Sample:
-    """Build the sample of a finished run.
+def _build_sample(
+    result: Result, reader: MeasureReader, checks: Sequence[str], property_count: int
+) -> Sample:
+    """Build the sample of a finished run, whose point has these `checks`.
 
-    It has verdicts only for the first `property_count` properties, which the user asked to check.
-    Any later properties are there only because a measure needs them.
+    It has `votes` only for the first `property_count` properties, which the user asked to check.
     """
     emulator = result.emulator
     values = reader.read(result)
@@ -101,15 +106,30 @@ def _build_sample(result: Result, reader: MeasureReader, property_count: int) ->
         limit=emulator.stopped_by if result.outcome == "limit" else "",
         has_load=emulator.critical_section.has_drawn_work,
     )
-    has_failed = bool(result.counted_failures)
-    if has_failed or property_count > 0:
-        verdict = verdict_of(result)
-        if has_failed:
-            sample.failure = verdict.headline
-        # `zip` stops after these guards, which leaves out the checks that only a measure needs.
-        guards = emulator.properties[:property_count]
-        sample.votes = [
-            TallyEntry.from_verdict(property_verdict, guard.error is not None)
-            for property_verdict, guard in zip(verdict.judgements, guards, strict=False)
+    judgements = judgements_of(result, sample.todos)
+    # `zip` stops after these guards, which leaves out the promises and what only a measure needs.
+    sample.votes = [
+        TallyEntry.from_verdict(judgement, guard.error is not None)
+        for judgement, guard in zip(judgements, emulator.properties[:property_count], strict=False)
+    ]
+
+    # Apart from its columns, the run is judged as a single run would be.
+    promises = []
+    if DEFAULT_CHECKS in checks:
+        result = replace(result, config=replace(result.config, checks=(DEFAULT_CHECKS,)))
+        columns = {vote.name for vote in sample.votes}
+        promises = [
+            judgement
+            for judgement, guard in zip(
+                judgements_of(result, sample.todos), emulator.properties, strict=True
+            )
+            if guard.budget is not None and judgement.name not in columns
         ]
+    elif NO_CHECKS in checks:
+        result = replace(result, config=replace(result.config, checks=(NO_CHECKS,)))
+    verdict = verdict_of(result, promises)
+    if verdict.tone == BAD:
+        sample.failure = verdict.headline
+        sample.violated = [judgement.name for judgement in promises if judgement.violation]
+    sample.missed_faults = [fault.text for fault in verdict.missed_faults]
     return sample

@@ -57,7 +57,9 @@ EXERCISES = PROJECT_ROOT / "exercises"
 NO_CHECKS = "none"
 """As the only item of `RunConfig.checks`: check nothing, not even what a command would add."""
 DEFAULT_CHECKS = "(promises)"
-"""As the only item of `RunConfig.checks`: the user chose nothing, so check the promises."""
+"""In `RunConfig.checks`: the user chose nothing, so check the promises. Only a sweep has other
+items beside it, for its columns and measures.
+"""
 OWN_CLOCKS_LABEL = "each with its own clock"
 """Replaces the type of network in the heading of a run in which clocks are independent."""
 _DIGEST_LENGTH = 16

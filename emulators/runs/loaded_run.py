@@ -21,7 +21,7 @@ from emulators.properties.factories import exempt_byzantine, make_properties
 from emulators.properties.guard import PropertyGuard
 from emulators.properties.method_calls import report_method_calls
 from emulators.properties.property import Property
-from emulators.runs.config import RunConfig, program_digest
+from emulators.runs.config import DEFAULT_CHECKS, RunConfig, program_digest
 from emulators.runs.default_checks import (
     DEFAULT_CHECK_TIMEOUT,
     FirstSourceLocations,
@@ -203,11 +203,14 @@ def _create_checks(
     observer is None.
     """
     is_default = config.uses_default_checks
-    if is_default:
-        selected_properties = list(promised_properties(config, loader.modules()))
-    else:
+    selected_properties = []
+    if not is_default:
         factories = config.chosen_properties(config.checks)
-        selected_properties = make_properties(factories, loader.modules())
+        selected_properties += make_properties(factories, loader.modules())
+    named_count = len(selected_properties)
+    if DEFAULT_CHECKS in config.checks:
+        selected_properties += promised_properties(config, loader.modules())
+    promise_count = len(selected_properties) - named_count
 
     if config.takeover is not None and config.becomes_untimed:
         selected_properties = [without_clock(checker) for checker in selected_properties]
@@ -228,8 +231,12 @@ def _create_checks(
         device_class.set_prepare_hook(lambda modules: report_method_calls(modules, properties))
         guard_modules = loader.modules()
 
-    timeout = DEFAULT_CHECK_TIMEOUT if is_default else None
-    guards = [PropertyGuard(checker, guard_modules, patience=timeout) for checker in properties]
+    # In a sweep with columns, only the promises have a time limit. They come last.
+    first_timed = 0 if is_default else len(properties) - promise_count
+    guards = []
+    for position, checker in enumerate(properties):
+        timeout = DEFAULT_CHECK_TIMEOUT if position >= first_timed else None
+        guards.append(PropertyGuard(checker, guard_modules, patience=timeout))
     if not selected_properties and config.finding is None:
         return guards, None
     locator = FirstSourceLocations() if is_default else EventLocator()

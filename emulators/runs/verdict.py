@@ -49,6 +49,7 @@ from emulators.properties.property_verdict import (
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
 from emulators.runs.floods import describe_possible_flood, find_flood
+from emulators.runs.missed_faults import MissedFault, describe_missed_faults, find_missed_faults
 from emulators.runs.untolerated_faults import list_untolerated_faults
 
 if TYPE_CHECKING:
@@ -82,6 +83,8 @@ class RunVerdict:
     """Why a `GOOD` verdict is not shown in green, such as "device 4 is exempt"."""
     flood: Violation | None = None
     """The flood that the headline reports."""
+    missed_faults: Sequence[MissedFault] = ()
+    """The requested faults that never happened, which a note names."""
     is_about_todos: bool = False
     """Whether the headline lists the parts that are not implemented yet."""
 
@@ -106,9 +109,12 @@ class RunVerdict:
         return {"tone": self.tone, "text": str(self)}
 
 
-def verdict_of(result: Result) -> RunVerdict:
-    """Return the verdict of a run that is over."""
-    verdict = _base_verdict(result)
+def verdict_of(result: Result, judgements: Sequence[PropertyVerdict] | None = None) -> RunVerdict:
+    """Return the verdict of a run that is over.
+
+    To let only some of its properties count, pass that part of what `judgements_of` returns.
+    """
+    verdict = _base_verdict(result, judgements)
     name_devices = result.name_devices_in
     return replace(
         verdict,
@@ -147,6 +153,16 @@ def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
     return replace(verdict, tone=tone, notes=[*notes, *verdict.notes])
 
 
+def _with_missed_faults(verdict: RunVerdict, result: Result) -> RunVerdict:
+    """Add a note on the requested faults that never happened, unless they may yet happen."""
+    faults = [] if is_cut_short(result) else find_missed_faults(result)
+    if not faults:
+        return verdict
+    note = describe_missed_faults([fault.text for fault in faults])
+    caveat = verdict.caveat or "a requested fault never happened"
+    return replace(verdict, notes=[*verdict.notes, note], missed_faults=faults, caveat=caveat)
+
+
 def _tone_of_unfinished_run(result: Result) -> str:
     """Return the tone of a run that should have ended: bad, unless the user wants no verdict."""
     return OPEN if result.config.checks == (NO_CHECKS,) else BAD
@@ -165,14 +181,15 @@ def _find_clients_that_gave_up(result: Result) -> list[int]:
     return clients
 
 
-def _base_verdict(result: Result) -> RunVerdict:
+def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) -> RunVerdict:
     """Return a verdict whose headline is the problem that most likely caused the others.
 
     The likeliest causes are tested first. A violation that is stored in a replayed recording ranks
     high, and any other violation comes last.
     """
     todos = unfinished_parts(result)
-    judgements = judgements_of(result, todos)
+    if judgements is None:
+        judgements = judgements_of(result, todos)
     violated = _violated_properties(judgements)
     # A deadlock is left out, because the verdict reports it separately.
     names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
@@ -209,7 +226,7 @@ def _base_verdict(result: Result) -> RunVerdict:
     else:
         verdict = _no_violation_verdict(result, judgements)
 
-    verdict = _with_open_work(verdict, result)
+    verdict = _with_missed_faults(_with_open_work(verdict, result), result)
     has_failed = verdict.tone == BAD or verdict.outcome_text.startswith(NOT_FINISHED)
     if has_failed and (excuse := _describe_excuse(result.config, result, violated)):
         return replace(verdict, notes=[*verdict.notes, excuse], excuse=excuse)

@@ -426,7 +426,8 @@ class ControlledPort(Port):
             simulation.check_thread()
             check_message(message)
             # The behavior may change the message, but the device's own object must stay as it is.
-            messages = self.byzantine_behavior.sends(copy_message(message))
+            injector = simulation.ensure_fault_injector()
+            messages = injector.apply_byzantine_behavior(self.index, copy_message(message))
         for outgoing in messages:
             if self.pause_injector is not None and not simulation.in_rounds:
                 self.pause_injector.wait_out_pause(self)

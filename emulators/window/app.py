@@ -111,16 +111,14 @@ def _run_main_window(
     print(session.snapshot.output, end="", flush=True)
     for failure in session.snapshot.failures:
         print(failure, file=sys.stderr)
-    if status == EXIT_SUCCESS and _has_failed(session.snapshot, is_story=session.story is not None):
+    if status == EXIT_SUCCESS and _has_failed(session.snapshot):
         return EXIT_FAILURE
     return status
 
 
-def _has_failed(snapshot: Snapshot, *, is_story: bool) -> bool:
-    """Return whether a run counts as failed. In a story, a failed device is intended."""
-    if snapshot.failures:
-        return True
-    return not is_story and any("failed" in device.flags for device in snapshot.devices)
+def _has_failed(snapshot: Snapshot) -> bool:
+    """Return whether a run has gone wrong by the step that the window shows."""
+    return bool(snapshot.failures) or snapshot.step.has_failed
 
 
 def _add_outdated_notice(window: MainWindow) -> None:

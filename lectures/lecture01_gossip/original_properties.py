@@ -29,7 +29,10 @@ class EveryoneKnowsOrHasHeard(EveryoneKnowsAll):
             secrets = set(range(self.number_of_devices))
         self.seen_secrets.setdefault(event.device, set()).update(secrets)
 
-    on_receive = on_send
+    def on_receive(self, event: Event) -> None:
+        """Note that a device has received a message, and its secrets."""
+        super().on_receive(event)
+        self.on_send(event)
 
     def known_by(self, device: Any) -> set[Hashable]:
         """Return the secrets that a device stores.

@@ -62,7 +62,12 @@ class EveryoneKnowsAll(Property):
         super().__init__()
         self._read_secrets = known
         self.crashed: set[int] = set()
+        self._receivers: set[int] = set()
         self._was_stopped_early = False
+
+    def on_receive(self, event: Event) -> None:
+        """Record that a device has had a chance to learn a secret."""
+        self._receivers.add(event.device)
 
     def on_crash(self, event: Event) -> None:
         """Record a crash. A crashed device need not know any secrets."""
@@ -80,7 +85,8 @@ class EveryoneKnowsAll(Property):
         """Report the first live device that does not know all secrets when the run ends.
 
         Nothing is reported if a limit has stopped the run while messages were still in transit.
-        Raises `CannotTell` if all have enough secrets, but too few in common.
+        Raises `CannotTell` if all have enough secrets, but too few in common, or if one of them
+        cannot have learned its secrets, because it has received nothing.
         """
         live_devices = set(run.ids) - self.crashed
         secrets_by_device = {index_of(device): self.known_by(device) for device in run.devices}
@@ -107,6 +113,13 @@ class EveryoneKnowsAll(Property):
                     "use the index of a device as its secret (rule 1)",
                 )
             self._was_stopped_early = True
+
+        uninformed = sorted(set(checked_devices) - self._receivers)
+        if uninformed and len(live_devices) > 1:
+            raise CannotTell(
+                f"device {uninformed[0]} holds enough values as secrets, but has received nothing",
+                "a device starts with its own secret, and learns the others from messages",
+            )
 
     def _report(self, index: int, missing_secrets: list[int], known_count: int) -> None:
         """Report that device `index` does not know all secrets.

@@ -5,6 +5,7 @@ import json
 import shutil
 from pathlib import Path
 
+import msgspec
 import pytest
 from packaging.version import Version
 
@@ -12,7 +13,7 @@ from emulators import __version__
 from emulators.classroom.batch.record import load_record
 from emulators.grading.cases.suites import load_cases
 from emulators.scenarios.network import Network
-from tests.contract.helpers import GRADE_CLASS, VERSIONS, run
+from tests.contract.helpers import FOLDER, GRADE_CLASS, VERSIONS, run
 from tests.framework.command_line import ROOT, process
 from tests.manual.reader import Reader
 
@@ -20,8 +21,8 @@ SHARES = 20
 """The recordings of a release are dealt to so many tests."""
 DEPARTURE = "something else"
 OLD_FAULT = "the release that made this recording was at fault"
-CORRECTED_STATUS = {"other-an_exploration_saved": 1}
-"""The first release replayed this deadlock with status 0."""
+CORRECTED_STATUS = msgspec.toml.decode((FOLDER / "corrected_statuses.toml").read_bytes())
+"""For each release, the recordings of failed runs that it replayed with status 0."""
 SHOW_SETTINGS = """
 from emulators.window.app import get_application
 from emulators.window.start.start_window import StartWindow
@@ -63,9 +64,9 @@ def test_version_is_above_that_of_every_release():
 @pytest.mark.sampled(every=2 * SHARES)
 @pytest.mark.parametrize("share", range(SHARES))
 @pytest.mark.parametrize("version", VERSIONS)
-def test_recordings_replay_and_open_in_steps(runs, share):
+def test_recordings_replay_and_open_in_steps(version, runs, share):
     for name in list(runs)[share::SHARES]:
-        expected_status = CORRECTED_STATUS.get(name, runs[name]["status"])
+        expected_status = 1 if name in CORRECTED_STATUS.get(version, ()) else runs[name]["status"]
         for options in ("--quiet", "--quiet --type stepping --no-gui < exit"):
             status, _, errors = replay(name, runs, options)
             assert (status, DEPARTURE in errors) == (expected_status, False), (name, errors)

@@ -356,7 +356,9 @@ def test_the_deadlock_of_a_template_is_unfinished_work_in_its_replay_too(recordi
     words = "explore --lecture 1 --algorithm Gossip --devices 3 --crashes 1 --check deadlock"
     found = command(*words.split(), "--record", recording)
     assert last_line(found).startswith("Not implemented yet")
-    assert last_line(command("--replay", recording)).startswith(f"{last_line(found)} (exercises/")
+    *_, todo, note = command("--replay", recording).out.splitlines()
+    assert todo.startswith(f"{last_line(found)} (exercises/")
+    assert note == "Device 0 waits forever"
 
 
 @pytest.mark.sampled(every=12)

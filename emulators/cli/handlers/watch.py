@@ -32,7 +32,7 @@ from emulators.cli.stepping.step_text import (
 )
 from emulators.cli.terminal.display_check import can_open_window
 from emulators.commands.configuration import build_run_config, prepare_data
-from emulators.commands.result import CommandResult
+from emulators.commands.result import EXIT_FAILURE, CommandResult
 from emulators.commands.run_request import RunRequest
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
@@ -70,6 +70,7 @@ def build_parser() -> CommandParser:
         "Plays a correct run of a lecture's algorithm, with captions. It does not need a solution "
         "and does not reveal one. If you pass a file, it plays the run saved in that file, from "
         "bookmark to bookmark.",
+        "0 success; 1 the saved run that was played has gone wrong",
     )
     parser.main_flags = "--lecture --gui --html --to"
     parser.add_argument(
@@ -155,7 +156,7 @@ def execute(options: argparse.Namespace) -> WatchResult | int:
 
             return play_story(story)
         _play_in_terminal(story)
-    return 0
+    return EXIT_FAILURE if story.steps[-1].has_failed else 0
 
 
 def _load_lecture_story(options: argparse.Namespace) -> Story:

@@ -29,6 +29,7 @@ from emulators.events.envelopes import (
     as_envelope,
 )
 from emulators.kernel.scheduler import Scheduler, Task
+from emulators.MessageStub import MessageStub
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.config_table import (
@@ -273,6 +274,8 @@ class FaultInjector:
         self.byzantine_behaviors: dict[int, Liar] = {}
         self.byzantine_entries: dict[int, Byzantine] = {}
         """The scenario's entry for each Byzantine device, by the index that this run has drawn."""
+        self.truthful_so_far: set[int] = set()
+        """The devices with a built-in Byzantine behavior that has not affected any message yet."""
         self.class_overrides = simulation.lifecycle.class_overrides
         self._active_pauses: list[tuple[int, Pause]] = []
         self._sleeping_tasks: set[Task] = set()  # those that sleep until their pause is over
@@ -280,6 +283,8 @@ class FaultInjector:
         simulation.lifecycle.before_restart = self.reconnect
 
         # Planned faults.
+        self.caused_faults: list[tuple[str, Crash | Partition | Pause]] = []
+        """The scenario's timed faults that have happened, each with the name of its kind."""
         self._round_actions: list[tuple[int, int, FaultCallback]] = []
         """A heap of (round, serial number, action). The serial number breaks ties."""
         self._last_planned_time = -1  # before the start of the run, as long as nothing is planned
@@ -325,11 +330,27 @@ class FaultInjector:
         """
         index = self.resolve_device(byzantine.device)
         self.byzantine_entries[index] = byzantine
+        if byzantine.behaviour:
+            self.truthful_so_far.add(index)
+        else:
+            self.truthful_so_far.discard(index)  # An earlier entry may name the same device.
         behavior = byzantine.create_liar(index, self.number_of_devices, self.choices)
         if behavior is not None:
             self.byzantine_behaviors[index] = behavior
         else:
             self.class_overrides[index] = byzantine.kind  # the class that it runs instead
+
+    def apply_byzantine_behavior(self, index: int, message: MessageStub) -> list[MessageStub]:
+        """Return what a Byzantine device sends in place of `message`, which this may change."""
+        behavior = self.byzantine_behaviors[index]
+        if index not in self.truthful_so_far:
+            return behavior.sends(message)
+        fields = dict(vars(message))
+        messages = behavior.sends(message)
+        # The built-in behaviors drop a message, or assign to its fields.
+        if not messages or any(value is not fields[name] for name, value in vars(message).items()):
+            self.truthful_so_far.remove(index)
+        return messages
 
     # -- channels
 
@@ -582,6 +603,7 @@ class FaultInjector:
 
     def _start_planned_partition(self, partition: Partition, sides: list[list[int]]) -> None:
         """Start a partition of the scenario, and schedule its healing if it has any."""
+        self.caused_faults.append(("partition", partition))
         active_partition = self.start_partition(sides, hold=partition.hold)
         if partition.heal is not None:
             self._schedule(partition.heal, partial(self.heal, active_partition))
@@ -664,12 +686,16 @@ class FaultInjector:
         port = self.simulation.ports[index]
         if port.ended:
             return
+        self.caused_faults.append(("crash", crash))
         schedule_recovery = None
         if crash.recovery is not None:
-            has_stable_storage = crash.storage == "stable"
-            recover = partial(self.recover, port, stable=has_stable_storage)
+            recover = partial(self._recover_as_planned, port, crash)
             schedule_recovery = partial(self._schedule_after, crash.recovery, recover)
         self.crash(port, back=schedule_recovery, keeps_inbox=crash.inbox == "kept")
+
+    def _recover_as_planned(self, port: Port, crash: Crash) -> None:
+        self.caused_faults.append(("restart", crash))
+        self.recover(port, stable=crash.storage == "stable")
 
     def crash(self, port: Port, back: Callable[[], int] | None, keeps_inbox: bool = False) -> None:
         """Crash a device. Unless `keeps_inbox`, it loses all messages that arrive before a restart.
@@ -771,6 +797,9 @@ class FaultInjector:
 
     def _start_planned_pause(self, index: int, pause: Pause) -> None:
         """Start a pause or slowdown of the scenario, and schedule its end if it has one."""
+        port = self.simulation.ports[index]
+        if not port.ended or index in self._down_until:  # A crashed device may come back.
+            self.caused_faults.append(("pause", pause))
         self._active_pauses.append((index, pause))
         self._update_pause_and_slowdown(index)
         slowdown = None if pause.factor is None else f"{pause.factor:g} times slower"

@@ -9,6 +9,8 @@ from tests.framework.properties.histories import asked, device, guilty, reason, 
 
 pytestmark = pytest.mark.content
 
+EXCHANGE = [("receive", 0, 1, 1), ("receive", 1, 0, 2)]
+
 
 def test_who_lacks_a_secret_is_named_with_it():
     devices = [device(0, _secrets={0, 1, 2}), device(1, _secrets=[0, 1]), device(2, _secrets=())]
@@ -28,10 +30,17 @@ def test_enough_secrets_that_differ_between_devices_cannot_be_judged():
         verdict(asked("all_secrets_known", 1), devices=devices)
 
 
+@pytest.mark.parametrize("secrets", [{"a", "b"}, {0, 1}])
+def test_secrets_of_a_device_that_has_received_nothing_cannot_be_judged(secrets):
+    devices = [device(0, _secrets=secrets), device(1, _secrets=secrets)]
+    with pytest.raises(CannotTell, match=r"device 0 .* has received nothing"):
+        verdict(asked("all_secrets_known", 1), EXCHANGE[:1], devices)
+
+
 def test_the_named_secret_of_a_crashed_device_need_not_be_shared():
     known = [{"a", "b", "c"}, {"a", "b"}, {"c"}]
     devices = [device(index, _secrets=secrets) for index, secrets in enumerate(known)]
-    assert not verdict(asked("all_secrets_known", 1), [("crash", 2)], devices)
+    assert not verdict(asked("all_secrets_known", 1), [*EXCHANGE, ("crash", 2)], devices)
 
 
 def test_secrets_that_still_differ_at_the_limit_are_put_down_to_the_limit():
@@ -49,7 +58,7 @@ def test_no_secret_is_missing_if_all_devices_have_crashed():
 def test_a_crashed_device_need_not_know_nor_be_known():
     devices = [device(0, _secrets={0, 1}), device(1, _secrets={0, 1}), device(2, _secrets={2})]
     judge = asked("all_secrets_known", 1)
-    assert not verdict(judge, [("crash", 2)], devices)
+    assert not verdict(judge, [*EXCHANGE, ("crash", 2)], devices)
     assert (judge.looked_at(), list(judge.exempt())) == ("2 devices know 2 secrets", [2])
 
 

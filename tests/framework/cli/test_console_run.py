@@ -256,11 +256,11 @@ def test_a_seed_is_drawn_and_printed_and_repeats_its_run(monkeypatch):
         ("Chatter", "--max-rounds 3", "3 rounds (--max-rounds"),
     ],
 )
-def test_a_run_stopped_by_a_limit_is_done_and_says_how_to_raise_it(
+def test_a_run_stopped_by_a_limit_fails_and_says_how_to_raise_it(
     endless, algorithm, options, limit
 ):
     status, out, err = command(*endless, algorithm, *options.split())
-    assert (status, err) == (0, "")
+    assert (status, err) == (1, "")
     assert out.splitlines()[-1].startswith(f"Not finished: stopped after {limit} sets another")
     assert ALL_RECEIVED in out
 
@@ -271,7 +271,7 @@ def test_a_run_stopped_by_a_limit_is_done_and_says_how_to_raise_it(
 def test_json_is_all_there_is_on_stdout_even_when_students_print(endless):
     status, out, err = command(*endless, "Ring", "--json", "--max-rounds", 5)
     made = json.loads(out)
-    assert (status, made["ended"]) == (0, "limit: 5 rounds")
+    assert (status, made["ended"]) == (1, "limit: 5 rounds")
     assert "\n".join(made["results"]) == ALL_RECEIVED
     assert "device 1 has received something" in err
 

@@ -44,13 +44,13 @@ def as_json(*arguments):
         pytest.param(("--type", "stepping", "--no-gui"), marks=pytest.mark.slow),
     ],
 )
-def test_a_broken_promise_is_the_last_line_and_leaves_the_status(mute, way, monkeypatch):
+def test_a_broken_promise_is_the_last_line_and_has_status_1(mute, way, monkeypatch):
     monkeypatch.setattr("sys.stdin", io.StringIO("exit\n"))
     status, line = last(*mute, *way)
-    assert (status, line[:23]) == (0, "Finished, but device 0 ")
+    assert (status, line[:23]) == (1, "Finished, but device 0 ")
 
 
-def test_only_what_was_asked_for_decides_the_status(mute):
+def test_check_selects_the_properties_that_decide_the_status(mute):
     assert last(*mute, "--check", "all")[0] == 1
     assert last(*mute, "--check", "none") == (0, "Finished: nothing was checked (--check none)")
     assert command(*mute, "--check", "none,fifo").status == 2
@@ -111,7 +111,7 @@ def test_a_run_in_which_a_client_gives_up_is_not_green(tmp_path, lecture, algori
     (tmp_path / name).write_text(solution.replace(send, f"pass  # {send}"), encoding="utf-8")
     result = scripts.run(algorithm, lecture=lecture, exercises=tmp_path, seed=1)
     assert result.summary.startswith(f"Not finished: {clients} gave up waiting; ")
-    assert (result.tone, result.status) == ("open", 0)
+    assert (result.tone, result.status) == ("bad", 1)
 
 
 def test_a_game_in_which_nothing_is_answered_is_not_green(tmp_path):

@@ -154,7 +154,9 @@ def call_for_json(
 def call_replay(shell: Shell, step: Step, recording: str, options: str = "") -> Result:
     """Replay what a step has recorded. A replay finds a template or a solution by itself."""
     folder_option = f"--exercises {SUBMISSION}" if SUBMISSION in step.subject else ""
-    return call_for_json(shell, f"--replay {recording} {folder_option} {options}")
+    replay = call_for_json(shell, f"--replay {recording} {folder_option} {options}")
+    green_means_right(shell, replay)
+    return replay
 
 
 def assert_no_line(pattern: str, output: Output) -> None:
@@ -259,17 +261,32 @@ def text_json_and_status_agree(shell: Shell, run: Result) -> None:
         printed = join_unfinished_parts(run.output.out)
     assert printed == text, f"{observation} <> {printed}"
 
-    is_checked = "--check" in run.line
     if tone == "good":
-        # In a live run, a property that needs the clients stays undecided, which is status 1.
-        # A request can make any run live.
-        is_live = "--live" in run.line or "The run goes on live" in run.output.out
-        is_undecided = any(entry["outcome"] == "not judged" for entry in run.data["properties"])
-        assert status == 0 or (is_checked and is_live and is_undecided), observation
-        assert not run.violated, observation
-        assert not run.data["failures"], observation
-    if text.startswith(("Failed", "Deadlock")) or (is_checked and run.violated):
-        assert status != 0, observation
+        assert status == 0, observation
+
+
+@law
+def green_means_right(shell: Shell, run: Result) -> None:
+    """A run has status 1 if it violates a property, or should have ended and did not."""
+    status, tone, text = run.output.status, run.data["verdict"]["tone"], run.data["verdict"]["text"]
+    observation = f"status {status}, {tone}, ended {run.data['ended']}: {text}"
+    is_unfinished = text.startswith("Not finished") and "--check none" not in run.line
+    has_failed = run.data["failures"] or run.data["ended"] == "failed"
+    if run.violated or is_unfinished or has_failed or text.startswith(("Failed", "Deadlock")):
+        assert tone == "bad", observation
+    # A property that the user has named must also be decided.
+    outcomes = {entry["outcome"] for entry in run.data["properties"]}
+    is_undecided = "--check" in run.line and outcomes & {"cannot tell", "not judged"}
+    if tone == "bad" or not is_undecided:
+        assert status == int(tone == "bad"), observation
+
+
+@law
+def verdict_names_a_missed_crash(shell: Shell, run: Result) -> None:
+    text = run.data["verdict"]["text"]
+    assume("--crash " in run.line and not run.data["statistics"]["crashes"])
+    assume(not text.startswith(UNFINISHED) and run.data["ended"] != "cut short")
+    assert re.search("crash.* never happened", text), text
 
 
 @law
@@ -507,6 +524,18 @@ def sweep_has_the_status_of_its_rows(shell: Shell, sweep: Result) -> None:
     )
     status = sweep.output.status
     assert status == int(has_failed), f"status {status}: {sweep.output.last_line}"
+
+
+@law
+def sweep_has_the_status_of_its_runs(shell: Shell, step: Step, sweep: Result) -> None:
+    options = [option for option in step.options if not option.startswith(("--csv", "--measures"))]
+    subject = re.sub(r"--seed \d+", "", step.subject)
+    first_seed = sweep.data["seed"]
+    statuses = [
+        call(shell, f"{subject} {' '.join(options)} --seed {seed} --quiet").status
+        for seed in range(first_seed, first_seed + sweep.data["seeds"])
+    ]
+    assert sweep.output.status == max(statuses), f"{sweep.output.status} <> {statuses}"
 
 
 @law

@@ -46,6 +46,7 @@ def _in_empty_folder(tmp_path, monkeypatch):
 
 def make_result(text, status=1, tone="bad", line="", **data):
     defaults = {"verdict": {"text": text, "tone": tone}, "properties": [], "failures": []}
+    defaults["ended"] = "done"
     return laws.Result(line, Output(status, text, ""), defaults | data)
 
 
@@ -116,6 +117,21 @@ WRONG_OUTPUTS = [
     (laws.json_is_written, [Path("missing.json"), GOOD.output], None, "Finished"),
     (laws.follow_up_is_refused_for_a_reason, [laws.Refused("damaged")], None, "damaged"),
     (laws.text_json_and_status_agree, [TODO_UNLISTED], None, "count <> Not implemented yet: vote"),
+    (laws.green_means_right, [make_result("Finished, but…", 0)], None, "status 0, bad"),
+    (laws.green_means_right, [make_result("Not finished", 0, "open")], None, "status 0, open"),
+    (laws.green_means_right, [make_result("", 0, "open", ended="failed")], None, "ended failed"),
+    (
+        laws.verdict_names_a_missed_crash,
+        [make_result("Finished", line="--crash 1@5", statistics={"crashes": 0})],
+        None,
+        "Finished",
+    ),
+    (
+        laws.sweep_has_the_status_of_its_runs,
+        [RUN, make_result("", 0, seed=1, seeds=2)],
+        DEADLOCK,
+        "0 <> [1, 1]",
+    ),
     (laws.printed_command_works, [OFFER], GOOD, "<> Finished"),
     (laws.replay_has_the_same_verdict, [RUN, GOOD, RECORDING], DEADLOCK, "Finished <> Deadlock"),
     (laws.same_seed_gives_same_bytes, [GOOD, (), RECORDING], DEADLOCK, "Finished <> Deadlock"),

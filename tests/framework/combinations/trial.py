@@ -124,6 +124,8 @@ def try_run(shell: Shell, step: Step, recording: str) -> str | None:
     run = call_for_json(shell, line, typed)
 
     laws.text_json_and_status_agree(shell, run)
+    laws.green_means_right(shell, run)
+    laws.verdict_names_a_missed_crash(shell, run)
     laws.replay_has_the_same_verdict(shell, step, run, recording)
     laws.printed_command_works(shell, run)
     if step.kind == "stepping":
@@ -179,6 +181,7 @@ def try_search(shell: Shell, step: Step, recording: str) -> str | None:
 def try_sweep(shell: Shell, step: Step, recording: str) -> None:
     sweep = call_for_json(shell, f"sweep {step.arguments} --seeds 2 --jobs 1 --again")
     laws.sweep_has_the_status_of_its_rows(shell, sweep)
+    laws.sweep_has_the_status_of_its_runs(shell, step, sweep)
     laws.printed_command_works(shell, sweep)
 
 
