@@ -441,17 +441,17 @@ class Lecture(NamedTuple):
     """Whether `Algorithm.needs_clocks` applies to every algorithm."""
     workload: DeclaredWorkload = None
     """The lecture's `Workload`, or a function that imports and returns it."""
-    harness: tuple[str, ...] = ()
+    harness: tuple[str, ...] = ("*",)
     """The provided code that students must leave alone, as in `("Client", "Node.work")`, with the
     constants and functions that it uses. If a submission has changed it, a case must also pass with
-    the template's version.
+    the template's version. `()` protects nothing.
 
-    `"*"` stands for all finished classes and functions. It leaves out message classes, classes
-    without methods, classes that assign roles, and each class with a `todo` or an empty method,
-    along with its base classes. It also protects the *inputs*: attributes in `reads` that a
-    constructor draws with `random` in a single, unconditional assignment.
+    `"*"`, the default, stands for all finished classes and functions. It leaves out message
+    classes, classes without methods, classes that assign roles, and each class with a `todo` or an
+    empty method, along with its base classes. It also protects the *inputs*: attributes in `reads`
+    that a constructor draws with `random` in a single, unconditional assignment.
 
-    If a table of `roles` no longer uses a class that you have named, the table is restored too.
+    If a table of `roles` no longer uses a class of the harness, the table is restored too.
     Name the `System` to fix its numbers as well, unless students may put their own classes into it.
     """
     editable: tuple[str, ...] = ()

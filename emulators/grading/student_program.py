@@ -14,6 +14,7 @@ from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.templates.borrowed import find_borrowed_class
 from emulators.course.templates.choice import choose_template
 from emulators.course.templates.unchanged import (
     find_duplicated_class,
@@ -153,6 +154,10 @@ class StudentProgram:
             raise build_missing_class_error(self.file, class_name, self.ungraded_classes) from None
         if base := find_duplicated_class(self.file, class_name, self.template):
             raise NotYetImplemented(f"{class_name} adds nothing to {base}, which is given")
+        algorithm = config.stands_for or class_name
+        if borrowed := find_borrowed_class(self.lecture, self.file, class_name, algorithm):
+            source = f"{borrowed.definition.name} in {Path(borrowed.file).name}"
+            raise NotYetImplemented(f"{class_name} adds nothing to {source}, which is given")
 
     # -- classes with other names
 

@@ -369,7 +369,8 @@ class Submission(StudentProgram):
         - `story`: a function that directs a run, as for `runs`. It is told with one seed, and the
           search starts where it ends. Messages that it holds back are then in transit. Its crashes,
           partitions and `lose` rules stay in force, but not those of `set_latency` and `set_loss`.
-          If it misses a situation of `Stage.reach`, nothing is searched.
+          If it misses a situation of `Stage.reach`, nothing is searched, and a case with `goals` is
+          *not tested*.
         - `story_type`: `"sync"` tells the story in rounds, although the search is asynchronous. No
           delays are drawn in rounds, so all `decisions` then go to the program.
         - `goals`: conditions that some schedule has to reach, not necessarily the same schedule.
@@ -407,9 +408,9 @@ class Submission(StudentProgram):
         schedules has met a prune. They may have more timeouts or faults than the search, so under
         `timers` or a `network`, they check only the properties that are still undecided. After a
         story, they are made only if nothing else could be checked. Runs check `deadlock` in place
-        of `can_finish`, and a promised `termination` in place of `livelock`. A goal that none of
-        the schedules reaches is left open, with a note. If all this has nothing to check, and
-        neither has the rest of the case, the outcome is *not tested*.
+        of `can_finish`, and a promised `termination` in place of `livelock`. If all this has
+        nothing to check, and neither has the rest of the case, the outcome is *not tested*. So it
+        is if none of the schedules reaches a goal.
 
         A goal does fail if it lies beyond `prunes`. Before it fails under a limit on `timers`, 40
         random runs without that limit may still reach it. A goal needs only some schedule, so with

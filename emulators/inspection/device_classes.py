@@ -197,7 +197,7 @@ def _devices_in_module(module: str, importers: tuple[str, ...]) -> Iterable[str]
     if package == "emulators" and submodule in _BASES_BY_FRAMEWORK_MODULE:
         return _BASES_BY_FRAMEWORK_MODULE[submodule]
     exercise_file = importers[0]
-    paths = [*candidate_files_of_module(module, exercise_file), *_candidate_lecture_files(module)]
+    paths = [*candidate_files_of_module(module, exercise_file), *candidate_lecture_files(module)]
     for path in paths:
         if os.path.abspath(path) not in importers:
             try:
@@ -221,7 +221,7 @@ def candidate_files_of_module(module: str, importer: str) -> Iterator[str]:
             yield path
 
 
-def _candidate_lecture_files(module: str) -> Iterator[str]:
+def candidate_lecture_files(module: str) -> Iterator[str]:
     """Yield the files in the folders of lectures that a module name may refer to."""
     if not module.startswith(_LECTURES_PREFIX):
         return
@@ -233,7 +233,7 @@ def _candidate_lecture_files(module: str) -> Iterator[str]:
 
 def per_run_files(module: str) -> Iterator[str]:
     """Yield the files that a module name may refer to, if they are per-run modules of a lecture."""
-    yield from filter(is_per_run_file, _candidate_lecture_files(module))
+    yield from filter(is_per_run_file, candidate_lecture_files(module))
 
 
 def _is_device(base: ast.expr, devices: set[str]) -> bool:

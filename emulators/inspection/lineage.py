@@ -8,12 +8,16 @@ from __future__ import annotations
 
 import ast
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import lru_cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.inspection.device_classes import candidate_files_of_module, per_run_files
+from emulators.inspection.device_classes import (
+    candidate_files_of_module,
+    candidate_lecture_files,
+    per_run_files,
+)
 from emulators.inspection.source import cached_syntax_tree, read_source
 
 if TYPE_CHECKING:
@@ -37,7 +41,32 @@ def classes_in_lineage(file: Path | str, name: str) -> list[ast.ClassDef]:
     search = _LineageSearch()
     with suppress(OSError, SyntaxError, RecursionError):  # reported when the file is loaded
         search.lineage_of(os.fspath(file), name)
-    return search.classes
+    return [ancestor.definition for ancestor in search.classes]
+
+
+class Ancestor(NamedTuple):
+    """A class in a lineage."""
+
+    file: str
+    definition: ast.ClassDef
+
+
+class Lineage(NamedTuple):
+    """All that the source text says about where a class comes from."""
+
+    names: list[str]
+    """The names of the class and its bases, also of those whose definition was not found."""
+    classes: list[Ancestor]
+    """The class first, and each base after a class that extends it."""
+    files: set[str]
+    """The files through which the search has led."""
+
+
+def trace_lineage(file: Path | str, name: str) -> Lineage:
+    """Trace a class into any module of a lecture. Raises SyntaxError and OSError."""
+    search = _LineageSearch(candidate_lecture_files)
+    names = search.lineage_of(os.fspath(file), name)
+    return Lineage(names, search.classes, search.files)
 
 
 @lru_cache(maxsize=64)
@@ -58,9 +87,11 @@ def _flatten_blocks(node: ast.AST) -> Iterator[ast.stmt]:
 class _LineageSearch:
     """Follows a name through classes, assignments and imports. An unknown name has no lineage."""
 
-    def __init__(self) -> None:
+    def __init__(self, find_lecture_files: Callable[[str], Iterator[str]] = per_run_files) -> None:
+        self._find_lecture_files = find_lecture_files
         self._cache: dict[tuple[str, str, int | None], list[str]] = {}
-        self.classes: list[ast.ClassDef] = []
+        self.files: set[str] = set()
+        self.classes: list[Ancestor] = []
         """The class definitions that the search has passed."""
 
     def lineage_of(self, file: str, name: str, before: int | None = None) -> list[str]:
@@ -72,6 +103,7 @@ class _LineageSearch:
         if key in self._cache:
             return self._cache[key]
         self._cache[key] = []  # ends the recursion if files import each other
+        self.files.add(file)
         statements = _top_level_statements(read_source(file))[:before]
         for index in reversed(range(len(statements))):  # the last binding wins
             lineage = self._follow_statement(file, name, statements[index], index)
@@ -88,15 +120,17 @@ class _LineageSearch:
         """
         match statement:
             case ast.ClassDef() if statement.name == name:
-                self.classes.append(statement)
+                self.classes.append(Ancestor(file, statement))
                 ancestors = []
                 for base in statement.bases:
                     ancestors += self.lineage_of(file, ast.unparse(base), index)
                 # Keep the last occurrence of each, so that a shared base follows its subclasses.
                 farthest_first = dict.fromkeys(reversed(ancestors))
                 return [name, *reversed(farthest_first)]
-            case ast.Assign(targets=[ast.Name(id=target)]) if target == name:
+            case ast.Assign(targets=targets) if name in map(ast.unparse, targets):
                 return self.lineage_of(file, ast.unparse(statement.value), index)
+            case ast.AnnAssign(ast.Name(id=target), value=ast.expr() as value) if target == name:
+                return self.lineage_of(file, ast.unparse(value), index)
             case ast.Import() | ast.ImportFrom():
                 for alias in statement.names:
                     lineage = self._follow_import(file, name, statement, alias)
@@ -125,7 +159,7 @@ class _LineageSearch:
         else:
             return []
 
-        for path in (*candidate_files_of_module(module, file), *per_run_files(module)):
+        for path in (*candidate_files_of_module(module, file), *self._find_lecture_files(module)):
             if os.path.abspath(path) != os.path.abspath(file):
                 return self.lineage_of(path, class_name)
 

@@ -53,4 +53,5 @@ LECTURE = Lecture(
         labels={"PingMessage": lambda message: "ping" if message.is_ping else "pong"},
     ),
     file="demo",
+    harness=(),
 )

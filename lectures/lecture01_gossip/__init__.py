@@ -63,4 +63,5 @@ LECTURE = Lecture(
     properties=_load_properties,
     reads=("secrets",),
     picture=PICTURE,
+    harness=(),
 )

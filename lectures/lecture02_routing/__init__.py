@@ -115,4 +115,5 @@ LECTURE = Lecture(
     measures={
         "rounds_to_settle": Measure(_measure_rounds_to_settle, "rounds until no table changes")
     },
+    harness=(),
 )

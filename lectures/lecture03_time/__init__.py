@@ -97,4 +97,5 @@ LECTURE = Lecture(
     workload=_load_chat_workload,
     picture=PICTURE,
     network=_build_network,
+    harness=(),
 )

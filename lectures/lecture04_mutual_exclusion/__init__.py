@@ -123,4 +123,5 @@ LECTURE = Lecture(
     ),
     reads=("leader",),
     picture=PICTURE,
+    harness=(),
 )

@@ -91,4 +91,5 @@ LECTURE = Lecture(
         unique_roles={"one_leader": "leader"},
         labels={"Vote": _label_vote},
     ),
+    harness=(),
 )

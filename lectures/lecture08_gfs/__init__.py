@@ -109,4 +109,5 @@ LECTURE = Lecture(
     gave_up="has_given_up",
     workload=_load_workload,
     picture=PICTURE,
+    harness=(),
 )

@@ -118,4 +118,5 @@ LECTURE = Lecture(
     gave_up="has_given_up",
     picture=PICTURE,
     measures={"forks": Measure(_measure_forks)},
+    harness=(),
 )

@@ -121,4 +121,5 @@ LECTURE = Lecture(
     picture=PICTURE,
     workload=_load_workload,
     network=_build_network,
+    harness=(),
 )

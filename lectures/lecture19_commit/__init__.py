@@ -86,4 +86,5 @@ LECTURE = Lecture(
     picture=PICTURE,
     workload=_load_workload,
     network=_select_scenario,
+    harness=(),
 )

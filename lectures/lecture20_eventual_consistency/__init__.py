@@ -154,4 +154,5 @@ LECTURE = Lecture(
     workload=_load_workload,
     # The clocks disagree, which exposes a register that orders its writes by the time of day.
     network=lambda constant: {"clock": [{"offset": [-5, 5]}]},
+    harness=(),
 )

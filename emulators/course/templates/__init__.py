@@ -10,6 +10,7 @@ out which template the file is based on:
 Then it compares the file with that template:
 
 - `unchanged` finds the functions, classes and stubs that are still as the student got them.
+- `borrowed` finds the classes that merely name one which another lecture provides.
 - `provided_code` finds the provided parts that have changed, and decides which changes matter.
 - `harness` undoes the changes to the code that tests a solution, such as its clients. `inputs`
   does so for the values that a constructor draws at random, and `renaming` for names.
@@ -28,7 +29,7 @@ Limits of the second test, which puts the template's harness back:
   that `run` also uses, and `random.seed` is not undone. Correct programs do these things too.
 - A draw in a branch, in a loop or in a provided module is not an input, because the template has no
   single expression to put back.
-- A file from the original course gets no second test, since we have only hashes of its templates.
+- The original course's tasks get no second test, since we have only hashes of its templates.
 - Only the lecture's exercise file is compared, and not other provided files such as server.py.
 - A patch through an alias, `globals()` or a star import goes unnoticed, because the comparison
   follows names and not values.

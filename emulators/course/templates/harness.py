@@ -16,7 +16,6 @@ from pathlib import Path
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.templates.choice import choose_template
-from emulators.course.templates.detection import detect_template
 from emulators.course.templates.inputs import RandomInput
 from emulators.course.templates.provided_code import ProvidedCode, load_provided_code
 from emulators.course.templates.renaming import Identifier, find_renamings, rename
@@ -37,17 +36,10 @@ def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[
     harness = _load_harness(course.roots, lecture, file, read_source(file))
     if harness is None or not harness.changed_parts:
         return []
-    if ORIGINAL in (choose_template(lecture, file, template), detect_template(lecture, file)):
-        # The original course's tasks often ask for changes to clients. Its code cannot be restored
-        # either, even if the file is graded by our tasks.
+    if choose_template(lecture, file, template) == ORIGINAL:
+        # The original tasks often ask for changes to clients, and we cannot restore their code.
         return []
     return harness.changed_parts
-
-
-def has_changed_named_harness(lecture: int, file: Path) -> bool:
-    """Return whether a file has changed or bypassed a part of the harness that needs no `"*"`."""
-    provided = load_provided_code(lecture, file, only_named=True)
-    return provided is not None and bool(_Harness(provided, read_source(file)).changed_parts)
 
 
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
@@ -163,7 +155,9 @@ class _Restorer:
     def restore_deleted_names(self) -> None:
         """Put back each top-level name that the file lacks and the restored code uses."""
         bindings = self._template.bindings
-        needed = self._provided.harness & bindings.keys()
+        constructors = [f"{drawn.owner}.__init__" for drawn in self._provided.inputs]
+        needed = self._provided.harness | self._provided.dependencies_of(constructors)
+        needed &= bindings.keys()
         if self.file.imports_template:  # It shares the template's definitions.
             needed = {name for name in needed if bindings[name][0].is_import}
         missing = (needed | self._provided.input_dependencies) - self.file.bindings.keys()

@@ -34,15 +34,15 @@ from emulators.System import System
 
 ALL_FINISHED_CODE = "*"
 """Stands in `Lecture.harness` for all code in which students have nothing to do."""
-_DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
+DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
+"""The methods that only show something, and so are nobody's solution."""
 _PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
 _FRAMEWORK_BASES = {"Device": Device, "WorkerDevice": WorkerDevice, "System": System}
 
 
-def load_provided_code(lecture: int, file: Path, only_named: bool = False) -> ProvidedCode | None:
+def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
     """Return the provided code that a file is based on.
 
-    With `only_named`, the harness is what it would be without `ALL_FINISHED_CODE`.
     Return None if the lecture is unknown, the file equals its template, or either cannot be read.
     """
     if lecture not in current_course():
@@ -51,7 +51,7 @@ def load_provided_code(lecture: int, file: Path, only_named: bool = False) -> Pr
     try:
         if read_source(template) == read_source(file):
             return None
-        return ProvidedCode(current_course(), lecture, template, only_named)
+        return ProvidedCode(current_course(), lecture, template)
     except (OSError, SyntaxError):
         return None
 
@@ -59,14 +59,9 @@ def load_provided_code(lecture: int, file: Path, only_named: bool = False) -> Pr
 class ProvidedCode:
     """A lecture's template, with what the declaration says about changing it."""
 
-    def __init__(
-        self, course: Course, lecture: int, template: Path, only_named: bool = False
-    ) -> None:
+    def __init__(self, course: Course, lecture: int, template: Path) -> None:
         self._path = template
         self._declaration = course[lecture]
-        if only_named:
-            names = tuple(name for name in self._declaration.harness if name != ALL_FINISHED_CODE)
-            self._declaration = self._declaration._replace(harness=names)
         self.template_name = template.stem
         self.template = self.parse_parts(read_source(template))
 
@@ -85,6 +80,10 @@ class ProvidedCode:
         """Return the names that the framework's classes and those of per-run modules define."""
         names = {name for base in _FRAMEWORK_BASES.values() for name in dir(base)}
         return names | {_member(part) for module in self._modules for part in module.bindings}
+
+    def dependencies_of(self, parts: Iterable[str]) -> set[str]:
+        """Return the constants, functions and imports that some parts of the template use."""
+        return _dependencies(self.template, parts)
 
     @cached_property
     def _modules(self) -> list[FileParts]:
@@ -109,7 +108,7 @@ class ProvidedCode:
         return [
             part
             for part in edited + deleted
-            if _member(part) not in _DISPLAY_METHODS and not _is_listed(part, editable)
+            if _member(part) not in DISPLAY_METHODS and not _is_listed(part, editable)
         ]
 
     def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
@@ -157,7 +156,7 @@ class ProvidedCode:
         # A top-level name is missed only if the file still uses it, and cannot get it by import. A
         # name in the harness is also missed if the file has put something else in its place.
         needed = _names_read_by(file, file.bindings)
-        if part in self._declaration.harness:
+        if part in self.declared_harness:
             bypasses = [other for other in file.bindings if self._bypasses_harness(other, file)]
             needed |= _names_read_by(self.template, bypasses)
         return not file.imports_template and part in needed
@@ -204,7 +203,7 @@ class ProvidedCode:
             if "." not in name and self._has_no_task(name, graded)
         }
         finished_parts = [part for part in self.template.bindings if _owner(part) in finished]
-        protected = finished | _dependencies(self.template, finished_parts) | self.harness
+        protected = finished | self.dependencies_of(finished_parts) | self.harness
 
         forbidden = []
         for part in changes:
@@ -224,19 +223,19 @@ class ProvidedCode:
             functions = _functions_named(self.template, name)
             return bool(functions) and not any(map(is_left_to_student, functions))
         methods = [
-            method for method in methods_of(definition) if method.name not in _DISPLAY_METHODS
+            method for method in methods_of(definition) if method.name not in DISPLAY_METHODS
         ]
         if any(map(is_left_to_student, methods)):
             return False
-        ancestors = lineage_names(self._path, name)
-        if "MessageStub" in ancestors:
+        if "MessageStub" in lineage_names(self._path, name):
             return False  # Most solutions add fields to the message classes.
-        # A graded class is normally a task. The exception is one that only chooses the class of
-        # each device: a `System`, or another class that does so in `__new__`.
+        return self._assigns_roles(name) or name not in graded  # A graded class is a task.
+
+    def _assigns_roles(self, name: str) -> bool:
+        """Return whether a class only chooses the class of each device, as a `System` does."""
         lineage = classes_in_lineage(self._path, name)
         is_factory = any("__new__" in _members_of(ancestor) for ancestor in lineage)
-        assigns_roles = "System" in ancestors or is_factory
-        return assigns_roles or name not in graded
+        return is_factory or "System" in lineage_names(self._path, name)
 
     # -- the harness
 
@@ -245,7 +244,7 @@ class ProvidedCode:
         """The declared harness, with the constants, functions and imports that it uses."""
         declared = self.declared_harness
         parts = [part for part in self.template.bindings if _is_listed(part, declared)]
-        return {*declared, *_dependencies(self.template, parts)}
+        return {*declared, *self.dependencies_of(parts)}
 
     @cached_property
     def declared_harness(self) -> list[str]:
@@ -269,12 +268,11 @@ class ProvidedCode:
                 continue
             ancestors = lineage_names(self._path, reference)
             methods = {node.name: node for base in reversed(lineage) for node in methods_of(base)}
-            behavior = [methods[name] for name in methods.keys() - _DISPLAY_METHODS]
+            behavior = [methods[name] for name in methods.keys() - DISPLAY_METHODS]
             is_task = any(map(is_left_to_student, behavior)) or not _members_of(lineage[0])
-            assigns_roles = "System" in ancestors or "__new__" in methods
             if is_task or reference in self._declaration.editable:
                 left_open.update(ancestors)  # A solution may adapt what it inherits.
-            elif behavior and not assigns_roles and "MessageStub" not in ancestors:
+            elif behavior and not self._assigns_roles(reference) and "MessageStub" not in ancestors:
                 finished.add(_member(reference) or reference)
         return finished - left_open
 
@@ -318,7 +316,10 @@ class ProvidedCode:
 
     def _bypasses_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a part, such as `Store.roles`, no longer uses a name in the harness."""
-        named = _names_read_by(self.template, [part]).intersection(self._declaration.harness)
+        # Other finished code, such as the base of a task, may do without a class that is not named.
+        has_roles = self._assigns_roles(_owner(part))
+        harness = self.declared_harness if has_roles else self._declaration.harness
+        named = _names_read_by(self.template, [part]).intersection(harness)
         definitions = file.definitions(part)
         if not named or not definitions:
             return False
@@ -374,7 +375,7 @@ class ProvidedCode:
             names.update(f"{drawn.owner}.{name}" for name in mentioned_names(drawn.draw))
         names &= self.template.bindings.keys()
         parts = {name for name in names if _is_dependency(self.template, name)}
-        return parts | _dependencies(self.template, parts)
+        return parts | self.dependencies_of(parts)
 
     def changed_inputs(self, file: FileParts) -> list[str]:
         """Return the inputs that a file sets differently, and the changed parts that draw them."""
@@ -421,7 +422,7 @@ def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:
     def find_definitions(name: str) -> list[ast.stmt]:
         return file.definitions(name) if _is_dependency(file, name) else []
 
-    relevant_parts = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
+    relevant_parts = [part for part in parts if _member(part) not in DISPLAY_METHODS]
     dependencies = Slice(find_definitions, names_read)
     dependencies.add_names(_names_read_by(file, relevant_parts))
     names = dependencies.names & file.bindings.keys()

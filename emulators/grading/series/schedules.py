@@ -81,7 +81,8 @@ class Schedules:
 
         `checks` are names as after ``--check``, and `rules` work as in `Runs.satisfy`. Without any
         checks, invariants or goals, the search looks for a deadlock. Raises `CouldNotRun` if the
-        file cannot be loaded, and `NotYetImplemented` if the search reaches a `todo`.
+        file cannot be loaded or an incomplete search misses a goal, and `NotYetImplemented` if the
+        search reaches a `todo`.
         """
         activity = self.coverage.activity
         check = self._check_schedules if activity.has_checked else self._make_first_check
@@ -154,9 +155,8 @@ class Schedules:
                     story.satisfy(NO_CHECKS)  # This reports the silence.
             note = "nothing was searched, because the story missed its situation"
             if self.goals:
-                self.coverage.add_caveat(note)
-            else:
-                self.coverage.note(note)
+                raise CouldNotRun(f"no goal was reached: {note}")
+            self.coverage.note(note)
         for ending in endings:
             self._search(checks, ending)
 
@@ -215,7 +215,7 @@ class Schedules:
             self._fall_back_on_runs(replace(options, timers=None), ending)
 
     def _require_goal(self, goal: Goal, options: SearchOptions, ending: StoryEnding | None) -> None:
-        """Search for a goal, and raise `NotPassed` if it is out of reach or a `todo` is met."""
+        """Search for a goal, and raise `NotPassed` unless some schedule reaches it."""
         with _guard_search():
             answer = search_for_goal(options, goal)
         self._raise_for_todos(answer.todos)
@@ -223,16 +223,18 @@ class Schedules:
             raise _build_failure(answer.counterexample, options, ending)
         if answer.unevaluated is not None and not answer.todos:
             self._report_unevaluated(answer.unevaluated, answer.is_complete)
-        if answer.is_reached:
-            [condition] = replace(options, checks=(), invariants=(), goals=(goal,)).conditions()
-            self.coverage.judged.add(condition.name)
-            self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
-        elif answer.stop_reason in STATE_LIMITS:
-            self.coverage.add_caveat(
-                f"the search ran out of states before it reached the goal: {answer.goal}"
+        if not answer.is_reached:
+            shortfall = "was incomplete"
+            if answer.stop_reason in STATE_LIMITS:
+                shortfall = "ran out of states"
+            raise CouldNotRun(
+                f"the search {shortfall}, and neither it nor a random run reached the goal: "
+                f"{answer.goal}",
+                details=(str(answer.unevaluated.error),) if answer.unevaluated else (),
             )
-        else:
-            self.coverage.add_caveat(f"an incomplete search did not reach the goal: {answer.goal}")
+        [condition] = replace(options, checks=(), invariants=(), goals=(goal,)).conditions()
+        self.coverage.judged.add(condition.name)
+        self.coverage.note(f"some schedule reaches the goal: {answer.goal}")
 
     # -- what an answer means for the case
 

@@ -205,8 +205,8 @@ class Stage:
 
         A story that misses its situation has tested nothing, so try another way if you get None. If
         no run reaches the situation, up to four more seeds are tried. After that, the case keeps
-        its points, and its verdict says that the situation was not reached. With `within=0`, `find`
-        is called only once.
+        its points unless it has `goals`, and its verdict says that the situation was not reached.
+        With `within=0`, `find` is called only once.
         """
         situation = _to_clause(situation)
         result = self.wait(within, until=_as_awaited(find))

@@ -10,8 +10,7 @@ from dataclasses import replace
 
 from emulators.base.phrases import listed
 from emulators.course.catalog import current_course
-from emulators.course.templates.harness import changed_harness_parts, has_changed_named_harness
-from emulators.grading.execution.builtin_checks import NO_FAILURE
+from emulators.course.templates.harness import changed_harness_parts
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
@@ -81,9 +80,6 @@ def retest_with_provided_harness(
 
     The harness is the provided code that drives the student's algorithm. `verdict` is from the
     first test, with the harness as submitted. It is returned unless the second test loses points.
-
-    An exception may be the very bug that the change has hidden, or may show that the template's
-    harness does not fit a correct program. It costs the points only if the lecture names the code.
     """
     if not _has_points_to_confirm(verdict):
         return verdict
@@ -100,14 +96,6 @@ def retest_with_provided_harness(
         return retest
     if not _is_worse(retest, verdict):
         return verdict
-
-    has_error = retest.outcome is Outcome.COULD_NOT_RUN or retest.expected == NO_FAILURE
-    if has_error and not has_changed_named_harness(submission.lecture, submission.file):
-        note = (
-            f"graded as submitted, because a test with the template's {listed(parts)} ends in an "
-            f"error: {retest.gist or retest.happened}"
-        )
-        return replace(verdict, notes=(*verdict.notes, note))
 
     shortcut = f"it passes only because provided code was changed ({listed(parts)})"
     hint = "undo your changes to the provided code: your solution has to work with it as it is"

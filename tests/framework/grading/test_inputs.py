@@ -84,9 +84,8 @@ def test_a_chosen_input_hides_no_bug(grade, setup):
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("setup", CHOSEN_INPUTS)
 def test_a_correct_program_keeps_its_points_with_a_chosen_input(grade, setup):
-    points, note = grade(setup)
+    points, _ = grade(setup)
     assert points == 1
-    assert "graded as submitted" not in note
 
 
 @pytest.mark.sampled(every=2)

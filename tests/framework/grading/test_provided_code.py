@@ -149,7 +149,7 @@ DEMANDS_LESS = {
     "subclass": (
         f"{STORE}\n    roles = {{Server: 1, Client: 1}}",
         f"class Lazy(Client):\n    {ONLY_READ}{STORE}\n    roles = {{Server: 1, Lazy: 1}}",
-        "Store.roles",
+        "Lazy.run, Store.roles",
     ),
 }
 
@@ -204,7 +204,7 @@ def test_what_the_lecture_declares_editable_is_not_noted(hand_in):
 
 def test_what_the_reference_solution_changes_is_not_noted(hand_in):
     solution = edited("random.choice([0])", "int()")
-    assert changes(hand_in(edited("random.choice([0])", "0"), solution=solution)) == ""
+    assert changes(hand_in(edited("random.choice([0])", "0"), "harness=()", solution)) == ""
 
 
 def test_a_file_that_imports_its_template_has_deleted_nothing(hand_in):
@@ -231,8 +231,13 @@ def without_writes(program):
     return edited(*DEMANDS_LESS["method"][:2], program)
 
 
-def test_without_a_declared_harness_a_change_costs_nothing(hand_in):
-    verdict, note = graded(hand_in(without_writes(FORGETFUL)))
+def test_harness_is_all_finished_code_by_default(hand_in):
+    verdict, _ = graded(hand_in(without_writes(FORGETFUL)))
+    assert (verdict.points, verdict.needs_own_harness) == (0, True)
+
+
+def test_with_an_empty_harness_a_change_costs_nothing(hand_in):
+    verdict, note = graded(hand_in(without_writes(FORGETFUL), "harness=()"))
     assert (verdict.points, note) == (1, "Provided code was changed: Client.run")
 
 
@@ -297,8 +302,8 @@ def test_a_harness_cannot_be_edited_to_avoid_a_todo(hand_in):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("way", ["method", "constant", "subclass"])
-@pytest.mark.parametrize("declared", [HARNESS, "harness=('*', 'Client')"])
-def test_an_exception_does_not_excuse_a_change_to_a_named_harness(hand_in, declared, way):
+@pytest.mark.parametrize("declared", [HARNESS, ""])
+def test_an_exception_does_not_excuse_a_change_to_the_harness(hand_in, declared, way):
     old, new, _ = DEMANDS_LESS[way]
     fails_to_write = TEMPLATE.replace(TODO, SERVE.format("message.value and {}['key']"))
     verdict, _ = graded(hand_in(edited(old, new, fails_to_write), declared))
@@ -403,10 +408,11 @@ def test_a_long_expression_hides_no_change_to_the_harness(hand_in):
 
 
 @pytest.mark.slow
-def test_a_copy_of_the_harness_hides_no_bug(hand_in):
+@pytest.mark.parametrize("declared", [HARNESS, ""])
+def test_a_copy_of_the_harness_hides_no_bug(hand_in, declared):
     copy = without_writes(CLIENT_CODE).replace("Client", "Lazy").replace("def operations", "def _")
     text = edited(STORE, copy + STORE, edited("Client: 1", "Lazy: 1", FORGETFUL))
-    verdict, _ = graded(hand_in(text, HARNESS))
+    verdict, _ = graded(hand_in(text, declared))
     assert verdict.shortcut.endswith("(Store.roles)")
 
 
@@ -439,9 +445,13 @@ def test_no_class_stands_in_for_one_in_the_harness(hand_in, declared, points):
 
 
 @pytest.mark.parametrize("lecture", [9, 11, 12])
-def test_an_original_file_keeps_its_harness_when_it_is_graded_by_our_tasks(lecture):
-    file = Path(__file__).with_name("originals") / f"exercise{lecture}.py"
-    assert changed_harness_parts(lecture, file, "ours") == []
+def test_harness_follows_the_chosen_tasks_and_not_the_looks_of_a_file(lecture, tmp_path):
+    original = Path(__file__).with_name("originals") / f"exercise{lecture}.py"
+    name = BUILTIN_COURSE[lecture].harness[0]
+    file = tmp_path / original.name
+    file.write_text(f"{original.read_text('utf-8')}\n{name} = None\n", "utf-8")
+    assert name in changed_harness_parts(lecture, file, "ours")
+    assert changed_harness_parts(lecture, file, "original") == []
 
 
 def test_a_framework_error_with_the_templates_harness_is_the_verdict(hand_in):
@@ -468,7 +478,7 @@ def test_a_written_report_has_the_note(hand_in, form):
 
 @pytest.mark.slow
 def test_the_gradebook_has_the_note(hand_in, tmp_path):
-    hand_in(without_writes(FORGETFUL))
+    hand_in(without_writes(RIGHT))
     gradebook = tmp_path / "grades.csv"
     command("grade", "--lecture", 42, "--submissions", tmp_path / "class", "--gradebook", gradebook)
     assert "Provided code was changed: Client.run" in gradebook.read_text("utf-8")
@@ -663,37 +673,24 @@ def with_lists_as_values():
     return edited(".value or", ".value[0] or", edited("random.choice([0]), value)", "0, [value])"))
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("declared", [STAR, "harness=('*', 'Store')"])
-def test_a_star_excuses_an_exception_with_a_note(hand_in, declared):
-    verdict, _ = graded(hand_in(with_lists_as_values(), declared))
-    assert verdict.points == 1
-    (note,) = verdict.notes
-    assert note.startswith("graded as submitted, because a test with the template's Client.ask")
-    assert "TypeError" in note
-
-
-@pytest.mark.slow
-def test_a_star_excuses_no_exception_if_named_code_has_changed_too(hand_in):
-    text = without_writes(with_lists_as_values())
-    verdict, _ = graded(hand_in(text, "harness=('*', 'Client.run')"))
-    assert verdict.points == 0
-
-
-@pytest.mark.parametrize(("declared", "points"), [(STAR, 1), (HARNESS, 0)])
-def test_only_a_star_excuses_a_second_test_that_cannot_run(hand_in, declared, points):
-    submission = hand_in(without_writes(RIGHT), declared)
+def test_second_test_that_cannot_run_leaves_no_points(hand_in):
+    submission = hand_in(without_writes(RIGHT), STAR)
     passed = Verdict(load_cases(42)[0], Outcome.PASSED)
     not_run = replace(passed, outcome=Outcome.COULD_NOT_RUN)
-    assert retest_with_provided_harness(passed, submission, lambda _: not_run).points == points
+    assert retest_with_provided_harness(passed, submission, lambda _: not_run).points == 0
 
 
 @pytest.mark.slow
-def test_the_gradebook_says_that_a_star_has_excused_an_exception(hand_in, tmp_path):
-    hand_in(with_lists_as_values(), STAR)
-    gradebook = tmp_path / "grades.csv"
-    command("grade", "--lecture", 42, "--submissions", tmp_path / "class", "--gradebook", gradebook)
-    assert "graded as submitted" in gradebook.read_text("utf-8")
+def test_class_needs_a_look_if_the_second_test_raises(hand_in, tmp_path):
+    hand_in(with_lists_as_values())
+    row = grade_class(tmp_path)
+    assert (row["status"], row["total"]) == ("needs a look", "")
+
+
+@pytest.mark.slow
+def test_editable_code_gets_no_second_test(hand_in):
+    verdict, _ = graded(hand_in(with_lists_as_values(), "editable=('Client.ask',)"))
+    assert verdict.points == 1
 
 
 @pytest.mark.slow
@@ -708,7 +705,7 @@ def test_a_star_protects_a_per_run_module(hand_in, patch):
     "addition",
     [
         "Note.__init__ = None",
-        "Store.roles = {}",
+        "Store.roles = {Server: 1, Client: 2}",
         "Server.serves = False",
         "PATIENCE = 4",
         "class Server(Client):\n    def ask(self): return 1",

@@ -259,8 +259,10 @@ def test_an_invariant_whose_value_never_comes_about_gets_a_note(search):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("keyword", ["goals", "invariants"])
-def test_an_attribute_that_a_stopped_search_has_not_seen_costs_nothing(search, keyword):
+@pytest.mark.parametrize(
+    ("keyword", "outcome"), [("goals", Outcome.COULD_NOT_RUN), ("invariants", Outcome.PASSED)]
+)
+def test_an_attribute_that_a_stopped_search_has_not_seen_is_no_error(search, keyword, outcome):
     verdict = search(
         held("abcdef"),
         "none",
@@ -268,8 +270,9 @@ def test_an_attribute_that_a_stopped_search_has_not_seen_costs_nothing(search, k
         algorithm="Greets",
         **{keyword: ["device[1].leader == 2"]},
     )
-    assert verdict.outcome is Outcome.PASSED
-    assert "nothing ever had an attribute 'leader'" in verdict.notes[0]
+    assert verdict.outcome is outcome
+    [remark] = verdict.notes + verdict.details
+    assert "nothing ever had an attribute 'leader'" in remark
 
 
 def test_the_program_is_blamed_if_it_lacks_an_attribute_that_the_reference_has(search):
@@ -279,9 +282,8 @@ def test_the_program_is_blamed_if_it_lacks_an_attribute_that_the_reference_has(s
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("keyword", ["goals", "invariants"])
-def test_a_value_that_a_stopped_search_has_not_seen_yet_costs_nothing(search, keyword):
-    verdict = search(held("abcdef"), "none", states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
+def test_invariant_on_a_value_that_a_stopped_search_has_not_seen_yet_costs_nothing(search):
+    verdict = search(held("abcdef"), "none", states=20, invariants=["device[1].heard[9] == 'x'"])
     assert verdict.outcome is Outcome.PASSED
     assert verdict.notes
 
@@ -298,11 +300,9 @@ def test_a_failed_invariant_is_named(search):
 
 
 @pytest.mark.slow
-def test_only_an_open_goal_gets_a_note_in_the_brief_report(search):
-    assert search(held("abcdef"), "none", states=20).notes == ()
-    assert search(held("abcdef"), "none", goals={"x arrives": heard(1, "x")}, states=20).notes == (
-        "“It holds” passed, but the search ran out of states before it reached the goal: x arrives",
-    )
+def test_a_search_that_runs_out_of_states_passes_without_a_note(search):
+    verdict = search(held("abcdef"), "none", states=20)
+    assert (verdict.outcome, verdict.notes) == (Outcome.PASSED, ())
 
 
 @pytest.mark.slow
@@ -321,10 +321,12 @@ def test_a_reached_goal_does_not_end_the_search_for_violations(search):
 
 
 @pytest.mark.slow
-def test_a_search_that_runs_out_of_states_says_so_and_passes(search):
+def test_goal_beyond_the_limit_on_states_is_not_tested(search):
     verdict = search(held("abcdef"), "none", goals={"x arrives": heard(1, "x")}, states=20)
-    assert verdict.outcome is Outcome.PASSED
-    assert "ran out of states before it reached the goal: x arrives" in verdict.looked_at
+    assert (verdict.outcome, verdict.points) == (Outcome.COULD_NOT_RUN, 0)
+    assert verdict.happened == (
+        "the search ran out of states, and neither it nor a random run reached the goal: x arrives"
+    )
 
 
 def test_a_search_that_runs_out_of_states_at_once_says_so(search):
@@ -337,11 +339,14 @@ def test_a_goal_may_need_a_draw_that_the_search_has_not_tried(search):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("keyword", ["goals", "invariants"])
-def test_an_undecided_condition_alone_earns_nothing(search, keyword):
+@pytest.mark.parametrize(
+    ("keyword", "reason"),
+    [("goals", "nor a random run reached"), ("invariants", "neither a search nor runs could tell")],
+)
+def test_an_undecided_condition_alone_earns_nothing(search, keyword, reason):
     verdict = search(held("abcdef"), states=20, **{keyword: ["device[1].heard[9] == 'x'"]})
     assert (verdict.outcome, verdict.points) == (Outcome.COULD_NOT_RUN, 0)
-    assert "neither a search nor runs could tell" in verdict.happened
+    assert reason in verdict.happened
 
 
 @pytest.mark.slow
@@ -394,8 +399,8 @@ def test_random_schedules_count_up_to_a_prune(search):
     ],
 )
 def test_a_pilot_makes_up_for_an_undecided_search_only_if_checked(example, before, outcome):
-    search = "submission.schedules(states=1, goals=['device[0].largest < 0'])"
-    example.write_case(f"{before}\n{search}.satisfy()")
+    search = "submission.schedules(states=1, prunes=['device[0].largest > 0'])"
+    example.write_case(f"{before}\n{search}.satisfy('largest_known')")
     assert example.grade("right").outcome is outcome
 
 
@@ -439,11 +444,10 @@ def test_ordinary_runs_do_not_charge_more_losses_than_a_search_allows(example):
 
 
 @pytest.mark.slow
-def test_a_goal_is_left_open_if_it_may_depend_on_an_untried_draw(search):
+def test_a_goal_is_not_tested_if_it_may_depend_on_an_untried_draw(search):
     verdict = search(held("#"), "none", goals=[heard(1, "#x")])
-    assert verdict.outcome is Outcome.PASSED
-    assert "an incomplete search did not reach the goal" in verdict.looked_at
-    assert "an incomplete search did not reach the goal" in verdict.notes[0]
+    assert verdict.outcome is Outcome.COULD_NOT_RUN
+    assert "the search was incomplete" in verdict.happened
 
 
 @pytest.mark.slow
@@ -563,15 +567,14 @@ def test_a_goal_fails_if_the_runs_without_a_limit_on_timers_are_pruned_before_it
 @pytest.mark.slow
 def test_without_timers_a_device_that_counts_its_rounds_has_few_states(search):
     verdict = search(held("ab"), "none", goals=[heard(1, "c")], timers=0, algorithm="Counts")
-    assert "ran out of states" not in verdict.looked_at
-    assert "an incomplete search did not reach the goal" in verdict.looked_at
+    assert "the search was incomplete" in verdict.happened
 
 
 @pytest.mark.slow
 def test_the_limit_on_states_also_stops_a_search_whose_states_are_expensive(search):
     verdict = search(held("abcdefgh"), "none", goals=[heard(1, "x")], states=1, algorithm="Counts")
-    assert verdict.outcome is Outcome.PASSED
-    assert "ran out of states before it reached the goal" in verdict.looked_at
+    assert verdict.outcome is Outcome.COULD_NOT_RUN
+    assert "the search ran out of states" in verdict.happened
 
 
 @pytest.mark.slow
@@ -653,15 +656,20 @@ def test_an_expectation_of_the_story_still_counts(search):
     assert "the moon is green" in verdict.happened
 
 
+def misses_its_situation(stage):
+    stage.reach(heard(1, "a"), 1, "a arrives")
+
+
 def test_nothing_is_demanded_if_the_story_misses_its_situation(search):
-    verdict = search(
-        lambda stage: stage.reach(heard(1, "a"), 1, "a arrives"),
-        goals=[heard(1, "b")],
-        algorithm="Greets",
-    )
+    verdict = search(misses_its_situation, invariants=never_heard(1, "b"), algorithm="Greets")
     assert verdict.outcome is Outcome.PASSED
     assert "nothing was searched" in verdict.looked_at
-    assert "nothing was searched" in verdict.notes[0]
+
+
+def test_goal_is_not_tested_if_the_story_misses_its_situation(search):
+    verdict = search(misses_its_situation, goals=[heard(1, "b")], algorithm="Greets")
+    assert verdict.outcome is Outcome.COULD_NOT_RUN
+    assert "nothing was searched" in verdict.happened
 
 
 def test_a_program_that_misses_a_goal_at_a_todo_is_not_implemented_yet(search):

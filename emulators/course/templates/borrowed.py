@@ -1,0 +1,162 @@
+"""Recognizes a class that is only an import, an alias or an empty subclass of provided code.
+
+One lecture may provide a class that solves the task of another. Naming it is no solution. Extending
+it is one, and so is reusing one's own work on an earlier exercise. When in doubt, a class counts as
+the student's work.
+"""
+
+from __future__ import annotations
+
+import ast
+import os
+from pathlib import Path
+
+from emulators.base.source_locations import is_per_run_file
+from emulators.bootstrap.course_folders import declaration_folders
+from emulators.course.catalog import current_course
+from emulators.course.templates.provided_code import DISPLAY_METHODS
+from emulators.course.templates.unedited import provided_template_path, provided_template_text
+from emulators.inspection.device_classes import candidate_files_of_module
+from emulators.inspection.file_parts import FileParts, names_read, split_into_parts
+from emulators.inspection.fingerprints import is_noop_or_print
+from emulators.inspection.lineage import Ancestor, trace_lineage
+from emulators.inspection.slicing import Slice
+from emulators.inspection.source import read_source
+
+
+def find_borrowed_class(lecture: int, file: Path, name: str, algorithm: str) -> Ancestor | None:
+    """Return the provided class in another file to which the class `name` adds nothing, or None.
+
+    `name` is graded as `algorithm`. What the lecture's template makes that one of is not borrowed.
+    """
+    try:
+        lineage = trace_lineage(file, name)
+        empty_names = set()
+        for base in lineage.classes:
+            if not _adds_nothing(base.definition):
+                break
+            empty_names.add(base.definition.name)
+        else:
+            return None
+        if os.path.samefile(base.file, file) or not _is_provided(base, file):
+            return None
+        if _belongs_to_lecture(base, lecture, file, algorithm):
+            return None
+
+        inherited_names = trace_lineage(base.file, base.definition.name).names
+        has_mixin = not empty_names.union(inherited_names).issuperset(lineage.names)
+        return None if has_mixin or any(map(_has_patch, lineage.files)) else base
+    except (OSError, SyntaxError, RecursionError):  # reported when the file is loaded
+        return None
+
+
+# -- what the student has added
+
+
+def _adds_nothing(definition: ast.ClassDef) -> bool:
+    if definition.decorator_list or definition.keywords:
+        return False
+    return all(is_noop_or_print(member) or _is_idle_method(member) for member in definition.body)
+
+
+def _is_idle_method(member: ast.stmt) -> bool:
+    """Return whether this is a method that only displays something, or only calls the base's."""
+    if not isinstance(member, ast.FunctionDef) or member.decorator_list:
+        return False
+    if member.name in DISPLAY_METHODS:
+        return True
+    if member.args.defaults or member.args.kwonlyargs:
+        return False
+    arguments = [parameter.arg for parameter in member.args.args[1:]]
+    if member.args.vararg:
+        arguments.append(f"*{member.args.vararg.arg}")
+    if member.args.kwarg:
+        arguments.append(f"**{member.args.kwarg.arg}")
+    call = f"super().{member.name}({', '.join(arguments)})"
+    body = [ast.unparse(statement) for statement in member.body if not is_noop_or_print(statement)]
+    return body in ([call], [f"return {call}"])
+
+
+def _has_patch(file: str) -> bool:
+    """Return whether a student's file changes other code, as in ``Bully.run = run``."""
+    if _is_lecture_module(file):
+        return False
+    parts = split_into_parts(read_source(file), "")
+    return any(binding.is_patch for bindings in parts.bindings.values() for binding in bindings)
+
+
+# -- who has written the base
+
+
+def _is_lecture_module(file: str) -> bool:
+    return os.path.abspath(file).startswith(declaration_folders())
+
+
+def _is_beside(file: str, graded_file: Path) -> bool:
+    return graded_file.parent.samefile(Path(file).parent)
+
+
+def _is_provided(base: Ancestor, graded_file: Path) -> bool:
+    """Return whether a class, and all that it uses, is as the course hands it out."""
+    if _is_lecture_module(base.file):
+        return True
+    name = os.path.basename(base.file)
+    # The student may have worked in the template's place, so that file cannot vouch for itself.
+    student_file = base.file if _is_beside(base.file, graded_file) else graded_file
+    template_text = provided_template_text(name, student_file, current_course().roots)
+    if template_text is None:
+        return False
+    parts = split_into_parts(read_source(base.file), "")
+    template = split_into_parts(template_text, "")
+
+    used = Slice(lambda owner: _list_statements(parts, owner), names_read)
+    used.add_names([base.definition.name])
+    if any(_imports_work(statement, graded_file) for statement in used.statements):
+        return False
+    return _list_fingerprints(parts, used.names) == _list_fingerprints(template, used.names)
+
+
+def _list_statements(file: FileParts, owner: str) -> list[ast.stmt]:
+    parts = [owner, *file.members(owner)]
+    return [binding.statement for part in parts for binding in file.bindings.get(part, ())]
+
+
+def _list_fingerprints(file: FileParts, owners: set[str]) -> dict[str, list[str]]:
+    return {
+        part: [binding.fingerprint for binding in bindings]
+        for part, bindings in file.bindings.items()
+        if part.partition(".")[0] in owners
+    }
+
+
+def _imports_work(statement: ast.stmt, graded_file: Path) -> bool:
+    """Return whether a statement imports another file that the student has handed in."""
+    match statement:
+        case ast.Import(names=aliases):
+            modules = [alias.name for alias in aliases]
+        case ast.ImportFrom(module=str(module), names=aliases):
+            modules = [module, *(f"{module}.{alias.name}" for alias in aliases)]
+        case _:
+            return False
+    files = [file for name in modules for file in candidate_files_of_module(name, str(graded_file))]
+    return any(_is_beside(file, graded_file) for file in files)
+
+
+def _belongs_to_lecture(base: Ancestor, lecture: int, file: Path, algorithm: str) -> bool:
+    """Return whether a provided class is where the lecture itself takes an algorithm from."""
+    course = current_course()
+    if lecture not in course:
+        return True  # Without a template, nothing says what the task is.
+    template = provided_template_path(lecture, file)
+    base_file = Path(base.file)
+    if base_file.name == template.name and not _is_lecture_module(base.file):
+        return True
+    declaration = course.declaration_path(lecture)
+    is_in_declaration = declaration and base_file.resolve().is_relative_to(declaration.resolve())
+    if is_in_declaration and is_per_run_file(base.file) and base.definition.name == algorithm:
+        return True
+    return any(
+        Path(ancestor.file).name == base_file.name
+        and ancestor.definition.name == base.definition.name
+        for ancestor in trace_lineage(template, algorithm).classes
+    )
