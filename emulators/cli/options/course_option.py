@@ -15,10 +15,10 @@ from emulators.course.catalog import using_course
 def select_course(arguments: list[str]) -> Iterator[list[str]]:
     """Switch to the course that a command line names, and yield its remaining arguments.
 
-    Both ``--course DIR`` and ``--course=DIR`` are accepted, and the last occurrence wins. Without
+    Both ``--course DIR`` and ``--course=DIR`` are accepted, but only for one folder. Without
     either, the course's environment variable is used if it is set.
     """
-    folder = os.environ.get(COURSE_VARIABLE)
+    folder: str | None = None
     other_arguments = []
     words = iter(arguments)
     for word in words:
@@ -26,10 +26,14 @@ def select_course(arguments: list[str]) -> Iterator[list[str]]:
         if flag != "--course":
             other_arguments.append(word)
             continue
+        earlier_folder = folder
         folder = attached_value if equals_sign else next(words, "")
         if not folder:
             raise UsageError("--course needs the folder of a course, as in --course my-course")
+        if earlier_folder not in (None, folder):
+            raise UsageError(f"--course takes one folder, but got {earlier_folder} and {folder}")
 
+    folder = folder or os.environ.get(COURSE_VARIABLE)
     if not folder:
         yield other_arguments
         return

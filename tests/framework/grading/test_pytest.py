@@ -103,24 +103,8 @@ def test_a_checkout_names_its_own_tests_when_it_only_collects():
 
 
 @slow
-def test_undone_work_fails_grade_only_if_all_is_required(tmp_path):
-    grade = ("grade", "--lecture", 2, "--seeds", 1, "--junit", tmp_path / "j.xml")
-    assert command(*grade).status == 0
-    status, out, _ = command(*grade, "--require-all")
-    assert (status, "--require-all" in out.splitlines()[-1]) == (1, True)
-    assert ET.parse(tmp_path / "j.xml").find(".//failure") is not None
-
-
-def test_an_undone_bonus_is_never_required():
-    assert (
-        command("grade", "--lecture", 4, "--algorithm", "AsyncTokenRing", "--require-all").status
-        == 0
-    )
-
-
-@slow
-def test_an_untouched_handout_has_no_points_and_says_so(handout):
-    status, lines = typed(handout, "--junitxml=j.xml")
+def test_an_untouched_handout_passes_only_if_not_all_is_required(handout):
+    status, lines = typed(handout, "--junitxml=j.xml", "--no-require-all")
     assert status == 0
     assert "= 18 skipped, 0 of 19 points, 0 of 8 bonus points in " in f"={lines[-1]}"
     assert lines[-2] == "Unfinished tasks are skipped; --require-all fails them."
@@ -131,15 +115,15 @@ def test_an_untouched_handout_has_no_points_and_says_so(handout):
 
 @slow
 def test_skips_have_their_reasons(untouched):
-    _, lines = typed(untouched, "--lecture", 1, "-rs")
+    _, lines = typed(untouched, "--lecture", 1, "-rs", "--no-require-all")
     skips = [line for line in lines if line.startswith("SKIPPED [1] ")]
     assert len(skips) == 10
     assert all(": not implemented yet: " in line for line in skips)
 
 
 @slow
-def test_undone_work_fails_if_all_is_required(handout):
-    status, lines = typed(handout, "--lecture", 1, "--require-all")
+def test_an_untouched_handout_fails(handout):
+    status, lines = typed(handout)
     assert status == 1
     assert " - not implemented yet: Gossip.run: continue until" in failures(lines)[0]
 
@@ -232,7 +216,7 @@ def test_a_copy_is_named_and_changes_no_points(handout, original, copy):
     duplicate = shutil.copy if original.endswith(".py") else shutil.copytree
     duplicate(handout / original, handout / copy)
     status, lines = typed(handout, "--lecture", 1)
-    assert (status, " skipped, 0 of 11 points, 0 of 2 bonus points" in lines[-1]) == (0, True)
+    assert (status, " 9 failed, 1 skipped, 0 of 11 points, 0 of 2" in lines[-1]) == (1, True)
     assert lines[-2] == f"Ignored, as a copy or as cases outside a suite: {copy}"
 
 
@@ -241,7 +225,7 @@ def test_a_broken_copy_in_a_course_of_ones_own_is_not_imported(tmp_path):
     course = own_course(tmp_path / "course")
     (course / "tests/lectures/test_lecture43 2.py").write_text("<<<<<<< half a file")
     status, lines = typed(course, "tests/lectures", "--lecture", 43, PYTHONPATH=str(ROOT))
-    assert (status, lines[-2].endswith(": tests/lectures/test_lecture43 2.py")) == (0, True)
+    assert (status, lines[-2].endswith(": tests/lectures/test_lecture43 2.py")) == (1, True)
 
 
 @slow
@@ -299,14 +283,21 @@ def run_with_random_hashes(folder, script):
 def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, untouched):
     append(handout / "test_mine.py", "def test_mine():\n    assert True\n")
     shutil.copytree(untouched, handout / "last year")
-    assert " 1 passed, 18 skipped" in f" {typed(handout)[1][-1]}"
+    assert " 1 passed, 18 skipped" in f" {typed(handout, '--no-require-all')[1][-1]}"
+
+
+@slow
+def test_a_named_lecture_leaves_out_other_tests(handout):
+    append(handout / "exercises/test_mine.py", "import absent\n")
+    status, lines = typed(handout, "--lecture", 1)
+    assert (status, " 9 failed, 1 skipped, 0 of 11 points" in lines[-1]) == (1, True)
 
 
 @slow
 @pytest.mark.parametrize(
     ("options", "status", "words"),
     [
-        ("--lecture 7", 5, "there is no suite for lecture 7; there are suites for 1, 2"),
+        ("--lecture 7", 4, "there is no suite for lecture 7; there are suites for 1, 2"),
         ("--lecture 1 --algorithm Foo", 1, "the suite does not test an algorithm 'Foo'"),
         ("--course nowhere", 4, "nowhere is not a course: there is no such folder"),
         ("--grading-seeds 0", 4, "0 is not a positive number"),
@@ -324,7 +315,7 @@ def test_a_course_of_ones_own_is_graded_in_its_folder_and_from_a_checkout(tmp_pa
     command("new", "--lecture", 42, "Largest", "--course", course)
     solved = f"--exercises={course / 'tests' / 'solutions'}"
     for status, lines in (
-        typed(course, "--exercises", "tests/solutions", "--require-all", PYTHONPATH=str(ROOT)),
+        typed(course, "--exercises", "tests/solutions", PYTHONPATH=str(ROOT)),
         typed(ROOT, f"--course={course}", solved, "-p", "no:cacheprovider"),
     ):
         assert (status, [line[:11] for line in lines if "Lecture" in line]) == (0, ["Lecture 42:"])
@@ -363,7 +354,7 @@ def test_a_pytest_without_our_packages_continues_in_the_venv(handout, bare_pytho
     packages = next((handout / ".venv").rglob("site-packages"))
     (packages / "ours.pth").write_text(os.path.dirname(os.path.dirname(pytest.__file__)))
     status, lines = typed(handout, "--lecture", 2, python=bare_python, PIP_NO_INDEX="1")
-    assert (status, "0 of 8 points" in lines[-1]) == (0, True)
+    assert (status, "0 of 8 points" in lines[-1]) == (1, True)
 
 
 @slow
