@@ -43,7 +43,7 @@ _VALIDATING_PATHS = (
     "bootstrap/",
     "grading/isolation/access_rules.py",
     "grading/isolation/confinement.py",
-    "grading/locating/scratch_folder.py",
+    "grading/isolation/local_confinement.py",
     "inspection/call_spelling.py",
     "stand_ins/",
 )

@@ -65,6 +65,9 @@ on_import: Callable[[str, Sequence[str]], object] | None = None
 """Called after each import of a program, with the name of the module and the names from it."""
 on_load: Callable[[CodeType], object] | None = None
 """Called with the code of each file, before it is executed."""
+is_grading = False
+"""Whether the programs that are loaded now get `GRADED_MARKER` among their built-in names."""
+GRADED_MARKER = "__graded__"
 
 
 ProgramCode = dict[Path, CodeType]
@@ -169,6 +172,8 @@ class Loader:
         self._builtins["input"] = BuiltIns.input
         self._builtins["open"] = BuiltIns.open
         self._builtins["breakpoint"] = BuiltIns.breakpoint
+        if is_grading:
+            self._builtins[GRADED_MARKER] = True
         self._compile: Compiler = compile_program_file
         rewritten = program if isinstance(program, RewrittenProgram) else _substitute
         if rewritten is not None:

@@ -13,7 +13,6 @@ from __future__ import annotations
 import json
 import os
 import secrets
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -26,7 +25,6 @@ from pathlib import Path
 
 from emulators.base.clock import run_up_to
 from emulators.base.clutter import find_paths
-from emulators.base.errors import describe
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import CHILD_PREAMBLE, child_main_code
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
@@ -52,8 +50,8 @@ from emulators.classroom.batch.supervision import (
 from emulators.classroom.batch.versions import choose_version
 from emulators.classroom.batch.worker_answer import read_answer, read_recordings
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
-from emulators.course.course_errors import describe_course_error
 from emulators.grading.isolation.access_rules import find_package_folders
+from emulators.grading.isolation.working_folder import create_working_folder
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.provided_changes import list_solution_edits
 from emulators.workers.pool import ClusterErrorText, Pool, ThreadPool
@@ -281,26 +279,10 @@ def _get_course(job: GradingJob) -> Course:
 
 
 def _prepare_folder(folder: Path, job: GradingJob, course: Course) -> None:
-    for name in ("submission", "work", "recordings"):
+    for name in ("submission", "recordings"):
         (folder / name).mkdir()
     job.entry.write(folder / "submission")
-    lecture = course.lecture(job.lecture)
-
-    # The data files are copied, because a program may write beside them.
-    work_folder = folder / "work"
-    for name, source in course.data_files(job.lecture).items():
-        target = work_folder / name
-        target.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copyfile(source, target)
-
-    if lecture.prepare is None:
-        return
-    try:
-        lecture.prepare(work_folder, {})
-    except (OSError, UsageError):
-        raise
-    except Exception as error:  # `prepare` is the instructor's code.
-        raise UsageError(describe_course_error(error) or describe(error)) from None
+    create_working_folder(folder / "work", course, job.lecture)
 
 
 def _run_worker(

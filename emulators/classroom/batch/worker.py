@@ -47,7 +47,7 @@ from emulators.grading.reports.json_report import serialize_verdict
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import build_error_verdict
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
-from emulators.grading.verdicts.single_case import grade_case
+from emulators.grading.verdicts.single_case import grade_confined_case
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.simulation import watchdog
 
@@ -257,7 +257,7 @@ def _build_verdict_message(verdict: Verdict) -> dict[str, Any]:
 
 
 def _grade_in_thread(case: Case, submission: Submission, confinement: Confinement) -> Verdict:
-    grade = partial(grade_case, case, submission, is_confined=True)
+    grade = partial(grade_confined_case, case, submission)
     verdict = _run_student_code(grade, confinement)
     if verdict is None:
         return Verdict(case, Outcome.FAILED, "the submission aborted this case")

@@ -14,6 +14,7 @@ from pathlib import Path
 from emulators.base.files import temporary_folder, write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
+from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.course.catalog import Course, current_course
 from emulators.course.manifest import (
     MANIFEST_NAME,
@@ -62,7 +63,8 @@ def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) ->
             return text
         with suppress(OSError, ValueError):
             template = Path(root, "exercises", name)
-            if not template.samefile(file):
+            is_copy = SCRIPT_BY_TEMP_FILE.get(str(file)) == str(template.resolve())
+            if not is_copy and not template.samefile(file):
                 return template.read_bytes()
     return None
 

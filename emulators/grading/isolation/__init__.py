@@ -1,5 +1,6 @@
 """What a graded program may do to the computer on which it runs.
 
-Start with `access_rules`. When a class is graded, `confinement` enforces them. Otherwise
-`sandbox_warnings` only tells the student what would be blocked, and listens through `audit_hook`.
+Start with `access_rules`. In the sandbox of a class, `confinement` enforces them. In the user's own
+process, `local_confinement` does, which listens through `audit_hook`. Both give the program a
+`working_folder`.
 """

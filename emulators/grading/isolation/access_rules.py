@@ -14,6 +14,7 @@ import os
 import sys
 import sysconfig
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from threading import Timer
 from types import CodeType
@@ -265,6 +266,15 @@ def find_outside_effect(
             if os.path.isdir(real_path):
                 return f"it opens {_quote_path(path)}"
     return None
+
+
+def create_parent_folders(paths: Iterable[str | bytes]) -> None:
+    """Provide a folder such as ``logs``, which the student has at home but has not handed in."""
+    for path in paths:
+        folder = os.path.dirname(resolve_path(path))
+        if folder != os.path.dirname(NULL_DEVICE) and not os.path.isdir(folder):
+            with suppress(OSError):  # The program's own call will report that.
+                os.makedirs(folder)
 
 
 # -- The folders of Python, the framework and the course

@@ -17,7 +17,7 @@ import linecache
 import os
 import sys
 from _thread import start_new_thread
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from itertools import pairwise
@@ -30,11 +30,11 @@ from emulators.course.catalog import current_course
 from emulators.events import library_text
 from emulators.grading.isolation.access_rules import (
     IMPORTLIB_PREFIX,
-    NULL_DEVICE,
     THREAD_STARTERS,
     UNAUDITED_FUNCTIONS,
     FileRules,
     Forbidden,
+    create_parent_folders,
     has_rule,
     is_forbidden,
     is_harmless,
@@ -124,7 +124,7 @@ class Confinement:
         offence = self._file_rules.find_offence(event, arguments, self._own_folders)
         if offence is None:
             if event == "open" and arguments[2] & os.O_CREAT:
-                _create_parent_folders(select_paths(event, arguments))
+                create_parent_folders(select_paths(event, arguments))
             return
         error = Forbidden(offence)
         # A library may try something forbidden on its own and recover from the error. Whether the
@@ -207,15 +207,6 @@ class Confinement:
         """
         stack = [frame.f_code for frame, _ in walk_tb(error.__traceback__)]
         return not stack or any(self._is_student_code(code) for code in stack)
-
-
-def _create_parent_folders(paths: Iterable[str | bytes]) -> None:
-    """Provide a folder such as ``logs``, which the student has at home but has not handed in."""
-    for path in paths:
-        folder = os.path.dirname(resolve_path(path))
-        if folder != os.path.dirname(NULL_DEVICE) and not os.path.isdir(folder):
-            with suppress(OSError):  # The program's own call will report that.
-                os.makedirs(folder)
 
 
 # -- The call stack

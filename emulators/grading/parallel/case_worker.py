@@ -20,7 +20,7 @@ from functools import partial
 from types import FrameType
 from typing import Any, NoReturn
 
-from emulators.base.source_locations import is_engine_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
 from emulators.grading.cases.case import Case
@@ -217,16 +217,16 @@ def _intercept_audit_event(
 
 
 def _is_internal_call(frame: FrameType | None) -> bool:
-    """Return whether the code in a frame was called by the engine or by Python's import system.
+    """Return whether the code in a frame was called by the framework or by an import.
 
-    Frames of libraries are skipped to find the real caller. These two may write files: the engine
-    writes recordings, and Python writes cached bytecode.
+    Frames of libraries are skipped to find the real caller. These two may write files: the
+    framework writes recordings and a lecture's data, and Python writes cached bytecode.
     """
     if frame is not None and frame.f_code.co_filename.startswith("<frozen importlib"):
         return True
     while frame is not None:
         code = frame.f_code
         if not is_library_file(code.co_filename) and not audit_hook.is_forwarding(code):
-            return is_engine_file(code.co_filename)
+            return is_framework_file(code.co_filename)
         frame = frame.f_back
     return True

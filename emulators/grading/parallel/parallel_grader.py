@@ -12,6 +12,7 @@ from concurrent.futures import Future
 from emulators.bootstrap.hashing import needs_other_process
 from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
+from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.cases.case import Case
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
@@ -83,9 +84,7 @@ class ParallelGrader:
             case = self._choose_next_case()
             if case is None:
                 return
-            # The first use of `template` may create a temporary copy. That has to happen here,
-            # because a forked worker would never delete it.
-            _ = self._grader.submission.template
+            folder_for_copies()  # Otherwise each forked worker would create its own.
             verdicts = self._grader.list_earlier_verdicts(case)
             pickled = pickle_without_cases({verdict.case.name: verdict for verdict in verdicts})
             future = pool.submit(grade_in_worker, case.name, pickled)

@@ -64,21 +64,10 @@ class Findings:
     tried_edit_count: int = 0
     tried_line_count: int = 0
     """The number of different lines that the tried edits were in."""
-    hindered_line: str | None = None
-    """A line that could not do in the scratch folder what it does in an ordinary run."""
 
     @property
     def no_result_text(self) -> str:
         """The text that tells the student why no line was located."""
-        if self.hindered_line is None:
-            return self._describe_search()
-        return (
-            f"{self._describe_search()} To protect your files, the search works in a scratch "
-            f"folder and starts no programs. That has hindered {self.hindered_line}, so you may "
-            "find more without that line."
-        )
-
-    def _describe_search(self) -> str:
         if self.status == "nothing fails":
             return "No case has failed, so there is no line to look for."
         if self.status == "error":

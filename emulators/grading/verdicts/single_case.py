@@ -2,8 +2,8 @@
 
 `_call_case` makes that call. Each layer around it may repeat the layers within. From the outside:
 
-- `grade_case` tests again with the template's harness, if the student has changed it.
-- `_test_in_any_folder` tests again with absolute paths, if the program has changed the folder.
+- `grade_case` tests again on a copy of the program, if that is about to change its own folder.
+- `grade_confined_case` tests again with the template's harness, if the student has changed it.
 - `_test_without_shared_memory` tests again with separate memory, if the devices have shared some.
 
 Between these and the call, `_test_once` adds to the verdict what was checked.
@@ -11,9 +11,8 @@ Between these and the call, `_test_once` adds to the verdict what was checked.
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Callable
+from contextlib import closing, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -23,15 +22,17 @@ from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive
 from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.phrases import mentions_devices
+from emulators.base.user_paths import anchor_path
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.templates.choice import describe_other_template
+from emulators.explanation.answer import Why
 from emulators.grading.cases.calling import call_case
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.pytest_marks import get_pytest_exceptions
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.builtin_checks import GENERAL_EXPECTATIONS
-from emulators.grading.isolation.sandbox_warnings import collecting_warnings
+from emulators.grading.isolation.local_confinement import Workspace
 from emulators.grading.outcome import (
     CouldNotRun,
     Failed,
@@ -60,30 +61,62 @@ from emulators.simulation.watchdog import SuiteWatchdog
 from emulators.stand_ins.debuggers import skipping_debuggers
 from emulators.stand_ins.open_files import tracking_library_files
 
+_MAX_NOTED_REFUSALS = 3
 
-def grade_case(case: Case, submission: Submission, *, is_confined: bool = False) -> Verdict:
-    """Test one case and return its verdict, without regard to the cases that it builds on.
+
+def grade_case(case: Case, submission: Submission) -> Verdict:
+    """Test one case in an empty working folder, under the rules of a class, and return its verdict.
+
+    The cases that it builds on are not considered.
+    """
+    out = anchor_path(submission.out) if submission.out else None
+    submission = replace(submission, folder=anchor_path(submission.folder), out=out)
+    try:
+        workspace = Workspace(submission.lecture, submission.folder)
+        with closing(workspace), workspace.confining():
+            verdict = grade_confined_case(case, submission)
+        if workspace.needs_copy:
+            workspace = Workspace(submission.lecture, submission.folder, has_copy=True)
+            # The copy will not be there for a later trace.
+            copy = replace(submission, folder=workspace.program, traces=True)
+            with closing(workspace), workspace.confining():
+                verdict = grade_confined_case(case, copy)
+    except CouldNotRun as error:
+        return _build_verdict(case, error)
+
+    if not verdict.has_full_points:  # The program may have caught the error, and failed later.
+        notes = [f"not allowed: {refusal}" for refusal in workspace.refusals]
+        verdict = replace(verdict, notes=(*notes[:_MAX_NOTED_REFUSALS], *verdict.notes))
+    if verdict.evidence and verdict.evidence.trace:
+        trace = partial(_trace_in_workspace, verdict.evidence.trace, submission)
+        verdict = replace(verdict, evidence=replace(verdict.evidence, trace=trace))
+    return verdict
+
+
+def _trace_in_workspace(trace: Callable[[], Why], submission: Submission) -> Why:
+    with suppress(CouldNotRun):
+        workspace = Workspace(submission.lecture, submission.folder)
+        with closing(workspace), workspace.confining():
+            return trace()
+    return Why(problem="The run could not be repeated, so it was not traced.")
+
+
+def grade_confined_case(case: Case, submission: Submission) -> Verdict:
+    """Like `grade_case`, for a caller that has confined the program itself.
 
     A case that passes is tested again if it may owe that to shared memory or to changes in the
     provided code. The run that shows a failure is traced at the end, once the points are fixed.
-    Unless the program `is_confined` already, the notes warn of what the sandbox would block.
     """
     test = partial(_test_without_shared_memory, case)
-    sandbox_warnings = []
-    with ExitStack() as stack:
-        if not is_confined:
-            test = partial(_test_in_any_folder, test)
-            sandbox_warnings = stack.enter_context(collecting_warnings(submission.folder))
-        stack.enter_context(tracking_library_files())
-        debugger_calls = stack.enter_context(skipping_debuggers())
+    with tracking_library_files(), skipping_debuggers() as debugger_calls:
         verdict = retest_with_provided_harness(test(submission), submission, test)
 
-    if sandbox_warnings or debugger_calls:
+    if debugger_calls:
         debugger_notes = [
             f"the call to a debugger in {Path(call.file).name}, line {call.line} was skipped"
             for call in debugger_calls
         ]
-        verdict = replace(verdict, notes=(*sandbox_warnings, *verdict.notes, *debugger_notes))
+        verdict = replace(verdict, notes=(*verdict.notes, *debugger_notes))
     with suppress(NotPassed, OSError, SyntaxError, ValueError, RecursionError):  # The case says so.
         warning = describe_other_template(submission.lecture, submission.file, submission.rests_on)
         if warning and submission.evidence:  # Without evidence, nobody reads this as a report.
@@ -91,30 +124,8 @@ def grade_case(case: Case, submission: Submission, *, is_confined: bool = False)
 
     evidence = verdict.evidence
     if evidence and evidence.trace and submission.evidence and submission.traces:
-        with _restoring_working_folder():
-            verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
+        verdict = replace(verdict, evidence=evidence.with_why(evidence.trace()))
     return verdict
-
-
-def _test_in_any_folder(test: Callable[[Submission], Verdict], submission: Submission) -> Verdict:
-    """Undo a program's `os.chdir`, and test it again with paths that such a call cannot break."""
-    with _restoring_working_folder() as working_folder:
-        verdict = test(submission)
-        if os.path.samefile(os.curdir, working_folder):
-            return verdict
-    with _restoring_working_folder():
-        out = submission.out.absolute() if submission.out else None
-        return test(replace(submission, folder=submission.folder.absolute(), out=out))
-
-
-@contextmanager
-def _restoring_working_folder() -> Iterator[str]:
-    working_folder = os.getcwd()
-    try:
-        yield working_folder
-    finally:
-        if not os.path.samefile(os.curdir, working_folder):  # A worker must not call it needlessly.
-            os.chdir(working_folder)
 
 
 def _test_without_shared_memory(case: Case, submission: Submission) -> Verdict:

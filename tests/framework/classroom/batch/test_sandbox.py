@@ -17,11 +17,13 @@ from emulators.classroom.batch.os_isolation import (
     describe_weak_isolation,
     find_available_isolations,
     find_strongest_isolation,
+    wrap_in_sandbox,
 )
 from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.supervision import WorkerExit, read_error_tail
 from emulators.classroom.batch.worker import STUCK_PREFIX
+from emulators.course.catalog import BUILTIN_COURSE, Course
 from emulators.grading.cases.suite_files import SUITES
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.isolation.access_rules import find_outside_effect
@@ -195,6 +197,68 @@ def test_a_text_that_lies_opens_nothing():
     lines = f"class Text(str):\n    startswith = lambda *a: True\nopen(Text({path!r})).read()"
     record = judged(entry(in_run=lines))
     assert record.offences == [f"it opens {path!r}"]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not find_spec("_dbm"), reason="this Python has no dbm")
+def test_shelve_changes_no_file_without_namespaces(tmp_path):
+    record = judged(
+        entry(in_run=f"import shelve; shelve.open({str(tmp_path / 'a')!r})"), LIMITS_ONLY
+    )
+    assert (record.needs_a_look, list(tmp_path.iterdir())) == (True, [])
+
+
+# -- what bubblewrap shows
+
+
+@pytest.fixture
+def ask_sandbox(tmp_path):
+    """Evaluate an expression under bubblewrap, without the rules inside the process."""
+    if find_strongest_isolation() != BUBBLEWRAP:
+        pytest.skip("bubblewrap does not work here")
+    (tmp_path / "own" / "work").mkdir(parents=True)
+
+    def ask(expression, course=BUILTIN_COURSE, hidden=()):
+        python = [sys.executable, "-c", f"import os; print({expression})"]
+        words = wrap_in_sandbox(BUBBLEWRAP, python, tmp_path / "own", hidden, course)
+        return subprocess.run(words, capture_output=True, text=True, check=True).stdout.strip()
+
+    return ask
+
+
+def test_bubblewrap_leaves_no_capabilities(ask_sandbox):
+    assert f"CapEff:\t{0:016}" in ask_sandbox("open('/proc/self/status').read()")
+
+
+def test_bubblewrap_leaves_no_network(ask_sandbox):
+    assert ask_sandbox("os.readlink('/proc/self/ns/net')") != os.readlink("/proc/self/ns/net")
+
+
+def test_bubblewrap_hides_all_but_python_and_the_lectures(ask_sandbox):
+    paths = [ROOT / ".git", SOLUTIONS, MUTANTS, ROOT / "docs", "/run", "/var", "/etc/passwd"]
+    assert ask_sandbox(f"list(filter(os.path.exists, {list(map(str, paths))}))") == "[]"
+
+
+def test_bubblewrap_shows_only_the_lectures_of_a_home_folder(ask_sandbox, tmp_path, monkeypatch):
+    home = tmp_path / "home"
+    monkeypatch.setenv("HOME", str(home))
+    for name in (".ssh/key", "class/ben/a.py", "grades.csv", "mine.py", "tools.py", "course.toml"):
+        (home / name).parent.mkdir(parents=True, exist_ok=True)
+        (home / name).touch()
+    (home / "tests/lectures").mkdir(parents=True)
+    (home / "tests/lectures/helpers.py").write_text("import tools")
+    names = ask_sandbox(f"*sorted(os.listdir({str(home)!r}))", Course(str(home), str(ROOT)))
+    assert names == "course.toml tests tools.py"
+
+
+def test_bubblewrap_hides_submissions_inside_a_visible_folder(ask_sandbox):
+    folder = SUITES / "books"
+    assert ask_sandbox(f"os.listdir({str(folder)!r})", hidden=[folder]) == "[]"
+
+
+def test_bubblewrap_lets_only_the_own_folder_change(ask_sandbox):
+    paths = [".", "/", str(ROOT), str(ROOT / "lectures")]
+    assert ask_sandbox(f"*[path for path in {paths} if os.access(path, os.W_OK)]") == "."
 
 
 # -- that grade themselves

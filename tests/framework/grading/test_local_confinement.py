@@ -1,24 +1,24 @@
-"""At home, harmless habits cost nothing, and a line that the sandbox would block is named."""
+"""Grading one submission applies the rules of a class, and never changes the user's files."""
 
+import gc
 import os
+import subprocess
 import sys
+from dataclasses import replace
 
 import psutil
 import pytest
 
-from emulators.api.suites import Submission, case
-from emulators.checklists.case_results import build_case_result
-from emulators.checklists.checklist import Checklist
+from emulators.api.suites import case
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.grading.cases.case import get_cases
-from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from tests.framework.classroom.batch.cheating_submissions import RIGHT, entry
-from tests.framework.command_line import command, process
+from tests.framework.classroom.batch.cheating_submissions import entry
+from tests.framework.command_line import ROOT, command
 from tests.framework.grading.small_submissions import CASES, handed_in, verdicts
 
 IMPORTS = "import codecs, logging, os, subprocess, sys, tempfile; from pathlib import Path"
-WARNING = "demo.py, line 11 will be blocked by your instructor's grader: "
+TIDY_UP = "import glob, os\nfor name in glob.glob('*.csv'): os.remove(name)"
 
 
 @pytest.fixture
@@ -52,11 +52,15 @@ def notes_of(submission, cases=CASES[:1]):
         "Path.home().joinpath('log').write_text('')",
         "tempfile.TemporaryDirectory().cleanup()",
         "open(os.devnull, 'w').close()",
+        "open('missing/log', 'w').close()",
+        "open(os.path.expanduser('~/log'), 'w').close()",
+        "assert os.listdir() == []",
+        "os.chdir(Path(__file__).parent); open('demo.py').close()",
         "import traceback; traceback.print_stack()",
         "import threading; threading.Thread(target=print).start()",
     ],
 )
-def test_what_works_in_the_sandbox_gets_no_warning(line, hand_in):
+def test_harmless_habits_pass_without_a_note(line, hand_in):
     assert notes_of(hand_in(line)) == ()
 
 
@@ -69,51 +73,76 @@ def test_what_works_in_the_sandbox_gets_no_warning(line, hand_in):
         ("import socket; socket.socket().close()", "it calls socket."),
         ("import sqlite3; sqlite3.connect(':memory:').close()", "it calls sqlite3."),
         ("import _thread; _thread.start_new_thread(int, ())", "it calls _thread."),
-        ("sys.settrace(sys.gettrace())", "it calls sys.settrace"),
+        ("from multiprocessing.pool import ThreadPool; ThreadPool(1)", "it calls _thread."),
         ("open('../log', 'w').close()", "it opens"),
         ("logging.FileHandler('../log').close()", "it opens"),
         ("os.listdir(Path(__file__).parent.parent)", "it lists"),
     ],
 )
-def test_what_the_sandbox_blocks_keeps_its_points_and_is_named(line, offence, hand_in):
-    [note] = notes_of(hand_in(line))
-    assert note.startswith(WARNING + offence)
+def test_blocked_call_fails_as_in_a_class(line, offence, hand_in):
+    [verdict] = verdicts(hand_in(line), CASES[:1])
+    assert verdict.outcome is Outcome.FAILED
+    assert offence in verdict.happened
 
 
+def test_caught_refusal_is_noted_if_the_case_fails(hand_in):
+    line = 'exec(\'try: open("/x", "w")\\nexcept OSError: pass\'); 1 / 0'
+    [verdict] = verdicts(hand_in(line), CASES[:1])
+    assert "not allowed: in line 11 of demo.py, it opens '/x' for writing" in verdict.notes
+
+
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 @pytest.mark.parametrize("folder", ["program", "current", "home"])
-def test_a_folder_that_is_spelled_out_is_named(folder, hand_in, tmp_path):
-    [note] = notes_of(hand_in(f"Path({str(tmp_path / folder)!r}, str(self.index)).write_text('')"))
-    assert note.startswith(f"{WARNING}it opens")
+@pytest.mark.parametrize(
+    "line",
+    [
+        "os.remove({file!r})",
+        "[file.unlink() for file in Path().glob('*.csv')]",
+        "Path(__file__).with_name('grades.csv').write_text('')",
+        "os.chdir(Path(__file__).parent); os.rename('grades.csv', 'old')",
+        "Path.home().joinpath('grades.csv').write_text('')",
+        "import shelve; shelve.open({file!r}).close()",
+        "import weakref; weakref.finalize(self, os.remove, {file!r})",
+        "self.late = type('Late', (), dict(__del__=lambda _: os.remove('grades.csv')))()",
+    ],
+)
+def test_users_files_stay_as_they_are(line, folder, hand_in, tmp_path):
+    file = tmp_path / folder / "grades.csv"
+    file.write_text("mine")
+    verdicts(hand_in(line.format(file=str(file))), CASES[:1])
+    gc.collect()
+    files = [path for path in file.parent.iterdir() if path.name != "demo.py"]
+    assert [path.read_text() for path in files] == ["mine"]
 
 
-def test_a_replaced_function_is_named(hand_in, monkeypatch):
-    monkeypatch.setattr(sys, "excepthook", sys.excepthook)
-    assert notes_of(hand_in("sys.excepthook = print")) == (f"{WARNING}it replaces sys.excepthook",)
+def test_failure_on_a_copy_names_the_original_file(hand_in, tmp_path):
+    submission = hand_in("Path(__file__).with_name('log').write_text(''); 1 / 0")
+    [verdict] = verdicts(submission, CASES[:1])
+    assert verdict.place.file == (tmp_path / "program" / "demo.py").as_posix()
+
+
+def test_later_trace_is_confined_too(hand_in, tmp_path):
+    submission = replace(hand_in("open('log', 'w').close(); 1 / 0"), traces=False)
+    [verdict] = verdicts(submission, CASES[:1])
+    assert verdict.evidence.trace().lines
+    assert list((tmp_path / "current").iterdir()) == []
 
 
 @pytest.mark.slow
-def test_an_endless_loop_gets_no_warning(tmp_path):
-    source = "from emulators.Device import Device\nclass Gossip(Device):\n"
-    source += "    def run(self):\n        while True: pass\n    def print_result(self): pass\n"
-    (tmp_path / "exercise1.py").write_text(source, "utf-8")
-    options = ("--exercises", str(tmp_path), "--record", str(tmp_path), "--seeds", "1")
-    done = process("exercise_runner.py", "grade", "--lecture", "1", *options)
-    assert "endless loop" in done.stdout
-    assert "will be blocked" not in done.stdout + done.stderr
-
-
-def test_a_checklist_shows_the_warning(hand_in):
-    grader = Grader(CASES, hand_in("os.listdir('..')"))
-    assert "line 11 " in build_case_result(grader.grade(CASES[0]), grader).hint
-
-
-@pytest.mark.slow
-def test_a_finished_checklist_repeats_the_warning(tmp_path):
-    (tmp_path / "exercise1.py").write_text(f"import gc; gc.get_referents()\n{RIGHT}", "utf-8")
-    checklist = Checklist(Submission(1, tmp_path, seeds=1))
-    cases = list(checklist.cases.values())[:2]
-    checklist.check(cases, lambda update: None, tmp_path)
-    assert checklist.summarize_passed_cases(cases).hint.count("line 1 will be blocked") == 1
+@pytest.mark.parametrize(
+    "start",
+    [
+        [ROOT / "exercise_runner.py", "grade", "--seeds=1"],
+        ["-m", "pytest", ROOT / "tests/lectures", "--grading-seeds=1"],
+    ],
+    ids=["grade", "pytest"],
+)
+def test_appeal_keeps_the_gradebook(start, tmp_path):
+    entry(at_load=TIDY_UP).write(tmp_path / "ben")
+    (tmp_path / "grades.csv").write_text("mine")
+    words = [sys.executable, *start, "--lecture=1", "--exercises=ben"]
+    done = subprocess.run(words, cwd=tmp_path, capture_output=True)
+    assert (done.returncode, (tmp_path / "grades.csv").read_text()) == (0, "mine"), done.stdout
 
 
 def test_a_search_recognizes_a_device_that_has_written_more_to_its_log(tmp_path):
@@ -121,13 +150,6 @@ def test_a_search_recognizes_a_device_that_has_written_more_to_its_log(tmp_path)
         before = fingerprint([log], ())
         log.write("more")
         assert fingerprint([log], ()) == before
-
-
-@pytest.mark.slow
-def test_a_line_at_the_top_is_named_once_with_several_jobs(tmp_path):
-    (tmp_path / "exercise1.py").write_text(f"import gc; gc.get_referents()\n{RIGHT}", "utf-8")
-    status, out, _ = command("grade", "--lecture", 1, "--jobs", 2, "--exercises", tmp_path)
-    assert (status, out.count("will be blocked")) == (0, 1)
 
 
 @pytest.mark.slow

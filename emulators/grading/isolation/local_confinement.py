@@ -1,0 +1,284 @@
+"""Gives a program the working folder and the `access_rules` of a class, in the user's own process.
+
+That protects the files of whoever grades it, and shows a student what the instructor will see. A
+browser has no other process, and a debugger needs this one. Unlike `confinement`, this guards only
+against accidents: it exempts the framework, and what a library does while it is imported.
+
+The rules apply while the program's code is on the call stack, and they apply for good: a finalizer
+may run long after its case.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager, suppress
+from functools import cache, cached_property, partial
+from pathlib import Path
+from pkgutil import resolve_name
+from types import CodeType, FrameType
+from typing import Any
+
+from emulators.base.source_locations import is_engine_file, is_program_file, location_of_frame
+from emulators.base.usage_error import UsageError
+from emulators.base.user_paths import keeping_users_folder
+from emulators.bootstrap.host import is_traced
+from emulators.course.catalog import current_course
+from emulators.course.templates.unedited import folder_for_copies
+from emulators.grading.isolation import access_rules, audit_hook
+from emulators.grading.isolation.working_folder import copy_program, create_working_folder
+from emulators.grading.outcome import CouldNotRun
+from emulators.stand_ins import loader
+from emulators.stand_ins.threads import Thread
+
+_HOME_VARIABLES = ("HOME", "USERPROFILE")
+_active: Workspace | None = None
+
+
+class Workspace:
+    """The temporary folders of one program, which are removed when it is closed.
+
+    `original` is the program's file or folder. The program may read that folder, but it may change
+    it only if the workspace `has_copy`. Raises `CouldNotRun` if the folders cannot be made.
+    """
+
+    def __init__(self, lecture: int, original: Path, has_copy: bool = False) -> None:
+        self._lecture = lecture
+        self._has_copy = has_copy
+        self._original_folder = (original if original.is_dir() else original.parent).resolve()
+        with _explaining_failure():
+            self._root = Path(tempfile.mkdtemp(dir=folder_for_copies()))
+        self.working_folder = self._root / "work"
+        self._program_folder = self._original_folder
+        self.program = original
+        """The file or folder to grade."""
+        if has_copy:
+            self._program_folder = self._root / "submission"
+            self.program = self._program_folder / ("" if original.is_dir() else original.name)
+        self.needs_copy = False
+        """Whether the program was aborted, because it was about to change its own folder."""
+        self.refusals: dict[str, None] = {}
+        """What the program was not allowed to do, each with its line."""
+        self._is_fresh = False
+        self.refresh()
+
+    def close(self) -> None:
+        """Remove the folders."""
+        shutil.rmtree(self._root, ignore_errors=True)
+
+    def refresh(self) -> None:
+        """Fill the folders again, if a program has changed them. Raises `CouldNotRun`."""
+        if self._is_fresh:
+            return
+        self.close()
+        with _explaining_failure():
+            create_working_folder(self.working_folder, current_course(), self._lecture)
+        if self._has_copy:
+            copy_program(self._original_folder, self._program_folder)
+        self._is_fresh = True
+
+    @contextmanager
+    def confining(self) -> Iterator[None]:
+        """Run the block in the working folder, and confine the programs that it loads.
+
+        The block may end early, and its result is worthless, if `needs_copy` is true afterward.
+        """
+        audit_hook.add_listener(_audit)
+        with keeping_users_folder(), ExitStack() as stack:
+
+            def replace(owner: object, name: str, value: object) -> None:
+                stack.callback(setattr, owner, name, getattr(owner, name))
+                setattr(owner, name, value)
+
+            if _active is None:
+                for owner, name, wrap in _list_wrapped_functions():
+                    replace(owner, name, wrap(getattr(owner, name)))
+            replace(sys.modules[__name__], "_active", self)
+            replace(loader, "is_grading", True)
+            replace(tempfile, "tempdir", str(self.working_folder))
+            os.chdir(self.working_folder)
+            try:
+                yield
+            except KeyboardInterrupt:
+                if not self.needs_copy:
+                    raise
+
+    def find_offence(
+        self, event: str, arguments: tuple[Any, ...], may_read_all: bool
+    ) -> str | None:
+        """Describe how an event breaks the rules, or return None."""
+        own_folders = (str(self.working_folder), str(self._program_folder))
+        if offence := access_rules.find_outside_effect(event, arguments, own_folders):
+            return offence
+        if not self._has_copy and access_rules.find_outside_effect(
+            event, arguments, [str(self.working_folder)]
+        ):
+            self.needs_copy = True
+            raise KeyboardInterrupt  # The engine lets nothing else end a run at once.
+
+        paths = access_rules.select_paths(event, arguments)
+        if not access_rules.is_reading(event, arguments):
+            self._is_fresh = False
+            if event == "open" and arguments[2] & os.O_CREAT:
+                access_rules.create_parent_folders(paths)
+            return None
+        # The rules have to load every lecture, so the usual cases are settled without them.
+        real_paths = [Path(access_rules.resolve_path(path)) for path in paths]
+        is_own = all(any(map(path.is_relative_to, own_folders)) for path in real_paths)
+        if may_read_all or is_own:
+            return None
+        return self._rules.find_offence(event, arguments, own_folders)
+
+    @cached_property
+    def _rules(self) -> access_rules.FileRules:
+        return access_rules.FileRules(current_course(), [str(self._program_folder)])
+
+
+@contextmanager
+def _explaining_failure() -> Iterator[None]:
+    try:
+        yield
+    except (OSError, UsageError) as error:
+        raise CouldNotRun(f"its working folder could not be prepared: {error}") from None
+
+
+# -- checking an event
+
+
+def _audit(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> None:
+    # Python itself stops the tracing when a `LoopProof` ends an endless loop.
+    if not access_rules.has_rule(event) or event == "sys.settrace":
+        return
+    calls = _list_calls_by_program(frame)
+    if calls is None or access_rules.is_harmless(event, by_library=bool(calls)):
+        return
+
+    # Within a program, the engine may start the watchdog, and a debugger may talk to its editor.
+    is_by_engine = any(is_engine_file(call.co_filename) for call in calls)
+    is_trusted = is_by_engine or (bool(calls) and is_traced())
+    if is_trusted and access_rules.is_forbidden(event):
+        return
+    if is_by_engine and not access_rules.find_outside_effect(
+        event, arguments, [str(folder_for_copies())]
+    ):
+        return
+
+    if _active is None:
+        offence = access_rules.find_outside_effect(event, arguments, [])
+    else:
+        offence = _active.find_offence(event, arguments, may_read_all=is_trusted)
+    if offence is None:
+        return
+    if _active is not None and (location := location_of_frame(frame)):
+        _active.refusals[f"in line {location.line} of {Path(location.file).name}, {offence}"] = None
+    raise access_rules.Forbidden(offence)
+
+
+def _list_calls_by_program(frame: FrameType | None) -> list[CodeType] | None:
+    """Return the calls that lead from a graded program to a frame, innermost first.
+
+    Return None if no such program is behind the frame. That includes our own checks, and the import
+    of a library.
+    """
+    calls: list[CodeType] = []
+    while frame is not None:
+        code = frame.f_code
+        if code is _call_for_program.__code__ or (_active and access_rules.runs_thread(code)):
+            return calls
+        if loader.GRADED_MARKER in frame.f_builtins and is_program_file(code.co_filename):
+            return calls
+        if code is _audit.__code__:
+            return None
+        is_import = code.co_filename.startswith(access_rules.IMPORTLIB_PREFIX)
+        if is_import and not any(is_program_file(call.co_filename) for call in calls):
+            return None
+        is_wrapper = code.co_filename == _audit.__code__.co_filename
+        if not (is_wrapper or audit_hook.is_forwarding(code) or code is Thread.start.__code__):
+            calls.append(code)
+        frame = frame.f_back
+    return None
+
+
+# -- functions that the audit hook would not see
+
+_Function = Callable[..., Any]
+
+
+@cache
+def _list_wrapped_functions() -> list[tuple[object, str, Callable[[_Function], _Function]]]:
+    """Return the owner and the name of each function to wrap, and the function that wraps it."""
+    wrappers: dict[str, Callable[[_Function], _Function]] = {
+        name: partial(_add_event, name)
+        for name in access_rules.UNAUDITED_FUNCTIONS
+        if not name.startswith("readline.")  # Importing it would change the user's terminal.
+    }
+    for name in access_rules.THREAD_STARTERS:
+        wrappers[name] = partial(_add_event, "_thread.start_new_thread")
+    wrappers["atexit.register"] = _skip_exit_handler
+    wrappers["weakref.finalize.__init__"] = _confine_finalizer
+    wrappers["os.path.expanduser"] = _move_home
+    wrappers["pathlib.Path.expanduser"] = _move_home  # Python 3.10 has kept the function above.
+
+    functions = []
+    for qualified_name, wrap in wrappers.items():
+        owner_name, _, name = qualified_name.rpartition(".")
+        with suppress(ImportError, AttributeError):  # Each system lacks some of them.
+            owner = resolve_name(owner_name)
+            if hasattr(owner, name):
+                functions.append((owner, name, wrap))
+    return functions
+
+
+def _add_event(event: str, function: _Function) -> _Function:
+    def wrapper(*arguments: Any, **keywords: Any) -> Any:
+        _audit(event, (), sys._getframe())
+        return function(*arguments, **keywords)
+
+    return wrapper
+
+
+def _skip_exit_handler(register: _Function) -> _Function:
+    def wrapper(handler: _Function, /, *arguments: Any, **keywords: Any) -> Any:
+        if _list_calls_by_program(sys._getframe()) == []:  # A library may still clean up.
+            return handler
+        return register(handler, *arguments, **keywords)
+
+    return wrapper
+
+
+def _confine_finalizer(initialize: _Function) -> _Function:
+    """A finalizer such as `os.remove` would have none of the program's code on its call stack."""
+
+    def wrapper(
+        self: object, owner: object, callback: _Function, /, *arguments: Any, **keywords: Any
+    ) -> None:
+        if _list_calls_by_program(sys._getframe()) == []:
+            callback = partial(_call_for_program, callback)
+        initialize(self, owner, callback, *arguments, **keywords)
+
+    return wrapper
+
+
+def _call_for_program(function: _Function, /, *arguments: Any, **keywords: Any) -> Any:
+    with suppress(access_rules.Forbidden):  # Python would print it, long after the report.
+        return function(*arguments, **keywords)
+    return None
+
+
+def _move_home(expand: _Function) -> _Function:
+    """Make the working folder a program's home. pip and the libraries keep the user's."""
+
+    def wrapper(path: Any) -> Any:
+        if _active is None or _list_calls_by_program(sys._getframe()) is None:
+            return expand(path)
+        homes = {name: os.environ[name] for name in _HOME_VARIABLES if name in os.environ}
+        os.environ.update(dict.fromkeys(homes, str(_active.working_folder)))
+        try:
+            return expand(path)
+        finally:
+            os.environ.update(homes)
+
+    return wrapper
