@@ -64,6 +64,7 @@ class StepIndex:
         """For a cause that has no step of its own, the cause of the step that includes it."""
         self._last_steps: dict[int | None, TracedStep] = {}  # by device
         self._steps: dict[Cause | CallRecord, TracedStep] = {}
+        self._outermost_calls: dict[CallRecord, CallRecord] = {}
         self.by_execution: dict[Execution, TracedStep] = {}
         last_executions: dict[CallRecord, Execution] = {}
         for execution in history.executions:
@@ -82,11 +83,11 @@ class StepIndex:
         cause = self._first_causes.get(execution.cause, execution.cause)
         call = None
         if cause.kind in (START, OUTSIDE):
-            *_, root = execution.iter_call_stack()
-            if root.call.function.is_body:
+            root = self._find_outermost_call(execution)
+            if root.function.is_body:
                 return
-            if cause.kind == OUTSIDE or root.call.function.name in _CONSTRUCTOR_NAMES:
-                call = root.call
+            if cause.kind == OUTSIDE or root.function.name in _CONSTRUCTOR_NAMES:
+                call = root
 
         step = self._continue_last_step(cause, execution) or self._steps.get(call or cause)
         if step is None:
@@ -100,6 +101,15 @@ class StepIndex:
             self._assign(previous, step)
         self._assign(execution, step)
         self._last_steps[cause.device] = step
+
+    def _find_outermost_call(self, execution: Execution) -> CallRecord:
+        """Return the call at the bottom of the stack, without walking a deep stack each time."""
+        for caller in execution.iter_call_stack():
+            outermost = self._outermost_calls.get(caller.call, caller.call)
+            if caller.call in self._outermost_calls:
+                break
+        self._outermost_calls[execution.outermost.call] = outermost
+        return outermost
 
     def _continue_last_step(self, cause: Cause, execution: Execution) -> TracedStep | None:
         """Make a cause part of its device's last step and return that, if they belong together."""

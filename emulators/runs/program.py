@@ -39,6 +39,7 @@ from emulators.runs.load_errors import (
 from emulators.simulation import watchdog
 from emulators.stand_ins.loader import Loader, ProgramCode
 from emulators.stand_ins.output_capture import capture_output
+from emulators.stand_ins.recursion import cap_recursion_limit
 
 if TYPE_CHECKING:
     from emulators.processes.separate_memory import IsolatedDeviceFactory
@@ -59,6 +60,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     Raises `UsageError` if the file cannot be loaded or the class cannot be run.
     """
     path = exercise_file(config)
+    cap_recursion_limit()
     try:
         loader = Loader(path.parent, program)
         with watchdog.Watchdog(_ImportProgress()):
@@ -284,6 +286,7 @@ def _silent_loading(config: RunConfig) -> Iterator[None]:
     Top-level code may read the clock or draw random numbers, so it needs a scheduler. The watchdog
     ends it if it loops forever.
     """
+    cap_recursion_limit()
     with (
         capture_output(),
         activate_scheduler(config.create_scheduler(Seeded(0))),

@@ -35,6 +35,7 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.hints.error_hints import hint_for_error
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port
+from emulators.stand_ins.recursion import shorten_traceback
 
 GRACE_PERIOD = ticks(5.0)
 """Ticks for which the others may go on after a device has failed: 50 rounds, 5 virtual seconds."""
@@ -141,6 +142,7 @@ class Diagnostics:
         `where` names the code that raised it, such as "in print_result", and is empty for `run`.
         `default_location` is shown if the exception points at no line of the student's.
         """
+        shorten_traceback(error)
         remember_error(error)  # A library that the device calls may lack one.
         student_line = location_of_error(error, self.is_provided)
         # Without `is_provided`, the result may be a line of provided code that the student called.

@@ -15,7 +15,7 @@ library need them. Only the program's files see the stand-ins, in one of three w
 
 The stand-ins themselves are in `clocks`, `randomness`, `threads`, `synchronization`, `built_ins`,
 `debuggers` and `console_commands`. `from_source` runs modules such as ``queue`` on top of them, and
-`refusals` rejects what cannot be made deterministic.
+`refusals` rejects what cannot be made deterministic. `recursion` caps the recursion limit.
 """
 
 from __future__ import annotations

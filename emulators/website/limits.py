@@ -14,9 +14,6 @@ from typing import NoReturn
 from emulators.base.errors import StudentError
 from emulators.base.source_locations import location_of_frame
 
-_MAX_RECURSION_LIMIT = 50_000
-"""Reporting an error from a depth of a million calls would take a minute."""
-
 
 def adapt_library() -> None:
     """Patch the standard library of this Python for the browser. This cannot be undone."""
@@ -38,13 +35,6 @@ def adapt_library() -> None:
 
     # The browser's Python has 32 bits. With this, it draws from range(2**32) as any other does.
     vars(random)["len"] = _compute_length
-
-    set_recursion_limit = sys.setrecursionlimit
-
-    def set_capped_recursion_limit(limit: int) -> None:
-        set_recursion_limit(min(limit, _MAX_RECURSION_LIMIT))
-
-    vars(sys)["setrecursionlimit"] = set_capped_recursion_limit
 
 
 def _refuse_calls(functions: list[tuple[object, str]], problem: str, hint: str) -> None:
