@@ -118,8 +118,8 @@ class Algorithm(NamedTuple):
     the `Lecture`.
 
     A class that is not declared is checked like the nearest declared class that it extends,
-    whatever its name. It inherits all fields except `breaks`, `roles`, `requires`, `only_extended`
-    and `published`. You can also declare `"Device"` and `"WorkerDevice"`.
+    whatever its name. It inherits all fields except `breaks`, `roles`, `requires`, `only_extended`,
+    `published` and `is_flawed`. You can also declare `"Device"` and `"WorkerDevice"`.
 
     A `System` needs neither `roles` nor `requires`. Those fields are for a class whose own
     `__new__` decides what each device is.
@@ -174,6 +174,10 @@ class Algorithm(NamedTuple):
     """
     workload: DeclaredWorkload = None
     """The algorithm's `Workload`, or a function that imports and returns it."""
+    is_flawed: bool = False
+    """Whether the class is an example that fails on purpose. If so, it is not the one that the
+    lecture runs by default.
+    """
 
 
 class MeasuredRun(NamedTuple):

@@ -60,13 +60,15 @@ def algorithms_and_parts(lecture: Lecture, path: Path | str) -> tuple[list[str],
 def default_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
     """Return which of a file's `algorithms` runs by default, or "" if the list is empty.
 
-    An algorithm that needs a certain number of devices is preferred. Otherwise the first algorithm
-    is the default.
+    An algorithm that needs a certain number of devices is preferred. Otherwise the default is the
+    first one that does not fail on purpose, so that the first run of a template succeeds.
     """
     for name in lecture.fixed_size_algorithms:
         if name in algorithms:
             return name
-    return algorithms[0] if algorithms else ""
+    flawed_names = {name for name, declared in lecture.algorithms.items() if declared.is_flawed}
+    candidates = [name for name in algorithms if name not in flawed_names] or algorithms
+    return candidates[0] if candidates else ""
 
 
 @cached_while_files_unchanged

@@ -63,7 +63,9 @@ _PHYSICAL_CLOCK_ASSUMPTIONS = Assumptions(
 LECTURE = Lecture(
     "Time and network types",
     algorithms={
-        "WallClocks": Algorithm(assumes=_PHYSICAL_CLOCK_ASSUMPTIONS, needs_clocks=True),
+        "WallClocks": Algorithm(
+            assumes=_PHYSICAL_CLOCK_ASSUMPTIONS, needs_clocks=True, is_flawed=True
+        ),
         "VectorClocks": Algorithm(("strong_clock_condition", "comparison")),
         "Cristian": Algorithm(
             ("bounded_error",),

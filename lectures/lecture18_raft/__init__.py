@@ -129,6 +129,7 @@ LECTURE = Lecture(
             survives=(),
             devices=(5, 9),
             assumes=_BASE_ASSUMPTIONS._replace(devices=(5, 7)),
+            is_flawed=True,
         ),
         "Election": Algorithm(
             _ELECTION_PROMISES,

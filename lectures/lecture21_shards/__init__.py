@@ -31,7 +31,9 @@ def _load_workload() -> Workload:
 
 LECTURE = Lecture(
     "Shards and transactions",
-    algorithms={"NoLocks": Algorithm(("serializable",), survives=(), workload=Workload())},
+    algorithms={
+        "NoLocks": Algorithm(("serializable",), survives=(), workload=Workload(), is_flawed=True)
+    },
     promises=("same_result", "serializable", "termination"),
     properties=_load_properties,
     survives=("loss", "duplicate", "delay", "partition", "restart"),

@@ -51,7 +51,8 @@ def make_result(text, status=1, tone="bad", line="", **data):
 
 
 def make_grade(outcome, points=0):
-    case = {"name": "all_agree", "outcome": outcome, "points": 0, "happened": "nothing"}
+    case = {"name": "all_agree", "outcome": outcome, "points": 0, "bonus": False}
+    case["happened"] = "nothing"
     return make_result(f"{points} of 1 points: …", cases=[case], points=points)
 
 
