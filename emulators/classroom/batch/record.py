@@ -124,11 +124,12 @@ class GradingRecord:
         `recordings` is the folder to which the recordings of this result were written.
         """
         stored_verdicts = {verdict.get("name"): verdict for verdict in self.verdicts}
+        is_complete = not self.problem or (self.done and bool(self.verdicts))
         verdicts = []
         for case in cases:
             if case.name in stored_verdicts:
                 verdicts.append(_parse_verdict(stored_verdicts[case.name], case, recordings))
-            elif self.problem or not case.given:  # A case of provided code may have been left out.
+            elif not (is_complete and case.given):  # A case of provided code may be left out.
                 reason = self.problem or "no verdict was given"
                 verdicts.append(Verdict(case, Outcome.COULD_NOT_RUN, reason))
         submission = Submission(self.lecture, Path(self.name))
