@@ -50,6 +50,7 @@ from emulators.grading.verdicts.provided_changes import describe_provided_change
 from emulators.grading.verdicts.single_case import grade_confined_case
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.simulation import watchdog
+from emulators.stand_ins.recursion import cap_recursion_limit
 
 STUCK_PREFIX = "stuck_at="
 """Precedes the location in the last line on standard error, when the process has given up."""
@@ -106,6 +107,7 @@ def _grade_and_exit(
     _apply_limits(limits, job["available_memory"], Path(job["out"]))
     disable_unaudited_functions()
     watch_environment()
+    cap_recursion_limit()  # Loading a program would do it later, and look like tampering.
     detector = tamper_detection.load_private_copy()
     snapshot = detector.take_snapshot()
     restore_stdlib = detector.make_restorer()
