@@ -76,7 +76,7 @@ exercise-runner --lecture 4 --algorithm TokenRing --type stepping --no-gui -> af
 exercise-runner --lecture 9 --algorithm MapReduceNetwork --devices 6 -> MapTaskMessage
 exercise-runner explore --lecture 4 --algorithm TokenRing --jobs 2 -> Searched everything
 exercise-runner sweep --lecture 4 --algorithm TokenRing --devices 2,3 --seeds 2 -> messages
-exercise-runner grade --lecture 1 --seeds 1 -> 0 of 11 points
+exercise-runner grade --lecture 1 --seeds 1 --no-require-all -> 0 of 11 points
 """
 """What works in every folder of a student, with words that it prints."""
 
@@ -133,12 +133,13 @@ def test_the_package_hands_out_an_outside_course(student, tmp_path):
     course = own_course(tmp_path / "course", hidden=True)
     student.run("exercise-runner", "handout", "../students", at=course)
     typed = "exercise_runner.py grade --lecture 42"
-    assert "4 points is hidden" in student.run("python", *typed.split(), at=tmp_path / "students")
+    report = student.run("python", *typed.split(), at=tmp_path / "students", status=1)
+    assert "4 points is hidden" in report
 
 
 def test_pytest_grades_in_a_folder_from_new(student):
     pytest_ = ("python", "-m", "pytest", "--grading-seeds", 1)
-    undone = student.run(*pytest_, "--lecture", 2, "--require-all", status=1)
+    undone = student.run(*pytest_, "--lecture", 2, status=1)
     assert "Lecture 2: 0 of 8 points" in undone
     listed = student.run(*pytest_, "--collect-only", "-q", at="exercises")
     assert len({*re.findall(r"tests/lectures/test_lecture(\d+).py::", listed)}) == 21

@@ -13,7 +13,7 @@ from emulators.runs.stepping.bookmark_file import read_bookmarks
 from emulators.runs.stepping.bookmarks import Bookmark
 from tests.framework.command_line import PING, command, in_one_process, refusal
 
-GRADE = ("grade", "--lecture", 1, "--seeds", 1)
+GRADE = ("grade", "--lecture", 1, "--seeds", 1, "--no-require-all")
 SWEEP = ("sweep", *PING, "--devices", "2,3", "--seeds", 1)
 SHORT_SEARCH = ("explore", *PING, "--devices", 8, "--strategy", "bfs", "--states", 50)
 REPORTS = [

@@ -35,7 +35,7 @@ def test_the_template_is_to_do_and_nothing_failed(tmp_path):
 @pytest.mark.slow
 def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
     more = ("--seeds", 8, "--algorithm", "RicartAgrawala", "--out", tmp_path / "out")
-    status, out, _ = command(*GRADE, *more, "--exercises", wrong)
+    status, out, _ = command("grade", "--lecture", 4, *more, "--exercises", wrong)
     assert status == 1
     assert "\n  device " in out.partition("\nFAILED ")[2]
     assert "--replay" in out
@@ -97,7 +97,7 @@ def test_the_table_of_mutants_says_who_survives():
 def test_a_course_without_exercises_grades_the_template(tmp_path):
     (tmp_path / "course.toml").write_text("lectures = [1]")
     status, out, _ = command("grade", "--course", tmp_path, "--lecture", 1, "--seeds", 1)
-    assert status == 0
+    assert status == 1
     assert "not implemented yet" in out.splitlines()[-1]
 
 

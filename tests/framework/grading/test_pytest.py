@@ -142,7 +142,9 @@ def test_one_mistake_is_explained_once_with_the_counts_and_points_of_grade(wrong
     assert any(line.endswith(failed[0]["happened"]) for line in failures(lines))
     required = sum(case["points"] for case in graded["cases"] if not case["bonus"])
     points = f"{required:g} of 8 points, {graded['points'] - required:g} of 6 bonus points"
-    assert f" {len(failed)} failed, " in lines[-1]
+    bonus_count = sum(case["bonus"] for case in failed)
+    assert f" {len(failed) - bonus_count} failed, " in lines[-1]
+    assert f" {bonus_count} xfailed, " in lines[-1]
     assert f", {points} in " in lines[-1]
     assert lines[-2].endswith("grade --lecture 2 --seeds 2 --locate")
 
@@ -192,7 +194,7 @@ def test_last_failed_finds_a_second_mistake_behind_the_first(handout):
     solve(handout, 1, FORGETFUL_GOSSIP.format(sizes=(2, 50)))
     typed(handout, "--lecture", 1, "--algorithm", "Gossip", SEEDS)
     solve(handout, 1, FORGETFUL_GOSSIP.format(sizes=(50,)))
-    status, lines = typed(handout, "--lf", SEEDS)
+    status, lines = typed(handout, "--lf", "--lecture", 1, SEEDS)
     (failure,) = failures(lines)
     assert (status, "::test_fifty_devices" in failure) == (1, True)
 
@@ -215,8 +217,8 @@ def test_last_failed_finds_a_second_mistake_behind_the_first(handout):
 def test_a_copy_is_named_and_changes_no_points(handout, original, copy):
     duplicate = shutil.copy if original.endswith(".py") else shutil.copytree
     duplicate(handout / original, handout / copy)
-    status, lines = typed(handout, "--lecture", 1)
-    assert (status, " 9 failed, 1 skipped, 0 of 11 points, 0 of 2" in lines[-1]) == (1, True)
+    status, lines = typed(handout)
+    assert (status, " skipped, 0 of 19 points, 0 of 8 bonus points" in lines[-1]) == (1, True)
     assert lines[-2] == f"Ignored, as a copy or as cases outside a suite: {copy}"
 
 

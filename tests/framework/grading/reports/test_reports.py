@@ -87,10 +87,10 @@ def test_a_file_that_cannot_be_written_is_one_line(passed, tmp_path):
 
 @pytest.mark.parametrize(
     ("then", "counts", "tags"),
-    [("pass", "110", ["failure", "error"]), ("todo('say it')", "002", ["skipped", "skipped"])],
+    [("pass", "101", ["failure", "skipped"]), ("todo('say it')", "101", ["failure", "skipped"])],
 )
 def test_junit_counts_what_it_lists(then, counts, tags, tmp_path):
-    """After the schema of Surefire, surefire-test-report.xsd."""
+    """After the schema of Surefire, surefire-test-report.xsd. The second case is a bonus."""
     made = report(handed_in(tmp_path, then, says="f'<b>&\\x01{self.index}'"))
     root = ET.fromstring(REPORT_FORMATS["junit"](made))
     (suite,) = root
