@@ -387,15 +387,15 @@ def _install_lock() -> Iterator[None]:
     """
     with open(__file__, "rb") as file:
         file.seek(_LOCK_OFFSET)  # far past the end, because Windows blocks reading of locked bytes
-        if not _try_lock(file.fileno()):
+        if not try_lock(file.fileno()):
             print_to_stderr("Another command is installing packages; waiting for it.")
             with Progress("Waiting"):
-                while not _try_lock(file.fileno()):
+                while not try_lock(file.fileno()):
                     time.sleep(_LOCK_POLL_SECONDS)
         yield
 
 
-def _try_lock(descriptor: int) -> bool:
+def try_lock(descriptor: int) -> bool:
     """Try to lock an open file without waiting. Return False if another process holds the lock."""
     try:
         if sys.platform == "win32":

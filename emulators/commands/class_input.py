@@ -14,7 +14,6 @@ from pathlib import Path
 from emulators.base.errors import UsageError
 from emulators.base.file_copies import list_copies
 from emulators.base.phrases import replace_unprintable
-from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.classroom.downloads.download import read_download
 from emulators.classroom.gradebook.decisions import (
@@ -24,6 +23,13 @@ from emulators.classroom.gradebook.decisions import (
     find_students,
     read_decisions,
 )
+from emulators.classroom.gradebook.ownership import (
+    Owner,
+    check_same_class,
+    lock_results,
+    read_owner,
+    write_owner,
+)
 from emulators.classroom.gradebook.paths import choose_paths
 from emulators.classroom.gradebook.table import check_gradebook, is_workbook
 from emulators.classroom.gradebook.written_files import WrittenFiles
@@ -32,6 +38,7 @@ from emulators.classroom.sheets.filling import list_default_targets
 from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
 from emulators.course.declared_names import check_declared_names
+from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 
 
@@ -39,7 +46,8 @@ class ClassInput:
     """Everything that is needed to grade a class, and the locations of the output files.
 
     The constructor raises a single `UsageError` that lists all mistakes in the input. The submitted
-    files remain readable until the stack `opened` is closed. `tell` shows a line to the user.
+    files remain readable, and the folder of results locked, until the stack `opened` is closed.
+    `tell` shows a line to the user.
     """
 
     def __init__(
@@ -59,14 +67,38 @@ class ClassInput:
         self.instructor_files = self._list_instructor_files()
         self.download = read_download(options.download, opened, self.instructor_files)
         self._students = [hand_in.student for hand_in in self.download.hand_ins]
+        self.check_ownership()
 
         self.sheet: GradeSheet | None = None
         self.filled_sheet_path: Path | None = options.to
+        self.scale_factor: float = 1
+        """Converts the lecture's points to the sheet's."""
         self.submissions_to_regrade: set[str] = set()
         self.decisions = Decisions()
         self._read_optional_input()
-        self.cases = self.decisions.apply_weights(self._suite)
+
+        # Only valid input leaves a trace, but another command may have been quicker meanwhile.
+        opened.enter_context(lock_results(self.paths.results))
+        self.check_ownership()
+        submissions = [student.submission for student in self._students]
+        owner = Owner(options.lecture, submissions, str(options.download), str(self.decisions_file))
+        write_owner(self.paths.results, owner)
+
+    def check_ownership(self) -> None:
+        """Raise `UsageError` if the gradebook or the results belong to another grading by now."""
+        request = self._request
+        paths = choose_paths(request.lecture, self._suite, request.gradebook, request.results)
+        if paths != self.paths:
+            raise UsageError(
+                f"another command has just taken {self.paths.gradebook}: run this one again"
+            )
+        is_named = request.gradebook is not None
+        check_same_class(paths, request.download, self.download.hand_ins, is_named)
+
+    @property
+    def cases(self) -> list[Case]:
         """The test cases, with the weights that the instructor has decided on."""
+        return self.decisions.apply_weights(self._suite)
 
     def show(self, *lines: str) -> None:
         """Show the non-empty lines, made safe for a terminal, since they may quote students."""
@@ -108,6 +140,8 @@ class ClassInput:
             self.submissions_to_regrade = self._find_submissions_to_regrade()
         with collect_error():
             self.decisions = self._read_decisions()
+            if self.sheet is not None:  # The maximum depends on the weights in the decisions.
+                self.scale_factor = self._choose_scale_factor(self.sheet)
         if request.feedback:
             with collect_error():
                 check_feedback(request.feedback, self.download.system)
@@ -123,8 +157,15 @@ class ClassInput:
         )
         if self.filled_sheet_path is None:
             self.filled_sheet_path = sheet.default_target
-        sheet.check(self.filled_sheet_path, request.scale)
+        sheet.check_target(self.filled_sheet_path)
         return sheet
+
+    def _choose_scale_factor(self, sheet: GradeSheet) -> float:
+        request = self._request
+        max_points = sum(case.points for case in self.cases if not case.bonus)
+        max_bonus = sum(case.points for case in self.cases if case.bonus)
+        is_answered = request.scale or request.no_scale
+        return sheet.choose_factor(max_points, max_bonus, request.scale if is_answered else None)
 
     def _check_paths(self) -> None:
         """Raise `UsageError` if a path has two roles, or if an output file cannot be written."""
@@ -169,12 +210,35 @@ class ClassInput:
         return submissions
 
     def _read_decisions(self) -> Decisions:
-        """Read the decisions. If the default file is missing, warn of other such files near it."""
+        """Read the decisions. Raises `UsageError` if others for this class would be left out."""
         file = self.decisions_file
         lecture = self._request.lecture
+        if not self._request.decisions and (unused_file := self._find_unused_decisions()):
+            own_option = format_command_line(["--decisions", file])
+            raise UsageError(
+                f"the decisions in {unused_file} would be left out: add "
+                f"{format_command_line(['--decisions', unused_file])}, or {own_option} with a file "
+                f"that starts with the line lecture = {lecture}"
+            )
         if self._request.decisions or file.exists():
             return read_decisions(file, lecture, self._suite, self._students)
-        for unused_file in find_decision_files(file, lecture):
-            option = format_command_line(["--decisions", unused_file])
-            warn(f"the decisions in {unused_file} are not used; to use them, add {option}")
         return Decisions()
+
+    def _find_unused_decisions(self) -> Path | None:
+        """Return a file other than the default one that the instructor may mean for this class."""
+        default_file = self.decisions_file
+        owner = read_owner(self.paths.results)
+        if owner and Path(owner.decisions) != default_file.resolve():
+            last_file = Path(owner.decisions)
+            if last_file.is_file():
+                return last_file
+        if default_file.exists():
+            return None
+        for file in find_decision_files(default_file, self._request.lecture, self._students):
+            other_owner = read_owner(file.with_suffix(".results"))
+            if (
+                other_owner is None
+                or Path(other_owner.download) == self._request.download.resolve()
+            ):
+                return file
+        return None

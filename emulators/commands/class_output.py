@@ -35,7 +35,7 @@ def write_output(
     """Write the gradebook and the other requested files, and say what is left to do.
 
     `given` is the input of the class. `page_of` returns the path of a submission's HTML report.
-    The result is whether every student has a grade, both in the gradebook and in the sheet.
+    The result is whether every student has a grade, and has it in each of these files.
     """
     backup_note = _write_gradebook(given, grades, options.lecture)
     _report_grades(given, grades, backup_note)
@@ -43,14 +43,17 @@ def write_output(
         history.commit(grades)
     is_complete = all(grade.total is not None for grade in grades)
     if given.sheet is not None and given.filled_sheet_path is not None:
-        filled_sheet = given.sheet.fill(grades, options.scale)
+        filled_sheet = given.sheet.fill(grades, given.scale_factor)
         _write_sheet(given, filled_sheet, given.filled_sheet_path)
         if not filled_sheet.is_complete:
             is_complete = False
     if options.feedback:
         with given.written_files.replacing(options.feedback):
-            messages = write_feedback(options.feedback, _iter_student_pages(grades, page_of))
-            given.show(*messages)
+            pages = _iter_student_pages(grades, page_of)
+            feedback = write_feedback(options.feedback, given.download.system, pages)
+            given.show(*feedback.lines)
+        if not feedback.is_complete:
+            is_complete = False
 
     if undecided_names := _list_submissions(grades, Status.NEEDS_A_LOOK):
         _ask_for_decisions(given, undecided_names, options.lecture)
@@ -117,7 +120,7 @@ def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
         if not reasons:
             continue
         heading = f"{concern.value} ({len(reasons)}):"
-        if concern in (Concern.UNTESTED, Concern.CHANGED, Concern.RESUBMITTED, Concern.NEW_MAXIMUM):
+        if concern is Concern.CHANGED:
             yield heading
             yield from (f"  {name}: {reason}" for name, reason in reasons.items())
         else:
@@ -162,13 +165,10 @@ def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> Non
 def _iter_student_pages(
     grades: Sequence[Grade], get_page_path: Callable[[str], Path]
 ) -> Iterator[tuple[Student, Path]]:
-    """Yield each student who has both a grade and an HTML report, with the path of that report."""
+    """Yield each student who has a grade, with the path of their HTML report."""
     for grade in grades:
-        if grade.total is None:
-            continue
-        page = get_page_path(make_portable(grade.student.submission))
-        if page.is_file():
-            yield grade.student, page
+        if grade.total is not None:
+            yield grade.student, get_page_path(make_portable(grade.student.submission))
 
 
 def _ask_for_decisions(class_input: ClassInput, names: Sequence[str], lecture: int) -> None:

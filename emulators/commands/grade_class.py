@@ -15,6 +15,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from emulators.base.outcomes import GOOD, OPEN
+from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import UsageError, write_text
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
@@ -159,9 +160,11 @@ class _GradingSession:
     def grade_all(self) -> list[Grade]:
         """Grade the submissions without a stored result, write all pages, and return all grades."""
         pending_hand_ins, result_paths = self._find_pending_work()
+        self._refuse_typed_totals()
         self.history.save()
         with self._written_files.replacing(*result_paths):
             failed_records = self._grade_pending(pending_hand_ins)
+        self._input.check_ownership()  # With another --results, the lock keeps nobody out.
 
         overview = ClassOverview(self._request.lecture, self._input.cases)
         grades = []
@@ -194,6 +197,18 @@ class _GradingSession:
                 result_paths.append(folder / SUBMISSION_FOLDER)
                 result_paths.extend(filter(has_bookmarks, folder.glob("*.jsonl")))
         return pending_hand_ins, result_paths
+
+    def _refuse_typed_totals(self) -> None:
+        """Raise `UsageError` if grading would replace totals that a person has entered."""
+        gradebook = self._input.paths.gradebook
+        if self._written_files.is_unedited(gradebook):
+            return
+        if totals := self.history.find_typed_totals(self._input.decisions.students):
+            entries = ", ".join(f"{total} for {name}" for name, total in totals.items())
+            raise UsageError(
+                f"{gradebook} has totals that were entered by hand ({replace_unprintable(entries)}"
+                f"): enter them in {self._input.decisions_file}, or rename {gradebook} to drop them"
+            )
 
     def _discard_result(self, job: GradingJob) -> None:
         """Remove the stored result and the page of a submission, backing up any that was edited."""
@@ -271,7 +286,7 @@ class _GradingSession:
         """Compute a student's grade, write their page, add them to the overview, and return it."""
         report = self._store.build_report(record, self._input.cases)
         decision = self._input.decisions.students.get(hand_in.student.submission)
-        grade = compute_grade(hand_in.student, record, report, decision)
+        grade = compute_grade(hand_in.student, record, report, decision, job.entry.unread)
         if record.template == ORIGINAL and not job.rests_on and grade.points is not None:
             advice = (
                 'To grade all files by the same tasks, put template = "ours" or '

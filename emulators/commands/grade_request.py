@@ -251,7 +251,10 @@ class ClassRequest(_GradingRequest):
         metavar="HEADER",
         group=UPLOAD_GROUP,
     )
-    scale: bool = option(False, "scale the points to the sheet's maximum grade", group=UPLOAD_GROUP)
+    scale: bool = option(False, "convert the points to the sheet's maximum", group=UPLOAD_GROUP)
+    no_scale: bool = option(
+        False, "write the points as they are, whatever the sheet's maximum", group=UPLOAD_GROUP
+    )
     feedback: PathOption = option(
         None,
         "for a class: pack the reports for Moodle or ILIAS",
@@ -262,10 +265,12 @@ class ClassRequest(_GradingRequest):
 
     def __post_init__(self) -> None:
         super().__post_init__()
+        if self.scale and self.no_scale:
+            raise UsageError("--scale cannot be combined with --no-scale")
         if self.fill:
             return
         given_options = self.given_options()
-        for name in ("to", "grade_column", "comment_column", "scale"):
+        for name in ("to", "grade_column", "comment_column", "scale", "no_scale"):
             if name in given_options:
                 raise UsageError(
                     f"--{name.replace('_', '-')} is for a grade sheet: --fill FILE is missing"

@@ -50,6 +50,8 @@ class Student:
     """``yes``, ``no`` or ``perhaps``."""
     time: str = ""
     """When the work was handed in."""
+    readings: tuple[tuple[str, str], ...] = ()
+    """Each `name` and `number` that the names of the files allow. Only Canvas has several."""
 
 
 class Status(Enum):
@@ -69,13 +71,9 @@ class Concern(Enum):
 
     ZERO = "No points"
     DOES_NOT_LOAD = "The file does not load"
-    UNGRADED_CLASSES = "Classes that were not graded"
-    UNTESTED = "Points lost without a test"
     REVIEW = "Code to read"
     ORIGINAL_TASKS = "Graded by the original tasks"
     CHANGED = "Changed since the last grading"
-    RESUBMITTED = "Resubmitted since your decision"
-    NEW_MAXIMUM = "New maximum since your decision"
 
 
 @dataclass(frozen=True)

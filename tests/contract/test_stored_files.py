@@ -140,8 +140,9 @@ def graded_class(version, stored, tmp_path, monkeypatch):
     monkeypatch.chdir(shutil.copytree(stored / version / "class", tmp_path / "class"))
 
 
-def grade_again():
-    Reader(Path.cwd()).type(["python3", str(ROOT / "exercise_runner.py"), *GRADE_CLASS.split()])
+def grade_again(status=0):
+    words = ["python3", str(ROOT / "exercise_runner.py"), *GRADE_CLASS.split()]
+    Reader(Path.cwd()).type(words, status)
 
 
 def read_gradebook():
@@ -175,8 +176,8 @@ def test_class_keeps_its_points_and_decisions():
 def test_class_keeps_its_history():
     with open("handed-in/by_hand/exercise1.py", "a") as file:
         file.write("# handed in again\n")
-    grade_again()
-    assert "has resubmitted since your decision" in read_gradebook()["by_hand"]["to check"]
+    grade_again(status=1)
+    assert "has resubmitted since your decision" in read_gradebook()["by_hand"]["note"]
 
 
 @pytest.mark.slow

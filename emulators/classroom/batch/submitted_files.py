@@ -55,6 +55,8 @@ class Entry:
     """The same submission with other files chosen, which might also be the solution."""
     passed_over: tuple[str, ...] = ()
     """The files that cannot be the solution, each with the reason."""
+    unread: tuple[str, ...] = ()
+    """A sentence about each file that could not be opened, and might be the solution."""
     claim: tuple[int, ...] = ()
     """A sort key: the lower it is, the more likely the chosen file is the solution."""
     is_guess: bool = False

@@ -149,7 +149,8 @@ class _WorkSearch:
             ]
             entry, *rivals = [self._build_entry(program) for program in versions]
             passed_over = tuple(rejections[:_MAX_LISTED_REJECTIONS])
-            return replace(entry, rivals=tuple(rivals), passed_over=passed_over)
+            unread = tuple(self._contents.obstacles[:_MAX_LISTED_OBSTACLES])
+            return replace(entry, rivals=tuple(rivals), passed_over=passed_over, unread=unread)
 
         if doubt := self._describe_ungradable_work(has_template=template_copy is not None):
             return self._leave_undecided(doubt)

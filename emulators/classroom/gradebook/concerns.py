@@ -1,6 +1,8 @@
-"""Finds the grades that an instructor should check, although the grader has given them."""
+"""Finds the grades that an instructor should check, and those that are too doubtful to give."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord
@@ -20,19 +22,6 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
         concerns[Concern.ZERO] = shorten_reason(reason, record)
     if record.load_error:
         concerns[Concern.DOES_NOT_LOAD] = shorten_reason(record.load_error, record)
-    if record.ungraded_classes:
-        ungraded_classes = listed(record.ungraded_classes)
-        missing_classes = listed(record.missing_classes)
-        concerns[Concern.UNGRADED_CLASSES] = (
-            f"not graded: {ungraded_classes}; missing: {missing_classes}"
-        )
-    untested = [
-        shorten_reason(verdict.happened, record)
-        for verdict in report.verdicts
-        if verdict.outcome is Outcome.COULD_NOT_RUN and verdict.case.points and not verdict.blocker
-    ]
-    if untested and Concern.ZERO not in concerns:
-        concerns[Concern.UNTESTED] = "; ".join(dict.fromkeys(untested))
     reviews = [
         verdict.case.review
         for verdict in report.verdicts
@@ -41,6 +30,29 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
     if reviews:
         concerns[Concern.REVIEW] = " ".join(dict.fromkeys(reviews))
     return concerns
+
+
+def find_doubts(record: GradingRecord, report: Report, unread: Sequence[str]) -> list[str]:
+    """Return the reasons why a graded submission may deserve points that it has not earned.
+
+    `unread` describes the files of the student that could not be opened.
+    """
+    lost_verdicts = [verdict for verdict in report.verdicts if verdict.points < verdict.case.points]
+    if not lost_verdicts:
+        return []
+    doubts = [f"{obstacle}, and may hold a better version" for obstacle in unread]
+    if record.ungraded_classes:
+        ungraded_classes = listed(record.ungraded_classes)
+        doubts.append(f"not graded: {ungraded_classes}; missing: {listed(record.missing_classes)}")
+    if record.load_error or record.problem:  # That no case has run is the student's mistake.
+        return doubts
+
+    verdicts_by_name = {verdict.case.name: verdict for verdict in report.verdicts}
+    for verdict in lost_verdicts:
+        cause = verdicts_by_name.get(verdict.blocker, verdict)
+        if cause.outcome is Outcome.COULD_NOT_RUN:
+            doubts.append(f"points lost without a test: {shorten_reason(cause.happened, record)}")
+    return list(dict.fromkeys(doubts))
 
 
 def _describe_first_cause(report: Report) -> str:

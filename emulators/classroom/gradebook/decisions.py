@@ -151,18 +151,21 @@ def _is_finite_number(value: Any) -> bool:
     return type(value) in (int, float) and math.isfinite(value)
 
 
-def find_decision_files(file: Path, lecture: int) -> list[Path]:
-    """Return the TOML files in the same folder as `file` that have decisions about a lecture."""
-    decision_files = []
+def find_decision_files(file: Path, lecture: int, students: Sequence[Student]) -> Iterator[Path]:
+    """Yield the TOML files beside `file` that may be decisions about this lecture and class."""
     for candidate in sorted(file.parent.glob("*.toml")):
         try:
             document = read_toml(candidate, "decisions")
         except UsageError:
             continue
-        has_decisions = "weights" in document or "students" in document
-        if has_decisions and document.get("lecture") == lecture:
-            decision_files.append(candidate)
-    return decision_files
+        if str(document.get("lecture")) != str(lecture):
+            continue
+        names = document.get("students")
+        if names and isinstance(names, dict):
+            if any(find_students(name, students) for name in names):
+                yield candidate
+        elif document.get("weights"):
+            yield candidate
 
 
 def format_table_header(submission: str, encoding: str = "utf-8") -> str:

@@ -11,9 +11,10 @@ import contextlib
 import hashlib
 import json
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
+from pathlib import Path
 from typing import Literal
 
 import msgspec
@@ -26,6 +27,7 @@ from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
 from emulators.classroom.gradebook.decisions import Decision
 from emulators.classroom.gradebook.paths import GradebookPaths
+from emulators.classroom.gradebook.rows import withhold_grade
 from emulators.classroom.gradebook.table import match_rows, normalize_cell, read_gradebook
 from emulators.classroom.sheets.table import parse_number
 from emulators.course.templates.choice import declared_template
@@ -33,7 +35,9 @@ from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
 
 _NO_GRADE = "no grade"
-_HOW_TO_CONFIRM = "the decision still counts: remove it, or edit its reason to confirm it"
+_HISTORY_FILE = ".history"
+_DISPLAY_ERROR = 0.01
+"""By how much a spreadsheet may change a total, if it saves the number as it shows it."""
 
 
 class _Basis(msgspec.Struct):
@@ -62,6 +66,18 @@ class _HistoryFile(msgspec.Struct):
     students: dict[str, _Basis]
 
 
+def read_file_hashes(results: Path) -> dict[str, str | None]:
+    """Return the hash of the files that each student had handed in at the last grading."""
+    try:
+        return {name: basis.files for name, basis in _read_history(results / _HISTORY_FILE).items()}
+    except (OSError, ValueError, msgspec.DecodeError):
+        return {}
+
+
+def _read_history(file: Path) -> dict[str, _Basis]:
+    return msgspec.json.decode(file.read_bytes(), type=_HistoryFile).students
+
+
 class GradeHistory:
     """Compares the grades of a class with its previous ones.
 
@@ -76,7 +92,7 @@ class GradeHistory:
         cases: Sequence[Case],
         submissions: Iterable[str],
     ) -> None:
-        self._file = paths.results / ".history"
+        self._file = paths.results / _HISTORY_FILE
         self._log = paths.results / "changes.txt"
         self._store = store
         points = sorted((case.name, float(case.points)) for case in cases)
@@ -86,9 +102,7 @@ class GradeHistory:
         self._previous: dict[str, _Basis] = {}
         self._current: dict[str, _Basis] = {}
         try:
-            self._previous = msgspec.json.decode(
-                self._file.read_bytes(), type=_HistoryFile
-            ).students
+            self._previous = _read_history(self._file)
         except (FileNotFoundError, NotADirectoryError):
             pass
         except (OSError, ValueError, msgspec.DecodeError):
@@ -111,8 +125,22 @@ class GradeHistory:
                 basis.files = basis.decided_files = self._files[name]
         self._previous[name] = basis
 
+    def find_typed_totals(self, decisions: Mapping[str, Decision]) -> dict[str, str]:
+        """Return the totals in the gradebook that the last grading did not give, by submission.
+
+        Those of students with a new decision are left out, since it takes their place.
+        """
+        typed_totals = {}
+        for name, row in self._rows.items():
+            old = self._previous.get(name)
+            if old is None or not row.get("total") or _is_same_total(row["total"], old.total):
+                continue
+            if name not in decisions or normalize_cell(str(decisions[name])) == old.decision:
+                typed_totals[name] = row["total"]
+        return typed_totals
+
     def compare(self, grade: Grade, decision: Decision | None) -> Grade:
-        """Return a grade with a concern if it has changed, or if its decision is out of date."""
+        """Return a grade with a concern if it has changed. An outdated decision withholds it."""
         name = grade.student.submission
         store = self._store
         new = self._current[name] = _Basis(
@@ -136,30 +164,18 @@ class GradeHistory:
             old.maximum = new.maximum if old.points == new.points else self._read_maximum(name)
             old.decided_maximum = old.maximum
 
-        concerns = dict(grade.concerns)
-        if change := self._describe_change(grade, old, new):
-            concerns[Concern.CHANGED] = change
-
         if decision:
             new.decided_files = _find_decided_files(decision, old, new)
-        if new.decided_files != new.files:
-            verb = "has" if new.decided_files else "may have"
-            earned = sum(grade.by_case.values())
-            result = "cannot be graded" if grade.points is None else f"now earns {earned:g}"
-            concerns[Concern.RESUBMITTED] = (
-                f"{verb} resubmitted since your decision, and {result}; {_HOW_TO_CONFIRM}"
-            )
-
         if decision and decision.total is not None:
             new.decided_maximum = _find_decided_maximum(old, new)
-        if new.decided_maximum != new.maximum:
-            origin = "may have been set for another maximum"
-            if new.decided_maximum is not None:
-                origin = f"was set for a maximum of {new.decided_maximum}"
-            concerns[Concern.NEW_MAXIMUM] = (
-                f"your total {origin}, and the maximum is now {new.maximum}; {_HOW_TO_CONFIRM}"
-            )
-        return replace(grade, concerns=concerns)
+        if reasons := _explain_outdated_decision(grade, new):
+            advice = "remove the decision, or edit its reason to confirm it"
+            grade = withhold_grade(grade, *reasons, advice)
+            new.total = _format_total(grade.total)
+
+        if change := self._describe_change(grade, old, new):
+            grade = replace(grade, concerns={**grade.concerns, Concern.CHANGED: change})
+        return grade
 
     def _read_maximum(self, name: str) -> str | None:
         """Return the maximum in the old gradebook, if that has a row for the submission."""
@@ -215,6 +231,22 @@ class GradeHistory:
         self.save()
 
 
+def _explain_outdated_decision(grade: Grade, basis: _Basis) -> list[str]:
+    """Return what has changed since the decision about a grade was made."""
+    reasons = []
+    if basis.decided_files != basis.files:
+        verb = "has" if basis.decided_files else "may have"
+        earned = sum(grade.by_case.values())
+        result = "cannot be graded" if grade.points is None else f"now earns {earned:g}"
+        reasons.append(f"{verb} resubmitted since your decision, and {result}")
+    if basis.decided_maximum != basis.maximum:
+        origin = "may have been set for another maximum"
+        if basis.decided_maximum is not None:
+            origin = f"was set for a maximum of {basis.decided_maximum}"
+        reasons.append(f"your total {origin}, and the maximum is now {basis.maximum}")
+    return reasons
+
+
 def _find_decided_files(decision: Decision, old: _Basis, new: _Basis) -> str | None:
     """Return the hash of the files that a decision was made about, or None if that is unknown."""
     if not _has_new_decision(old, new):
@@ -268,6 +300,14 @@ def _read_total(row: dict[str, str]) -> str:
     points = parse_number(row.get("points", ""))  # The first releases had no such column.
     bonus = parse_number(row.get("bonus", "")) or 0
     return _format_total(None if points is None else points + bonus)
+
+
+def _is_same_total(text: str, other_text: str) -> bool:
+    total = parse_number(text)
+    other_total = parse_number(other_text)
+    if total is None or other_total is None:
+        return text == other_text
+    return abs(total - other_total) < _DISPLAY_ERROR
 
 
 def _format_total(total: float | None) -> str:

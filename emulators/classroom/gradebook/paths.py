@@ -16,6 +16,9 @@ from emulators.bootstrap.file_locations import format_command_line
 from emulators.classroom.gradebook.table import LEADING_COLUMNS, read_gradebook
 from emulators.grading.cases.case import Case
 
+OWNER_FILE = ".class"
+"""The file in the folder of results that says whose they are; see `ownership`."""
+
 
 @dataclass(frozen=True)
 class GradebookPaths:
@@ -37,12 +40,19 @@ def choose_paths(
     """
     if gradebook is not None and gradebook.is_dir():
         raise UsageError(f"--gradebook: {gradebook} is a folder")
+
+    def find_other_lecture(path: Path) -> str | None:
+        # A grading that still runs, or was interrupted, has a folder of results but no gradebook.
+        if gradebook is None and not read_gradebook(path):
+            return _find_other_lecture_in_results(lecture, path.with_suffix(".results"))
+        return _find_other_lecture_in_gradebook(lecture, cases, path)
+
     gradebook_path = _choose_free_path(
         lecture,
         option="--gradebook",
         requested_path=gradebook,
         default_path=anchor_path("grades.csv"),
-        find_other_lecture=partial(_find_other_lecture_in_gradebook, lecture, cases),
+        find_other_lecture=find_other_lecture,
     )
     results_path = _choose_free_path(
         lecture,
@@ -117,7 +127,7 @@ def _find_other_lecture_in_results(lecture: int, folder: Path) -> str | None:
     if not folder.is_dir():
         return None
     other_lectures = []
-    for file in folder.glob("*.json"):
+    for file in [folder / OWNER_FILE, *folder.glob("*.json")]:
         try:
             stored_lecture = json.loads(file.read_bytes())["lecture"]
         except (OSError, ValueError, LookupError, TypeError):

@@ -6,11 +6,12 @@ Besides the points, a row has a note for the instructor and a comment for the st
 from __future__ import annotations
 
 import textwrap
+from collections.abc import Sequence
 from dataclasses import replace
 
 from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord, join_remarks
-from emulators.classroom.gradebook.concerns import find_concerns, shorten_reason
+from emulators.classroom.gradebook.concerns import find_concerns, find_doubts, shorten_reason
 from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.grades import Grade, Status, Student
@@ -26,9 +27,16 @@ _MAX_NOTED_OFFENCES = 5
 
 
 def compute_grade(
-    student: Student, record: GradingRecord, report: Report, decision: Decision | None = None
+    student: Student,
+    record: GradingRecord,
+    report: Report,
+    decision: Decision | None = None,
+    unread: Sequence[str] = (),
 ) -> Grade:
-    """Return a student's row in the gradebook, given the result and the report built from it."""
+    """Return a student's row in the gradebook, given the result and the report built from it.
+
+    `unread` describes the files of the student that could not be opened.
+    """
     status = _determine_status(record)
     grade = Grade(student, status, report.max_points, note=compose_note(record))
     if status in (Status.GRADED, Status.NO_PROGRAM):
@@ -48,9 +56,23 @@ def compute_grade(
         case_notes = [_use_student_paths(note, record) for note in report.notes]
         full_note = join_remarks(grade.note, *case_notes)
         grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
+        if doubts := find_doubts(record, report, unread):
+            points = f"as it is, it gets {format_total(report)}"
+            grade = withhold_grade(replace(grade, note=""), *doubts, points)
     if decision is not None:
         grade = _apply_decision(grade, decision)
     return grade
+
+
+def withhold_grade(grade: Grade, *reasons: str) -> Grade:
+    """Return a row without points, which needs a look for the given reasons."""
+    if grade.status is Status.NOT_GRADED:
+        return grade
+    status = Status.NEEDS_A_LOOK
+    note = join_remarks(*reasons, grade.note.removeprefix(f"{status}: "))
+    return Grade(
+        grade.student, status, grade.most, note=f"{status}: {note}", decision=grade.decision
+    )
 
 
 def _determine_status(record: GradingRecord) -> Status:

@@ -35,7 +35,6 @@ LEADING_COLUMNS = ("submission", "points", "of", "bonus", *map(str, _COUNTED_OUT
 """The headers before those of the cases."""
 _STUDENT_FIELDS = ("name", "number", "login", "email", "group", "attempt", "late", "time")
 _TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture", "to check")
-_LISTED_CONCERNS = (Concern.RESUBMITTED, Concern.NEW_MAXIMUM, Concern.UNTESTED, Concern.REVIEW)
 _SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
 _CODE_PAGES = ("cp1252", "cp1250", "cp1251", "cp850", "mac_roman")
 """The encodings in which spreadsheets save plain CSV. Such a file does not say which it has."""
@@ -102,8 +101,7 @@ def _build_rows(
         row.extend([grade.total, str(grade.status), grade.decision])
         row.extend(getattr(grade.student, field) for field in _STUDENT_FIELDS)
         row.append(lecture)
-        concerns = [grade.concerns.get(concern) for concern in _LISTED_CONCERNS]
-        row.append("; ".join(filter(None, concerns)))
+        row.append(grade.concerns.get(Concern.REVIEW, ""))
         yield row
 
 
@@ -139,10 +137,11 @@ def match_rows(rows: Sequence[dict[str, str]], submissions: Iterable[str]) -> Ma
     unchanged = {}
     changed = defaultdict(set)
     for submission in submissions:
-        if name_counts[normalize_cell(submission)] == 1:
-            unchanged[normalize_cell(submission)] = submission
+        cell = normalize_cell(replace_unprintable(submission))  # as `read_gradebook` returns it
+        if name_counts[cell] == 1:
+            unchanged[cell] = submission
             continue
-        composed_name = unicodedata.normalize("NFC", normalize_cell(submission))
+        composed_name = unicodedata.normalize("NFC", cell)
         changed[normalize_key(composed_name)].add(submission)
         for code_page in _CODE_PAGES:
             garbled_name = composed_name.encode(code_page, "replace").decode("cp1252", "replace")

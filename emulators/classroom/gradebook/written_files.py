@@ -44,6 +44,10 @@ class WrittenFiles:
         self._known_hashes = _read_hash_list(self._hash_list)
         self._needs_migration = not self._hash_list.exists()
 
+    def is_unedited(self, file: Path) -> bool:
+        """Return whether a file is as the grader wrote it, the last time or earlier."""
+        return all(digest in self._known_hashes for digest in _hash_files([file]).values())
+
     @contextlib.contextmanager
     def replacing(self, *paths: Path, always_copy: bool = False) -> Iterator[None]:
         """Guard a block of code that writes or removes the given files or folders.

@@ -187,6 +187,35 @@ class DelimitedTable:
 
     def encode_with_changes(self, cells: CellChanges, decimal_sign: str) -> bytes:
         """Return the content of the file with new values in some cells."""
+        texts_by_row = self._format_changes(cells, decimal_sign)
+        parts = []
+        copied_until = 0
+        for row, new_texts in sorted(texts_by_row.items()):
+            row_start = self._row_starts[row]
+            old_cells, _ = self._parse_cells(row_start, self._separator)
+            parts.append(self._text[copied_until:row_start])
+            parts.append(self._separator.join(self._rewrite_row(old_cells, new_texts)))
+            copied_until = old_cells[-1].end
+        parts.append(self._text[copied_until:])
+        return "".join(parts).encode(self.encoding, "surrogateescape")
+
+    def encode_excerpt(
+        self, rows: Sequence[int], columns: Sequence[int], cells: CellChanges, decimal_sign: str
+    ) -> bytes:
+        """Return a file in the same format with only some rows and columns, and new values."""
+        texts_by_row = self._format_changes(cells, decimal_sign)
+        parts = [self._text[: self._table_start]]
+        line_break = "\n"
+        for row in rows:
+            old_cells, next_offset = self._parse_cells(self._row_starts[row], self._separator)
+            sources = dict(enumerate(self._rewrite_row(old_cells, texts_by_row.get(row, {}))))
+            line = self._separator.join(sources.get(column, "") for column in columns)
+            line_break = self._text[old_cells[-1].end : next_offset] or line_break
+            parts.append(line + line_break)
+        return "".join(parts).encode(self.encoding, "surrogateescape")
+
+    def _format_changes(self, cells: CellChanges, decimal_sign: str) -> dict[int, dict[int, str]]:
+        """Return the new texts by row, and then by column."""
         if not decimal_sign:
             # Spreadsheets separate by semicolons in languages that have a decimal comma.
             decimal_sign = "," if self._separator == ";" else "."
@@ -194,22 +223,12 @@ class DelimitedTable:
         for (row, column), value in cells.items():
             text = value if isinstance(value, str) else format_number(value, decimal_sign)
             texts_by_row[row][column] = text
+        return texts_by_row
 
-        parts = []
-        copied_until = 0
-        for row, new_texts in sorted(texts_by_row.items()):
-            row_start = self._row_starts[row]
-            old_cells, _ = self._parse_cells(row_start, self._separator)
-            parts.append(self._text[copied_until:row_start])
-            parts.append(self._rewrite_row(old_cells, new_texts))
-            copied_until = old_cells[-1].end
-        parts.append(self._text[copied_until:])
-        return "".join(parts).encode(self.encoding, "surrogateescape")
-
-    def _rewrite_row(self, old_cells: list[_ParsedCell], new_texts: Mapping[int, str]) -> str:
-        """Return a row's source with new texts in some columns. A row that is too short grows."""
+    def _rewrite_row(self, old_cells: list[_ParsedCell], new_texts: Mapping[int, str]) -> list[str]:
+        """Return the source of each cell of a row, with new texts in some. A short row grows."""
         sources = [self._text[cell.start : cell.end] for cell in old_cells]
-        missing_count = max(new_texts) + 1 - len(sources)
+        missing_count = max(new_texts, default=0) + 1 - len(sources)
         sources.extend([""] * missing_count)
         for column, text in new_texts.items():
             was_quoted = column < len(old_cells) and old_cells[column].is_quoted
@@ -218,7 +237,7 @@ class DelimitedTable:
                 sources[column] = f'"{escaped_text}"'
             else:
                 sources[column] = text
-        return self._separator.join(sources)
+        return sources
 
 
 def _decode(content: bytes) -> tuple[str, str]:

@@ -11,6 +11,7 @@ import zipfile
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from pathlib import Path, PurePosixPath
+from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import replace_unprintable
@@ -23,27 +24,30 @@ _MOODLE_FOLDER_SUFFIX = "_assignsubmission_file"
 _TRAILING_USER_ID = re.compile(r"_(?P<id>\d+)/?$")
 
 
+class PackedFeedback(NamedTuple):
+    """What has become of the students' pages."""
+
+    lines: list[str]
+    """Lines that tell the user how packing went."""
+    is_complete: bool
+    """Whether every page is in the archive."""
+
+
 def check_feedback(path: Path, system: System) -> None:
     """Raise `UsageError` unless the system accepts feedback, and `path` may be overwritten."""
     _read_provided_folders(path, system)
 
 
-def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[str]:
-    """Write an archive of the students' pages, and return lines to print. Raises `UsageError`.
+def write_feedback(
+    path: Path, system: System, pages: Iterable[tuple[Student, Path]]
+) -> PackedFeedback:
+    """Write an archive of the students' pages. Raises `UsageError`.
 
-    If `path` is the archive of empty folders that ILIAS provides, these folders are filled.
+    If `path` is the archive of empty folders that ILIAS provides, these folders are filled. It is
+    written even without pages, so that those of an earlier grading cannot be uploaded.
     """
-    student_pages = list(pages)
-    # Plain folders were added to the download by hand.
-    systems = [
-        student.system for student, _ in student_pages if student.system is not System.FOLDERS
-    ]
-    if not systems:
-        return [f"No student in the download has a report, so {path} was not written."]
-    system = systems[0]
-
     provided_folders = _read_provided_folders(path, system)
-    pages_by_folder, omissions = _assign_folders(student_pages, path, system, provided_folders)
+    pages_by_folder, omissions = _assign_folders(pages, path, system, provided_folders)
     with (
         open_for_replacing(path) as file,
         zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
@@ -61,7 +65,7 @@ def write_feedback(path: Path, pages: Iterable[tuple[Student, Path]]) -> list[st
             "ILIAS expects the name of the archive that it provides for feedback "
             "(multi_feedback_….zip), so it is best to pass that file to --feedback."
         )
-    return [replace_unprintable(line) for line in lines]
+    return PackedFeedback([replace_unprintable(line) for line in lines], not omissions)
 
 
 def _read_provided_folders(path: Path, system: System) -> list[str]:

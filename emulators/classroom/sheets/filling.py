@@ -47,6 +47,7 @@ class GradeSheet:
 
     path: Path
     table: Table
+    header_row: int
     columns: Sequence[SheetColumn]
     layout: SheetLayout
     assignment: Assignment
@@ -54,24 +55,62 @@ class GradeSheet:
     notes: Sequence[str]
     """Sentences about the sheet that the user should read."""
 
-    def check(self, target: Path, scale: bool = False) -> None:
-        """Raise now any `UsageError` that filling and writing would raise only after grading."""
-        _check_scaling(self, scale)
-        _check_target(self, target)
+    def choose_factor(self, max_points: float, max_bonus: float, scale: bool | None) -> float:
+        """Return the factor that converts a lecture's points to the sheet's.
 
-    def fill(self, grades: Sequence[Grade], scale: bool = False) -> FilledSheet:
-        """Return the sheet with grades in it. With `scale`, they are converted to its maximum."""
-        _check_scaling(self, scale)
-        return FilledSheet(self, grades, scale)
+        `scale` is whether the user wants them converted. If it is None, the sheet's maximum must
+        leave no doubt. Raises `UsageError` otherwise.
+        """
+        sheet_maximum = self.assignment.highest_grade
+        lecture_maximum = max_points or max_bonus  # A lecture may have only bonus tasks.
+        if scale:
+            if sheet_maximum is None:
+                raise UsageError(f"{self.path} has no maximum to scale to: use --no-scale")
+            if not lecture_maximum:
+                raise UsageError("the lecture has no points to scale: use --no-scale")
+            return sheet_maximum / lecture_maximum
+        if scale is not None:
+            return 1
+
+        if sheet_maximum is None:
+            if self.layout.system is None:  # The instructor's own table takes any points.
+                return 1
+            raise UsageError(
+                f"{self.path} does not state the assignment's maximum: add --no-scale to write the "
+                f"points as they are, out of {format_number(lecture_maximum)}"
+            )
+        fitting_maxima = (format_number(max_points), format_number(max_points + max_bonus))
+        if format_number(sheet_maximum) in fitting_maxima:
+            return 1
+        raise UsageError(
+            f"the maximum in {self.path} is {format_number(sheet_maximum)}, and the lecture's is "
+            f"{format_number(lecture_maximum)}: add --scale to convert the points, or --no-scale "
+            "to write them as they are"
+        )
+
+    def check_target(self, target: Path) -> None:
+        """Raise `UsageError` if the filled sheet cannot have the suffix of `target`."""
+        reason = f"the filled sheet has the format of {self.path}"
+        check_suffix(target, self._target_suffixes, "--to", reason)
+
+    def fill(self, grades: Sequence[Grade], factor: float = 1) -> FilledSheet:
+        """Return the sheet with grades in it. `factor` is the result of `choose_factor`."""
+        return FilledSheet(self, grades, factor)
 
     @property
     def default_target(self) -> Path:
         """The path of the filled copy, unless the user names one."""
-        if has_allowed_suffix(self.path, self.table.suffixes):
+        if has_allowed_suffix(self.path, self._target_suffixes):
             suffix = self.path.suffix
         else:
-            suffix = self.table.suffixes[0]
+            suffix = self._target_suffixes[0]
         return list_default_targets(self.path)[0].with_suffix(suffix)
+
+    @property
+    def _target_suffixes(self) -> Sequence[str]:
+        if self.layout.excerpt and isinstance(self.table, WorkbookTable):
+            return [".xlsx"]  # An excerpt is a new workbook, without macros.
+        return self.table.suffixes
 
     @property
     def decimal_sign(self) -> str:
@@ -101,35 +140,20 @@ def _find_decimal_sign(columns: Iterable[SheetColumn]) -> str:
     return mode(signs or [""])
 
 
-def _check_scaling(sheet: GradeSheet, scale: bool) -> None:
-    if scale and sheet.assignment.highest_grade is None:
-        raise UsageError(f"{sheet.path} has no maximum to scale to: leave out --scale")
-
-
-def _check_target(sheet: GradeSheet, target: Path) -> None:
-    reason = f"the filled sheet has the format of {sheet.path}"
-    check_suffix(target, sheet.table.suffixes, "--to", reason)
-
-
 class FilledSheet:
     """A sheet with grades and comments in it, which has not been written yet."""
 
-    def __init__(self, sheet: GradeSheet, grades: Sequence[Grade], scale: bool) -> None:
+    def __init__(self, sheet: GradeSheet, grades: Sequence[Grade], factor: float) -> None:
         self._sheet = sheet
         self._grades = grades
-        self._is_scaled = scale
+        self._factor = factor
         self._scale_steps = sheet.assignment.numeric_steps
-        self._sheet_maximum = sheet.assignment.highest_grade
-        self._maximum = self._sheet_maximum
-        """The limit on the points that are written."""
-        if self._maximum is None and sheet.layout.system is System.MOODLE:
-            # Moodle drops a grade above its maximum, and the lecture's is our best guess at that.
-            self._maximum = max((grade.most for grade in grades), default=None)
+        self._maximum = sheet.assignment.highest_grade
         self._label_counts = Counter(row.label for row in sheet.layout.rows)
 
         # What filling finds out
         self._new_cells: dict[tuple[int, int], str | float] = {}
-        self._filled_count = 0
+        self._filled_rows: list[int] = []
         self._matched_rows: set[int] = set()
         self._grades_without_row: list[Grade] = []
         self._changes: list[str] = []
@@ -151,8 +175,14 @@ class FilledSheet:
     def write(self, path: Path) -> None:
         """Write the sheet, completely or not at all. Raises `UsageError`."""
         sheet = self._sheet
-        _check_target(sheet, path)
-        content = sheet.table.encode_with_changes(self._new_cells, sheet.decimal_sign)
+        sheet.check_target(path)
+        if excerpt := sheet.layout.excerpt:
+            rows = [sheet.header_row, *excerpt.rows, *sorted(self._filled_rows)]
+            columns = [*excerpt.columns, sheet.assignment.column, sheet.comment_column]
+            indices = sorted({column.index for column in columns if column})
+            content = sheet.table.encode_excerpt(rows, indices, self._new_cells, sheet.decimal_sign)
+        else:
+            content = sheet.table.encode_with_changes(self._new_cells, sheet.decimal_sign)
         write_bytes(path, content)
 
     # -- filling
@@ -174,22 +204,17 @@ class FilledSheet:
 
     def _fill_rows(self, grade: Grade, total: float, match: RowMatch) -> None:
         """Enter a grade in each row of its match. `total` is already in the sheet's points."""
-        points = max(0.0, round(total, GRADE_DECIMALS))  # Course systems round like this.
-        if self._maximum is not None:
-            points = min(points, self._maximum)
-
+        points = self._limit(total)
         for row in match.rows:
             label = self._format_label(row)
             if obstacle := self._find_obstacle(row, points):
                 self._unfilled_by_reason[obstacle].append(label)
                 continue
-            self._filled_count += 1
+            self._filled_rows.append(row.index)
             if points != round(total, GRADE_DECIMALS):
                 self._warn_of_clamping(label, total, points)
             self._enter_points(row, points)
             self._enter_comment(row, self._compose_comment(grade, points))
-            if match.is_by_name:
-                self._labels_by_warning["Matched by name only"].append(label)
             if match.is_perhaps_group:
                 warning = (
                     "Possibly groups, for which the download names only one member; fill in the "
@@ -198,26 +223,27 @@ class FilledSheet:
                 self._labels_by_warning[warning].append(f"{grade.student.name} ({label})")
 
     def _convert(self, grade: Grade, total: float) -> float:
-        """Convert a student's total to the sheet's points, scaling it if that was asked for."""
+        """Convert a student's total to the sheet's points, and limit it after a deduction."""
         if self._maximum is None:
             return total
-        factor = 1.0
-        if self._is_scaled:
-            if grade.most > 0:
-                factor = self._maximum / grade.most
-            total = round(total * factor, _CONVERTED_DECIMALS)
+        if self._factor != 1:
+            total = round(total * self._factor, _CONVERTED_DECIMALS)
         if not grade.deducted:
             return total
         # Bonus points above the maximum are cut off, and must not make up for a deduction.
-        reduced_maximum = max(0, self._maximum - grade.deducted * factor)
+        reduced_maximum = max(0, self._maximum - grade.deducted * self._factor)
         return min(total, round(reduced_maximum, _CONVERTED_DECIMALS))
+
+    def _limit(self, total: float) -> float:
+        """Return the nearest points that the sheet accepts."""
+        points = max(0.0, round(total, GRADE_DECIMALS))  # Course systems round like this.
+        return points if self._maximum is None else min(points, self._maximum)
 
     def _warn_of_clamping(self, label: str, total: float, points: float) -> None:
         if points > total:
             warning = f"Raised to {format_number(points)}"
         else:
-            source = "lecture" if self._sheet_maximum is None else "sheet"
-            warning = f"Capped at the {source}'s maximum of {format_number(points)}"
+            warning = f"Capped at the sheet's maximum of {format_number(points)}"
         self._labels_by_warning[warning].append(f"{label} from {format_number(total)}")
 
     def _find_obstacle(self, row: StudentRow, points: float) -> str | None:
@@ -293,7 +319,6 @@ class FilledSheet:
             yield f"Not filled, because {reason}: {self._join_unfilled_names(labels)}."
         for warning, labels in self._labels_by_warning.items():
             yield f"{warning}: {listed(labels)}."
-        yield from self._describe_maximum()
         yield from sheet.notes
         if system is System.MOODLE and self.changes:
             yield (
@@ -301,18 +326,13 @@ class FilledSheet:
                 "updating records that have been modified more recently in Moodle than in the "
                 'spreadsheet".'
             )
-        if system is System.CANVAS:
-            yield (
-                "Canvas imports every column, so an old sheet undoes newer grades, also of other "
-                f"assignments. If any were entered since you exported {sheet.path}, fill a fresh "
-                "export."
-            )
         if system is not None and isinstance(sheet.table, WorkbookTable):
             yield f"Save the workbook as CSV before you upload it to {system}."
 
     def _describe_counts(self) -> str:
-        noun = "row" if self._filled_count == 1 else "rows"
-        sentences = [f"{self._filled_count} {noun} of the worksheet filled."]
+        count = len(self._filled_rows)
+        noun = "row" if count == 1 else "rows"
+        sentences = [f"{count} {noun} of the worksheet filled."]
         download_only = [_describe_student(grade.student) for grade in self._grades_without_row]
         sheet_only = [
             self._format_label(row)
@@ -347,37 +367,13 @@ class FilledSheet:
             yield f"{sheet.path}: {NO_VALUES_MESSAGE}."
 
         manual_entries = [
-            f"{grade.total:g} for {_describe_student(grade.student)}"
+            f"{self._limit(self._convert(grade, grade.total)):g} for "
+            f"{_describe_student(grade.student)}"
             for grade in self._grades_without_row
             if grade.total is not None
         ]
         if self._matched_rows and manual_entries:
             yield f"Enter by hand: {', '.join(manual_entries)}."
-
-    def _describe_maximum(self) -> Iterator[str]:
-        if self._sheet_maximum is None:
-            if self._sheet.layout.system is not None:
-                yield (
-                    "The sheet does not state a maximum: make sure that no grade exceeds the real "
-                    "one."
-                )
-            return
-        lecture_maxima = {grade.most for grade in self._grades if grade.total is not None}
-        lecture_maxima.discard(self._sheet_maximum)
-        if not lecture_maxima:
-            return
-        lecture_maximum = listed(format_number(maximum) for maximum in sorted(lecture_maxima))
-        sheet_maximum = format_number(self._sheet_maximum)
-        if self._is_scaled:
-            yield (
-                f"The points are converted from a maximum of {lecture_maximum} to the sheet's "
-                f"{sheet_maximum}."
-            )
-        else:
-            yield (
-                f"The sheet's maximum is {sheet_maximum}, the lecture's {lecture_maximum}. The "
-                "points are written as they are; --scale converts them."
-            )
 
 
 def _describe_student(student: Student) -> str:

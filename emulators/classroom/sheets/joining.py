@@ -4,14 +4,15 @@ A grade in the wrong row is worse than no grade. So if a row fits two students e
 rows fit one student, nothing is filled in, and the match says why.
 
 Moodle, Canvas and Blackboard each put the same identifiers into their downloads and their sheets.
-Any other pair is matched by email address, login or student number, and failing that by name.
+Any other pair is matched by email address, login or student number, and failing that by name,
+unless an identifier shows that the row is a namesake's.
 """
 
 from __future__ import annotations
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from emulators.classroom.sheets.layout import SheetLayout, StudentRow
@@ -96,6 +97,13 @@ class _RowFinder:
         # If everybody has the same name, it is "Participant" in another language than the sheet's.
         if len(download_names) > 2 and len(set(download_names)) == 1:
             self._anonymous_names.add(download_names[0])
+        self._shared_kinds = {
+            kind
+            for student in students
+            for kind, key in _get_keys(student).items()
+            if self._find_keyed_rows(student, key)
+        }
+        """The kinds of identifiers that the download and the sheet have in common."""
 
     def match(self, student: Student) -> RowMatch:
         """Return the rows of a student."""
@@ -163,34 +171,63 @@ class _RowFinder:
 
     def _match_in_canvas(self, student: Student) -> RowMatch:
         """Match by the user id. A group's submission has its own name, but one member's id."""
-        rows = self._by_system_id[normalize_key(student.number)]
-        name = "".join(split_name(student.name))
-        if len(rows) == 1 and name and rows[0] not in self._by_name[name]:
+        rows = []
+        named_rows = []
+        # The name of a file may have several readings, of which only one must fit the sheet.
+        for name, number in student.readings or [(student.name, student.number)]:
+            for row in self._by_system_id[normalize_key(number)]:
+                if row not in rows:
+                    rows.append(row)
+                if not name or row in self._by_name["".join(split_name(name))]:
+                    named_rows.append(row)
+        if len(named_rows) == 1:
+            return RowMatch(named_rows)
+        if len(rows) == 1:
             return RowMatch(rows, is_perhaps_group=True)
+        if len({row.system_id for row in rows}) > 1:
+            return RowMatch(doubt="the name of the file has the ids of several users")
         return _match_single_row(rows)
 
     def _match_in_any_table(self, student: Student) -> RowMatch:
         """Match by email address, login or student number, and failing that by name."""
         folder_name = student.submission if student.system is System.FOLDERS else ""
-        number = student.number if student.system in _SYSTEMS_WITH_STUDENT_NUMBERS else ""
-        keyed_rows: dict[int, StudentRow] = {}
-        has_name_conflict = False
-        for identifier in (student.email, student.login, number, folder_name):
-            key = normalize_key(identifier)
-            for row in self._by_key[key]:
-                # Two systems may number people differently, so a number needs a name that fits.
-                if key.isdigit() and _has_different_name(student, row):
-                    has_name_conflict = True
-                else:
-                    keyed_rows[row.index] = row
+        keys = _get_keys(student)
+        all_keys = [*keys.values(), normalize_key(folder_name)]
+        keyed_rows = {
+            row.index: row for key in all_keys for row in self._find_keyed_rows(student, key)
+        }
         if keyed_rows:
             return _match_single_row(list(keyed_rows.values()))
 
         name = " ".join(split_name(student.name or folder_name))
         named_rows = self._by_name[name]
-        if has_name_conflict and not named_rows:
+        if not named_rows and any(self._by_key[key] for key in all_keys):
             return RowMatch(doubt=_DIFFERENT_NAME)
+        if len(named_rows) == 1 and self._may_be_namesake(keys, named_rows[0]):
+            return RowMatch(doubt="the row with their name has a different address or number")
         return _match_single_row(named_rows, is_by_name=True)
+
+    def _find_keyed_rows(self, student: Student, key: str) -> list[StudentRow]:
+        rows = self._by_key[key]
+        # Two systems may number people differently, so a number needs a name that fits. A folder
+        # that is named by the number has no other name.
+        if key.isdigit() and normalize_key(student.name) != key:
+            return [row for row in rows if not _has_different_name(student, row)]
+        return rows
+
+    def _may_be_namesake(self, keys: Mapping[str, str], row: StudentRow) -> bool:
+        """Return whether one of a student's `keys` should have led to the row with their name."""
+        if "email" in keys and any("@" in key for key in row.keys):
+            return True
+        return any(row.keys) and not self._shared_kinds.isdisjoint(keys)
+
+
+def _get_keys(student: Student) -> dict[str, str]:
+    """Return a student's normalized identifiers that another system may know, by their kind."""
+    keys = {"email": student.email, "login": student.login}
+    if student.system in _SYSTEMS_WITH_STUDENT_NUMBERS:
+        keys["number"] = student.number
+    return {kind: normalize_key(key) for kind, key in keys.items() if key}
 
 
 def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> RowMatch:

@@ -105,6 +105,14 @@ class StudentRow:
 
 
 @dataclass(frozen=True)
+class Excerpt:
+    """What an upload needs besides the header, the filled columns and the filled rows."""
+
+    columns: Sequence[SheetColumn]
+    rows: Sequence[int] = ()
+
+
+@dataclass(frozen=True)
 class SheetLayout:
     """What the rows and columns of a sheet mean."""
 
@@ -124,5 +132,8 @@ class SheetLayout:
     """The maximum for a column that the user names, if it is none of the `assignments`."""
     scale_steps: Sequence[str] = ()
     """The scale for such a column."""
+    excerpt: Excerpt | None = None
+    """Set if the system imports every cell, so that the rest of the sheet would undo newer grades.
+    """
     notes: Sequence[str] = ()
     """Sentences about the sheet that the user should read."""

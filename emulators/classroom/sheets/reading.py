@@ -53,7 +53,7 @@ def read_sheet(
     """
     table = read_table(path)
     try:
-        columns = _split_into_columns(table)
+        header_row, columns = _split_into_columns(table)
     except UsageError:
         if table.lacks_values:
             raise UsageError(f"{table.label}: {NO_VALUES_MESSAGE}") from None
@@ -79,7 +79,7 @@ def read_sheet(
         problems.append(NO_VALUES_MESSAGE if table.lacks_values else no_students)
     if problems or assignment is None:
         raise UsageError(sanitize_message(f"{table.label}: {'. Also, '.join(problems)}"))
-    return GradeSheet(path, table, columns, layout, assignment, comments, chooser.notes)
+    return GradeSheet(path, table, header_row, columns, layout, assignment, comments, chooser.notes)
 
 
 def read_table(path: Path) -> Table:
@@ -109,8 +109,8 @@ def _fits_moodle_download(
 # -- from rows to columns
 
 
-def _split_into_columns(table: Table) -> list[SheetColumn]:
-    """Return the columns of a table, without its empty rows and any titles above its header."""
+def _split_into_columns(table: Table) -> tuple[int, list[SheetColumn]]:
+    """Return the index of a table's header, and its columns without empty rows and titles."""
     rows = _trim_rows(table.rows)
     header_index = _find_header_index(rows)
     body = {index: row for index, row in rows.items() if index > header_index}
@@ -131,7 +131,7 @@ def _split_into_columns(table: Table) -> list[SheetColumn]:
     for column_index, header in enumerate(headers):
         cells = {row_index: row[column_index] for row_index, row in body.items()}
         columns.append(SheetColumn(column_index, header, cells))
-    return columns
+    return header_index, columns
 
 
 def _trim_rows(rows: Sequence[Sequence[str]]) -> dict[int, list[str]]:

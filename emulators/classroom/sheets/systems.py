@@ -13,6 +13,7 @@ from itertools import takewhile
 
 from emulators.classroom.sheets.layout import (
     Assignment,
+    Excerpt,
     SheetColumn,
     SheetLayout,
     StudentRow,
@@ -70,11 +71,15 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
     name_columns = _find_name_columns(columns) or columns[: id_column.index]
     read_only_columns = [columns[column.index] for column in preamble if _has_remark(column)]
     rows = _build_rows(name_columns, key_columns, id_column)
+    # Canvas needs every column up to the section. Those after it hold the teachers' notes.
+    section = find_column(user_fields, "section")
+    needed_count = section.index + 1 if section else assignments[0].column.index
     return SheetLayout(
         System.CANVAS,
         rows=[row for row in rows if row.system_id],
         reserved_columns=[id_column, *name_columns, *key_columns, *read_only_columns],
         assignments=assignments,
+        excerpt=Excerpt(columns[:needed_count], preamble_rows),
     )
 
 
@@ -160,6 +165,7 @@ def detect_blackboard_layout(columns: Sequence[SheetColumn]) -> SheetLayout | No
         assignments=assignments,
         comment_columns=comment_columns,
         is_sure_of_comments=is_sure_of_comments,
+        excerpt=Excerpt([column for column in columns if column not in grade_headers]),
     )
 
 
@@ -217,6 +223,8 @@ _BRIGHTSPACE_ASSIGNMENT = re.compile(
     r"(?P<title>.*) Points Grade(?: ?<.*>)?|(?P<translated_title>.*)<.*MaxPoints:.*>", re.IGNORECASE
 )
 """A header such as ``Routing Points Grade <Numeric MaxPoints:10>``."""
+_BRIGHTSPACE_GRADE_ITEM = re.compile(r".* (Grade|Symbol)|.*<.*>", re.IGNORECASE)
+"""The header of any kind of grade, such as ``Essay Text Grade`` or ``Quiz Scheme Symbol``."""
 _BRIGHTSPACE_POINTS = re.compile(r"MaxPoints: ?(?P<points>[\d.,]+)", re.IGNORECASE)
 
 
@@ -237,17 +245,22 @@ def detect_brightspace_layout(columns: Sequence[SheetColumn]) -> SheetLayout | N
         return None
 
     user_fields = columns[: assignments[0].column.index] if assignments else columns
+    user_fields = [
+        column for column in user_fields if not _BRIGHTSPACE_GRADE_ITEM.fullmatch(column.header)
+    ]
     key_columns = [column for column in columns if column.is_mostly(_is_brightspace_identifier)]
     key_columns += _find_key_columns(user_fields)
     name_columns = _find_name_columns(columns)
     if not name_columns:
         other_fields = [column for column in user_fields if column not in key_columns + end_columns]
         name_columns = _guess_name_columns(other_fields)
+    reserved_columns = name_columns + key_columns + end_columns
     return SheetLayout(
         System.BRIGHTSPACE,
         _build_rows(name_columns, key_columns),
-        reserved_columns=name_columns + key_columns + end_columns,
+        reserved_columns=reserved_columns,
         assignments=assignments,
+        excerpt=Excerpt(reserved_columns),
     )
 
 
@@ -279,29 +292,28 @@ def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn])
     key_columns = _find_key_columns(columns)
     name_columns = _find_name_columns(columns)
     reserved_columns = key_columns + name_columns
+    other_columns = [
+        column for column in columns if column not in written and column not in reserved_columns
+    ]
+    # The header of the student numbers may be in any language.
+    number_columns = [column for column in other_columns if column.is_mostly(_is_student_number)]
     if name_columns:
-        rows = _build_rows(name_columns, key_columns)
+        rows = _build_rows(name_columns, key_columns + number_columns)
     else:
-        other_columns = [
-            column for column in columns if column not in written and column not in reserved_columns
-        ]
-        rows = _guess_rows(other_columns, key_columns)
+        text_columns = _guess_name_columns(other_columns)
+        # The first text column may hold logins instead of names.
+        rows = _guess_rows(text_columns, (key_columns or text_columns[:1]) + number_columns)
     return SheetLayout(system=None, rows=rows, reserved_columns=reserved_columns)
 
 
 def _guess_rows(
-    candidates: Sequence[SheetColumn], key_columns: Sequence[SheetColumn]
+    name_columns: Sequence[SheetColumn], key_columns: Sequence[SheetColumn]
 ) -> list[StudentRow]:
     """Return the students of a table in which no header says which column has the names.
 
-    The first text column among the `candidates` may hold a login, a whole name, or one half of a
-    name. So it serves as a key if there are no `key_columns`, and also as a part of the name. A
-    column whose cells mostly contain spaces provides a further, whole name for each row.
+    Each of the `name_columns` may hold a whole name, or one half of a name. A column whose cells
+    mostly contain spaces provides a further, whole name for each row.
     """
-    name_columns = _guess_name_columns(candidates)
-    if not key_columns:
-        number_columns = [column for column in candidates if column.is_mostly(_is_student_number)]
-        key_columns = name_columns[:1] + number_columns[:1]
     rows = _build_rows(name_columns, key_columns)
 
     for column in name_columns:

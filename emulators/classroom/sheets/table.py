@@ -55,6 +55,11 @@ class Table(Protocol):
         `decimal_sign` is the one that the table's numbers have, or empty if none of them shows it.
         """
 
+    def encode_excerpt(
+        self, rows: Sequence[int], columns: Sequence[int], cells: CellChanges, decimal_sign: str
+    ) -> bytes:
+        """Like `encode_with_changes`, but return a file with only some rows and columns."""
+
 
 def parse_number(cell: str) -> float | None:
     """Return the number in a cell, with a decimal point or comma, or None if it holds none."""

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from itertools import chain, islice, zip_longest
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, BinaryIO
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import check_limit, too_large_error
@@ -128,6 +128,18 @@ class WorkbookTable:
                 elif stale_formulas and entry.filename.endswith("/workbook.xml"):
                     content = request_recalculation(content.decode()).encode()
                 new_archive.writestr(entry, content)
+        return buffer.getvalue()
+
+    def encode_excerpt(
+        self, rows: Sequence[int], columns: Sequence[int], cells: CellChanges, decimal_sign: str
+    ) -> bytes:
+        """Return a new workbook with the values in some rows and columns, some of them changed."""
+        excerpt = []
+        for row in rows:
+            texts = dict(enumerate(self.rows[row]))
+            excerpt.append([cells.get((row, column), texts.get(column)) for column in columns])
+        buffer = io.BytesIO()
+        _save_workbook(buffer, excerpt)
         return buffer.getvalue()
 
     # -- reading the archive
@@ -243,24 +255,28 @@ def _format_value(value: object) -> str:
 
 def write_workbook(path: Path, rows: Iterable[Sequence[str | float | None]]) -> None:
     """Write a new workbook whose first row is the header. Raises `UsageError`."""
+    with open_for_replacing(path) as file:
+        _save_workbook(file, rows)
+
+
+def _save_workbook(file: BinaryIO, rows: Iterable[Sequence[str | float | None]]) -> None:
     import openpyxl
     from openpyxl.styles import Font
 
     # The widths must be set before the first row is written, so they are based on a sample.
     remaining_rows = iter(rows)
     sample_rows = list(islice(remaining_rows, _WIDTH_SAMPLE_ROWS))
-    with open_for_replacing(path) as file:
-        book = openpyxl.Workbook(write_only=True)
-        sheet = book.create_sheet("grades")
-        sheet.freeze_panes = "B2"
-        _fit_column_widths(sheet, sample_rows)
-        for index, row in enumerate(chain(sample_rows, remaining_rows)):
-            cells = [_create_cell(sheet, value) for value in row]
-            if index == 0:
-                for cell in cells:
-                    cell.font = Font(name="Calibri", size=11, bold=True)
-            sheet.append(cells)
-        book.save(file)
+    book = openpyxl.Workbook(write_only=True)
+    sheet = book.create_sheet("grades")
+    sheet.freeze_panes = "B2"
+    _fit_column_widths(sheet, sample_rows)
+    for index, row in enumerate(chain(sample_rows, remaining_rows)):
+        cells = [_create_cell(sheet, value) for value in row]
+        if index == 0:
+            for cell in cells:
+                cell.font = Font(name="Calibri", size=11, bold=True)
+        sheet.append(cells)
+    book.save(file)
 
 
 def _fit_column_widths(sheet: Any, rows: Sequence[Sequence[object]]) -> None:

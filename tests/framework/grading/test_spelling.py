@@ -222,7 +222,7 @@ def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(tmp_path, m
     file.write_text(re.sub(r"value\b", "vote", text), "utf-8")
     monkeypatch.chdir(tmp_path)
     answer = command("grade", "--lecture", 6, "--submissions", "in")
-    assert "Points lost without a test (1):\n  ada: the message" in answer.out
+    assert "ada: needs a look: points lost without a test: the message" in answer.out
 
 
 def test_no_suite_or_property_looks_at_source_text():

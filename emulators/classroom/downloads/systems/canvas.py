@@ -7,7 +7,7 @@ upload, the ids of the user and of the file, and the original name.
 from __future__ import annotations
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -46,15 +46,30 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
     If a student has uploaded a file several times, all but the newest are marked as old.
     """
     all_readings = [_list_readings(item) for item in items if isinstance(item, DownloadFile)]
-    files = _choose_readings([readings for readings in all_readings if readings])
+    all_readings = [readings for readings in all_readings if readings]
+    files = _choose_readings(all_readings)
     if _is_false_match(files):
         return
+
+    # The choice is only the likeliest one, so a sheet has to be checked against the others too.
+    users_by_choice: dict[tuple[str, str], set[tuple[str, str]]] = defaultdict(set)
+    for file, readings in zip(files, all_readings, strict=True):
+        users = [(reading.student, reading.user_id) for reading in readings]
+        users_by_choice[file.student, file.user_id].update(users)
 
     seen_uploads = set()
     for file in sorted(files, key=lambda file: int(file.file_id or 0), reverse=True):
         submission = "_".join(part for part in (file.student, file.user_id) if part)
         late = "yes" if file.is_late else "no"
-        student = Student(submission, System.CANVAS, file.student, file.user_id, late=late)
+        possible_users = tuple(sorted(users_by_choice[file.student, file.user_id]))
+        student = Student(
+            submission,
+            System.CANVAS,
+            file.student,
+            file.user_id,
+            late=late,
+            readings=possible_users,
+        )
         original_name = list_earlier_names(file.file_name)[-1]
         is_old = (submission, original_name) in seen_uploads
         seen_uploads.add((submission, original_name))

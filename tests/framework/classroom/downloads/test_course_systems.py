@@ -96,13 +96,20 @@ def test_everybody_has_one_row_and_it_is_right(system, unpacked, tmp_path):
 def test_the_filled_sheet_differs_in_the_filled_cells_only(system, resaved, tmp_path):
     made = make(system, tmp_path / "made")
     sheet = as_spreadsheet_saves(made.sheet) if resaved else made.sheet
-    _, _, err = grade(made, "--fill", sheet, "--to", "filled.csv")
+    options = ["--no-scale"] if system == "brightspace" else []  # Its sheet states no maximum.
+    _, _, err = grade(made, "--fill", sheet, "--to", "filled.csv", *options)
     assert err == ""
     given, filled = (
         rows_of(path, ";" if resaved else ",") for path in (sheet, tmp_path / "filled.csv")
     )
     totals = {key: TOTALS[row.expected] for row in made.rows for key in row.sheet_ids}
-    most = 13 if system == "brightspace" else 11  # its sheet tells no maximum
+    most = 13 if system == "brightspace" else 11
+    if not system.startswith("moodle"):  # The other systems would import old grades too.
+        given = [
+            {column: row[column] for column in filled[0]}
+            for row in given
+            if totals.get(row[made.id_column]) or not row[made.id_column]
+        ]
     for before, after in zip(given, filled, strict=True):
         if total := totals.get(before[made.id_column]):
             assert float(after[made.grade_column].replace(",", ".")) == min(int(total), most)

@@ -23,6 +23,7 @@ from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.downloads.systems import canvas
 from emulators.classroom.gradebook import class_results
 from emulators.classroom.gradebook.decisions import format_table_header
+from emulators.classroom.gradebook.ownership import lock_results
 from emulators.classroom.gradebook.table import match_rows
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.reports.class_page import ClassOverview
@@ -298,9 +299,42 @@ def test_a_deduction_is_felt_in_spite_of_a_bonus(options, written, graded):
 
 
 @pytest.mark.slow
-def test_decisions_that_another_gradebook_would_miss_are_named(graded):
+def test_decisions_that_another_gradebook_would_miss_are_refused(graded):
     decide("[weights]\nfifty_devices = 0")
-    assert "--decisions grades.toml" in grade("--gradebook", "week1.csv").err
+    status, _, err = grade("--gradebook", "week1.csv")
+    assert (status, "--decisions grades.toml" in err) == (2, True)
+    Path("week1.toml").write_text("lecture = 1")
+    assert grade("--gradebook", "week1.csv").status == 0
+
+
+@pytest.mark.slow
+def test_decisions_of_the_last_grading_are_not_forgotten():
+    Path("marks").mkdir()
+    Path("marks/late.toml").write_text('lecture = 1\n[students.dan]\nadd = -1\nreason = "late"')
+    regrade({"dan.py": ALL}, "--decisions", "marks/late.toml")
+    assert (grade().status, rows()["dan"]["total"]) == (2, "12")
+
+
+def test_decisions_option_given_twice_is_refused():
+    hand_in({"dan.py": ALL})
+    assert "takes one value" in grade("--decisions", "a.toml", "--decisions", "b.toml").err
+
+
+def test_sheet_maximum_is_compared_with_the_weights_before_any_run(runs):
+    hand_in({moodle("Ida_7"): ALL})
+    Path("sheet.csv").write_text(SHEET)
+    decide(MORE_POINTS)
+    status, _, err = grade("--fill", "sheet.csv")
+    assert (status, runs, "is 11, and the lecture's is 20" in err) == (2, [], True)
+    assert grade("--fill", "sheet.csv", "--scale", "--no-scale").status == 2
+
+
+@pytest.mark.slow
+def test_unreadable_archive_beside_a_program_needs_a_look_if_points_are_lost():
+    files = {"anna/a.py": ONE, "anna/final.rar": "x", "ben/a.py": ALL, "ben/data.rar": "x"}
+    assert totals(files) == {"anna": "", "ben": "13"}
+    decide('[students.anna]\nfile = "a.py"\nreason = "the archive has only pictures"')
+    assert (grade().status, rows()["anna"]["total"]) == (0, "2")
 
 
 def test_all_questions_are_asked_at_once_and_before_any_run(runs):
@@ -398,9 +432,70 @@ def test_a_gradebook_whose_grades_change_is_kept():
 
 
 @pytest.mark.slow
-def test_a_gradebook_with_other_students_is_kept(graded):
-    assert totals({"late/exercise1.py": ALL}) == {"late": "13"}
+def test_gradebook_with_more_students_is_kept(graded):
+    assert totals({moodle("Ida_7"): ALL}) == {"Ida_7": "13"}
     assert list(rows("grades-before1.csv")) == ["Ida_7", "Ida_8"]
+
+
+def interrupt_grading():
+    with mock.patch.object(isolated_process, "_grade_once", side_effect=KeyboardInterrupt):
+        assert grade().status == 130
+
+
+@pytest.mark.slow
+def test_interrupted_grading_keeps_its_files_from_another_lecture():
+    hand_in({"dan.py": ALL})
+    decide('[students.dan]\nadd = -2\nreason = "late"')
+    interrupt_grading()
+    assert "Grades: grades-lecture2.csv" in grade(lecture=2).out
+    assert (grade().status, rows()["dan"]["total"]) == (0, "11")
+
+
+def test_running_grading_keeps_another_out_of_its_results(runs):
+    hand_in({"dan.py": ALL})
+    with lock_results(Path("grades.results")):
+        status, _, err = grade()
+    assert (status, runs, "another command is grading" in err) == (2, [], True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("state", ["finished", "interrupted", "earlier release"])
+@pytest.mark.parametrize("other_names", [["cy"], ["anna", "cy"]])
+def test_other_class_of_the_same_lecture_is_refused(state, other_names):
+    hand_in({"anna.py": ALL, "ben.py": ALL})
+    if state == "interrupted":
+        interrupt_grading()
+    else:
+        grade()
+    if state == "earlier release":
+        Path("grades.results/.class").unlink()
+    hand_in({f"{name}.py": ONE for name in other_names})
+    status, _, err = grade()
+    assert (status, "of other students" in err) == (2, True)
+
+
+def grade_folder(folder, files, *options):
+    Path(folder).mkdir(exist_ok=True)
+    for name, text in files.items():
+        Path(folder, name).write_text(text)
+    return command("grade", "--lecture", 1, "--submissions", folder, *options)
+
+
+@pytest.mark.slow
+def test_other_download_with_equal_names_takes_no_decisions():
+    decide('[students.team1]\nadd = -2\nreason = "late"')
+    regrade({"team1.py": ALL})
+    assert grade_folder("evening", {"team1.py": ONE}).status == 2
+    assert grade_folder("evening", {}, "--gradebook", "evening.csv").status == 0
+    assert (rows()["team1"]["total"], rows("evening.csv")["team1"]["total"]) == ("11", "2")
+
+
+@pytest.mark.slow
+def test_later_download_of_a_class_keeps_its_decisions():
+    decide('[students.anna]\nadd = -2\nreason = "late"')
+    regrade({"anna.py": ALL, "ben.py": ONE, "cy.py": ONE})
+    files = {"anna.py": ALL, "ben.py": ONE, "cy.py": ALL, "dan.py": ONE}
+    assert (grade_folder("again", files).status, rows()["anna"]["total"]) == (0, "11")
 
 
 def test_another_file_in_the_place_of_the_gradebook_is_kept():
@@ -413,9 +508,9 @@ def test_another_file_in_the_place_of_the_gradebook_is_kept():
 def test_a_worksheet_with_only_the_columns_that_moodle_needs_is_filled(graded):
     head = "Identifier,Grade,Last modified (grade)"
     Path("sheet.csv").write_text(f"{head}\nParticipant 7,,-\nParticipant 8,,-\n")
-    status, out, _ = grade("--fill", "sheet.csv")
-    assert (status, "Capped at the lecture's maximum of 11" in out) == (0, True)
-    assert "Participant 7,11,-\nParticipant 8,2,-" in Path("sheet-filled.csv").read_text()
+    assert grade("--fill", "sheet.csv").status == 2
+    assert grade("--fill", "sheet.csv", "--no-scale").status == 0
+    assert "Participant 7,13,-\nParticipant 8,2,-" in Path("sheet-filled.csv").read_text()
 
 
 SHEET = "Identifier,Grade,Maximum Grade\nParticipant 7,,11\n"
@@ -515,7 +610,7 @@ def test_a_user_name_that_may_have_lost_its_beginning_fills_no_row():
     sheet = "Username,T [Total Pts: 11 Score] |4711\nanna,\ns_anna,\ns_ben,\n"
     Path("sheet.csv").write_text(sheet)
     status, out, _ = grade("--fill", "sheet.csv")
-    assert (status, Path("sheet-filled.csv").read_text()) == (1, sheet)
+    assert (status, Path("sheet-filled.csv").read_text().split("\n")[1:]) == (1, [""])
     assert "several rows match: anna" in out
 
 
@@ -588,19 +683,19 @@ def type_totals(total, encoding="utf-8", separator=","):
     ("encoding", "separator"),
     [("cp1252", ";"), ("cp1250", ";"), ("mac_roman", ","), ("utf-16", "\t"), ("utf-16-be", "|")],
 )
-def test_typed_totals_are_listed_after_a_spreadsheet_has_saved_them(encoding, separator):
+def test_typed_totals_are_refused_after_a_spreadsheet_has_saved_them(encoding, separator):
     names = ["0071234", "Åse", "Łucja", "ivo"]
     regrade({f"{name}.py": ALL for name in names})
     type_totals("4,5", encoding, separator)
-    out = grade().out
-    assert [name for name in names if f"  {name}: from 4.5 to 13" in out] == names
-    assert "not in this download" not in out
+    status, _, err = grade()
+    assert (status, [name for name in names if f"4,5 for {name}" in err]) == (2, names)
 
 
 @pytest.mark.slow
-def test_typed_totals_are_warned_of_even_if_a_student_has_left():
+def test_typed_total_gives_way_to_a_decision_even_if_a_student_has_left():
     regrade({"dan.py": ALL, "ivo.py": ALL})
     type_totals("4.5")
+    decide('[students.dan]\ntotal = 4.5\nreason = "appeal"')
     out = regrade({"dan.py": ALL})
     assert "had 1 who are not in this download" in out
     assert "Grades entered by hand are not carried over" in out
@@ -650,9 +745,9 @@ def test_a_change_by_the_instructor_is_named(decision, change):
     [("framework_digest", "a new version of"), ("course_digest", "a change to the suites")],
 )
 def test_an_upgrade_is_named_even_if_its_first_grading_was_interrupted(monkeypatch, digest, reason):
-    regrade({"dan.py": ALL})
+    regrade({"dan/exercise1.py": ALL})
     monkeypatch.setattr(class_results.ClassGrader, digest, "new")
-    nothing_passes = GradingRecord("dan", "", 1, "", file="dan.py")
+    nothing_passes = GradingRecord("dan", "", 1, "", problem="it ended", file="exercise1.py")
     monkeypatch.setattr(isolated_process, "_grade_once", lambda job: nothing_passes)
     with mock.patch.object(ClassOverview, "render", side_effect=KeyboardInterrupt):
         assert grade().status == 130
@@ -667,30 +762,32 @@ def test_no_reason_is_made_up_if_the_results_were_deleted():
 
 
 @pytest.mark.slow
-def test_a_decision_about_older_files_is_flagged_until_it_is_confirmed():
+def test_decision_about_older_files_needs_a_look_until_it_is_confirmed():
     regrade({"gus/link.txt": "https://example.org/gus", "ivo.py": ALL})
     decide('[students.gus]\ntotal = 0\nreason = "a link"')
     assert "esubmitted" not in grade().out
     flag = "has resubmitted since your decision, and now earns 13"
     assert flag in regrade({"gus/exercise1.py": ALL, "ivo.py": ALL})
-    grade()
-    assert (rows()["gus"]["total"], flag in rows()["gus"]["to check"]) == ("0", True)
+    Path("sheet.csv").write_text("Name,Points\ngus,\nivo,\n")
+    assert grade("--fill", "sheet.csv", "--grade-column", "Points").status == 1
+    assert Path("sheet-filled.csv").read_text() == "Name,Points\ngus,\nivo,13\n"
+    assert (rows()["gus"]["total"], flag in rows()["gus"]["note"]) == ("", True)
     decide('[students.gus]\ntotal = 0\nreason = "too late"')
-    assert "esubmitted" not in grade().out
+    assert (grade().status, rows()["gus"]["total"]) == (0, "0")
 
 
 @pytest.mark.slow
 def test_a_new_document_is_a_resubmission_too():
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
     regrade({"gus/a.pdf": "one", "ivo.py": ALL})
-    assert "gus: has resubmitted" in regrade({"gus/a.pdf": "two", "ivo.py": ALL})
+    assert "gus: needs a look: has resubmitted" in regrade({"gus/a.pdf": "two", "ivo.py": ALL})
 
 
 @pytest.mark.slow
 def test_a_total_that_arrives_together_with_a_new_file_is_flagged():
     regrade({"gus.py": ONE})
     decide('[students.gus]\ntotal = 3\nreason = "by hand"')
-    assert "gus: may have resubmitted" in regrade({"gus.py": ALL})
+    assert "gus: needs a look: may have resubmitted" in regrade({"gus.py": ALL})
 
 
 LINK = {"gus/link.txt": "https://example.org/gus"}
@@ -705,9 +802,9 @@ def test_a_total_for_another_maximum_is_flagged_until_it_is_confirmed(files):
     decide(BY_HAND)
     regrade(files)
     decide(BY_HAND + MORE_POINTS)
-    assert "gus: from 11 of 11 to 11 of 20, after new points" in grade().out
-    assert f"gus: {OUTDATED_TOTAL}" in grade().out
-    assert OUTDATED_TOTAL in rows()["gus"]["to check"]
+    assert "gus: from 11 to no grade, after new points" in grade().out
+    assert f"gus: needs a look: {OUTDATED_TOTAL}" in grade().out
+    assert rows()["gus"]["total"] == ""
     decide(BY_HAND.replace("full", "half") + MORE_POINTS)
     assert "maximum" not in grade().out
 
@@ -717,7 +814,7 @@ def test_a_total_that_arrives_together_with_a_new_maximum_is_flagged():
     regrade(LINK)
     decide(BY_HAND + MORE_POINTS)
     grade()
-    assert "gus: your total may have been set for another maximum" in grade().out
+    assert "gus: needs a look: your total may have been set for another maximum" in grade().out
 
 
 @pytest.mark.slow
@@ -748,7 +845,8 @@ def test_a_history_without_maxima_still_shows_an_outdated_total(others, weights,
     file.write_text(json.dumps(history), "utf-8")
     decide(BY_HAND + weights)
     grade()
-    assert rows()["gus"]["to check"].partition(",")[0] == flag
+    row = rows()["gus"]
+    assert (row["total"], flag in row["note"]) == ("" if flag else "11", True)
 
 
 @pytest.mark.slow

@@ -33,7 +33,7 @@ def graded(tmp_path_factory):
     gradebook = folder / "grades.csv"
     options = ("--submissions", folder / "in", "--gradebook", gradebook, "--seeds", 1)
     status, out, _ = command("grade", "--lecture", 1, *options)
-    assert status == 0
+    assert status == 1
     rows = csv.DictReader(gradebook.read_text("utf-8-sig").splitlines())
     page = read((folder / "grades.html").read_text("utf-8"))
     return out, page, {row["submission"]: row for row in rows}
@@ -43,21 +43,21 @@ def test_the_terminal_lists_them(graded):
     out, _, _ = graded
     assert "No points (3): raises, silent and syntax\n" in out
     assert "The file does not load (2): raises and syntax\n" in out
-    assert "Classes that were not graded (1): renamed\n" in out
+    assert "1 needs a look: renamed\n" in out
 
 
 def test_the_class_page_lists_them_with_their_reasons(graded):
     _, page, _ = graded
     assert re.search("No points: 3 raises .* silent no device sends a message syntax", page)
     assert re.search("does not load: 2 raises .*no_such_name.* syntax exercise1.py, line 1", page)
-    assert re.search("not graded: 1 renamed not graded: Circle; missing: .*RingGossip", page)
+    assert re.search("Needs a look: 1 renamed not graded: Circle; missing: .*RingGossip", page)
 
 
 def test_the_gradebook_notes_what_its_columns_do_not_show(graded):
     _, _, rows = graded
     assert rows["fine"]["note"] == ""
     assert rows["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
-    assert rows["renamed"]["note"] == "not graded: Circle"
+    assert rows["renamed"]["note"].startswith("needs a look: not graded: Circle; missing: ")
 
 
 def test_a_forgotten_debugger_is_noted_and_costs_nothing(graded):

@@ -32,13 +32,21 @@ def contents(path):
 def test_moodle_gets_a_page_for_everybody_who_has_a_number(tmp_path, page):
     path = packed(tmp_path / "back.zip", "Bo_1_assignsubmission_file/feedback.html")
     ida = Student("ida", System.MOODLE, "../Ida_Holm", "731")
-    lines = write_feedback(path, [(ida, page), (Student("Default", System.MOODLE), page)])
+    pages = [(ida, page), (Student("Default", System.MOODLE), page)]
+    lines, is_complete = write_feedback(path, System.MOODLE, pages)
     assert contents(path) == {"Ida Holm_731_assignsubmission_file/feedback.html": b"<p>Well"}
     assert lines[1] == "No feedback, because the download has no number for them: Default."
+    assert not is_complete
+
+
+def test_feedback_of_an_earlier_grading_does_not_stay(tmp_path):
+    path = packed(tmp_path / "back.zip", "Bo_1_assignsubmission_file/feedback.html")
+    write_feedback(path, System.MOODLE, [])
+    assert contents(path) == {}
 
 
 def test_ilias_gets_its_folders_inside_one_named_like_the_archive(tmp_path, page):
-    write_feedback(tmp_path / "back.zip", [(IDA, page)])
+    write_feedback(tmp_path / "back.zip", System.ILIAS, [(IDA, page)])
     assert list(contents(tmp_path / "back.zip")) == ["back/Holm_Ida_iholm_6021/feedback.html"]
 
 
@@ -46,7 +54,8 @@ def test_the_archive_that_ilias_gave_out_is_filled_also_a_second_time(tmp_path, 
     folders = ["multi_7/", "multi_7/Berg_Ida_ib_6021/", "multi_7/Lund_Bo_bl_6022/"]
     path = packed(tmp_path / "multi_7.zip", *folders)
     for _ in range(2):
-        lines = write_feedback(path, [(IDA, page), (Student("Ek_7", System.ILIAS), page)])
+        pages = [(IDA, page), (Student("Ek_7", System.ILIAS), page)]
+        lines, _ = write_feedback(path, System.ILIAS, pages)
         assert list(contents(path)) == [*folders, f"{folders[1]}feedback.html"]
         assert lines[1].endswith("has no folder for them: Ek_7.")
 
@@ -56,7 +65,7 @@ def test_another_file_is_not_overwritten(tmp_path, page, system):
     download = packed(tmp_path / "download.zip", "Bo_1_assignsubmission_file/exercise1.py")
     for path in (download, page):
         with pytest.raises(UsageError, match="not a feedback archive"):
-            write_feedback(path, [(Student("bo_1", system, number="1"), page)])
+            write_feedback(path, system, [(Student("bo_1", system, number="1"), page)])
 
 
 def test_other_systems_take_no_feedback(tmp_path):

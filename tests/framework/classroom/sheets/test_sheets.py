@@ -1,4 +1,4 @@
-"""Grades go back into the sheets of course systems, and nothing else in them changes."""
+"""Grades go back into the sheets of course systems, and an upload changes nothing else."""
 
 import csv
 import io
@@ -9,6 +9,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
+from emulators.classroom.downloads.archives import DownloadFile
+from emulators.classroom.downloads.systems import canvas
 from emulators.classroom.sheets import delimited, read_sheet, read_table, write_workbook
 from emulators.grading.grades import Grade, Status, Student, System
 
@@ -58,15 +60,30 @@ def moodle(name="Ida Holm", number="731", **more):
     return grade(System.MOODLE, name, number, **more)
 
 
+def merge_excerpt(rows, excerpt):
+    """Return the rows of a sheet after an import. The first cell identifies a row."""
+    changes = {row[0]: dict(zip(excerpt[0], row, strict=True)) for row in excerpt}
+    return [
+        [
+            changes.get(row[0], {}).get(header, cell)
+            for header, cell in zip(rows[0], row, strict=True)
+        ]
+        for row in rows
+    ]
+
+
 @pytest.fixture
 def fill(tmp_path):
-    def filled(text, *grades, scale=False, encoding="utf-8", **options):
-        """Return what was filled, with the new cells by their row and column as `cells`."""
+    def filled(text, *grades, scale=False, points=(11, 2), encoding="utf-8", **options):
+        """Return what was filled, with the new cells by their old row and column as `cells`."""
         (tmp_path / "sheet.csv").write_bytes(text.encode(encoding))
-        result = read_sheet(tmp_path / "sheet.csv", **options).fill(grades, scale)
+        sheet = read_sheet(tmp_path / "sheet.csv", **options)
+        result = sheet.fill(grades, sheet.choose_factor(*points, scale))
         result.write(tmp_path / "filled.csv")
         result.text = (tmp_path / "filled.csv").read_bytes().decode(encoding)
-        old, new = (csv.reader(io.StringIO(t, newline="")) for t in (text, result.text))
+        old, new = (list(csv.reader(io.StringIO(t, newline=""))) for t in (text, result.text))
+        if sheet.layout.excerpt:
+            new = merge_excerpt(old, new)
         result.cells = {
             (row, column): cell
             for row, (before, after) in enumerate(zip(old, new, strict=True))
@@ -184,10 +201,98 @@ def test_what_is_in_doubt_or_locked_is_not_filled_but_told(fill, sheet, students
     assert cause in filled.said
 
 
-def test_canvas_sheet_asks_for_a_fresh_export(fill):
-    ida = grade(System.CANVAS, "holmida", "4021")
-    assert "fill a fresh export" in fill(CANVAS, ida, title="Gossip").said
-    assert "fresh export" not in fill(MOODLE, moodle()).said
+CANVAS_EXCERPT = """\
+Student,ID,SIS User ID,SIS Login ID,Section,Routing (4712)
+,,,,,
+    Points Possible,,,,,8.00
+"Holm, Ida",4021,20260001,iholm,A,3.00
+"""
+CANVAS_WITH_NOTES = """\
+Student,ID,Section,Notes,Quiz (70),Routing (77)
+    Points Possible,,,,10,11
+"Holm, Ida",4021,A,Ill,3,
+"Lund, Bo",4022,A,,4,8
+"""
+
+
+@pytest.mark.parametrize(
+    ("sheet", "excerpt"),
+    [
+        (CANVAS, CANVAS_EXCERPT),
+        (CANVAS.replace("\n", "\r\n"), CANVAS_EXCERPT.replace("\n", "\r\n")),
+        (
+            CANVAS_WITH_NOTES,
+            'Student,ID,Section,Routing (77)\n    Points Possible,,,11\n"Holm, Ida",4021,A,3\n',
+        ),
+        (
+            "Username,Quiz [Pts: 5] |1,Routing [Total Pts: 11 Score] |2\nblund,4,8\niholm,5,",
+            "Username,Routing [Total Pts: 11 Score] |2\niholm,3\n",
+        ),
+        (
+            "Username,Quiz Text Grade,Routing Points Grade,End\n#iholm,Good,,#\n#blund,,8,#\n",
+            "Username,Routing Points Grade,End\n#iholm,3,#\n",
+        ),
+    ],
+    ids=["Canvas", "CRLF", "notes", "Blackboard", "Brightspace"],
+)
+def test_filled_gradebook_export_has_no_other_grades(fill, sheet, excerpt):
+    ida = grade(System.CANVAS, "holmida", "4021", total=3, login="iholm")
+    bo = grade(System.CANVAS, "lundbo", "4022", total=None, login="blund")
+    assert fill(sheet, ida, bo, title="Routing").text == excerpt
+
+
+@pytest.mark.parametrize(
+    ("file", "other_id", "filled_rows"),
+    [
+        ("team_101_4021_99310_a.py", "101", []),
+        ("team_101_4021_99310_a.py", "4022", [3]),
+        ("red_4021_99310_2026_a.py", "99310", []),
+        ("holmida_4021_99310_2026_a.py", "99310", [3]),
+    ],
+)
+def test_canvas_name_with_two_readings_fills_a_row_only_if_one_fits(
+    fill, file, other_id, filled_rows
+):
+    [upload] = canvas.find_uploads([DownloadFile.from_bytes(file, b"")])
+    sheet = CANVAS.replace("4022", other_id).replace("EX", "")
+    filled = fill(sheet, Grade(upload.student, Status.GRADED, 11, total=5), title="Gossip")
+    assert ([row for row, _ in filled.cells], filled.is_complete) == (
+        filled_rows,
+        bool(filled_rows),
+    )
+
+
+@pytest.mark.parametrize(
+    ("sheet", "column"),
+    [
+        ("Student number,Name,Points\n20260001,Ida Holm,\n", "Points"),
+        ("Studienummer,Name,Points\n020260001,Ida Holm,\n", "Points"),
+        ("Nr,Navn,Email,Points\n20260001,Ida Holm,ida@uni.example,\n", "Points"),
+        (MOODLE.replace("ida@uni.example", "20260001"), ""),
+        (CANVAS, "Gossip"),
+        (BLACKBOARD, ""),
+        (BRIGHTSPACE, ""),
+    ],
+    ids=lambda value: "",
+)
+def test_student_number_as_a_folder_name_fills_its_row(fill, sheet, column):
+    filled = fill(sheet, grade(System.FOLDERS, "20260001"), grade_column=column)
+    assert (list(filled.cells.values()), filled.is_complete) == (["9.5"], True)
+
+
+@pytest.mark.parametrize(
+    ("sheet", "ida"),
+    [
+        ("SID,Name,Points\n1,Ida Holm,\n2,Bo Lund,\n", {"number": "3"}),
+        ("SID,Name,Points\n1,Eva Berg,\n2,Bo Lund,\n", {"number": "1"}),
+        ("Email,Name,Points\nih@uni.example,Ida Holm,\n,Bo Lund,\n", {"email": "ih2@uni.example"}),
+    ],
+    ids=["other number", "other name", "other address"],
+)
+def test_row_that_contradicts_the_download_is_not_filled(fill, sheet, ida):
+    grades = grade(System.GRADESCOPE, "Ida Holm", **ida), grade(System.GRADESCOPE, "Bo Lund", "2")
+    filled = fill(sheet, *grades, grade_column="Points")
+    assert (filled.cells, filled.is_complete) == ({(2, 2): "9.5"}, False)
 
 
 def test_a_group_of_canvas_is_told(fill):
@@ -209,8 +314,38 @@ def test_another_maximum_is_converted_only_if_asked(fill):
     sheet = MOODLE.replace("11.00", '"100,00"').replace("7.00", "")
     plain = fill(sheet, moodle())
     assert plain.cells == {(1, 5): "9,5"}
-    assert "--scale" in plain.said
     assert fill(sheet, moodle(), scale=True).cells == {(1, 5): "86,36"}
+
+
+@pytest.mark.parametrize(
+    "sheet",
+    [
+        MOODLE.replace("11.00", "5.00"),
+        MOODLE.replace("11.00", "12.00"),
+        CANVAS.replace("11.00", "100"),
+        BLACKBOARD.replace("Pts: 11", "Pts: 10"),
+        BRIGHTSPACE.replace(" <Numeric MaxPoints:11>", ""),
+        BLIND.replace(",11,", ',"00\n02\n4\n7",'),
+    ],
+    ids=lambda value: "",
+)
+def test_maximum_that_differs_or_is_missing_is_refused(fill, sheet):
+    with pytest.raises(UsageError, match="--no-scale"):
+        fill(sheet, scale=None, title="Gossip")
+
+
+@pytest.mark.parametrize("points", [(11, 2), (9, 2), (0, 11)])
+def test_maximum_with_or_without_the_bonus_needs_no_flag(fill, points):
+    assert fill(MOODLE, moodle(), scale=None, points=points).cells == {(1, 5): "9.5"}
+
+
+def test_scaling_a_lecture_of_bonus_tasks_starts_from_their_points(fill):
+    assert fill(MOODLE, moodle(total=9), scale=True, points=(0, 18)).cells == {(1, 5): "5.5"}
+
+
+def test_grade_to_enter_by_hand_is_in_the_points_of_the_sheet(fill):
+    filled = fill(MOODLE, moodle(), moodle("Eva", "9", total=4), scale=True, points=(22, 0))
+    assert "Enter by hand: 2 for Eva" in filled.said
 
 
 def test_a_scale_of_numbers_takes_only_its_steps(fill):
@@ -369,9 +504,9 @@ def test_a_sheet_that_was_saved_as_a_workbook_is_filled_as_one(tmp_path):
     ida = grade(System.CANVAS, "holmida", "4021", 2.5)
     filled = read_sheet(path, "routing").fill([ida])
     filled.write(path)
-    rows[3][1], rows[3][6] = "4021", "2.5"
-    padded_rows = [row + [""] * (len(rows[0]) - len(row)) for row in read_table(path).rows]
-    assert padded_rows == rows
+    excerpt = list(csv.reader(CANVAS_EXCERPT.replace("3.00", "2.5").splitlines()))
+    padded_rows = [row + [""] * (len(excerpt[0]) - len(row)) for row in read_table(path).rows]
+    assert padded_rows == excerpt
     with pytest.raises(UsageError, match=r"--to .*filled\.xlsx"):
         filled.write(tmp_path / "filled.csv")
 
