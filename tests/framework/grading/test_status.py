@@ -11,10 +11,11 @@ import pytest
 
 from emulators.api import scripts
 from emulators.base.errors import UsageError
+from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, command, process, refusal
 
 slow = pytest.mark.slow
-SOLUTION = (ROOT / "tests/solutions/exercise1.py").read_text("utf-8")
+SOLUTION = pasted("exercise1")
 PROGRAMS = {
     "template": (ROOT / "exercises/exercise1.py").read_text("utf-8"),
     "solution": SOLUTION,
@@ -87,7 +88,7 @@ def test_grade_fails_a_broken_file_whose_tasks_are_all_a_bonus():
         ("--lecture 2", "got 1 and 2"),
         ("--exercises a --exercises b", "takes one value"),
         ("--junit a.xml --junit b.xml", "takes one value"),
-        ("--json a.json --json b.json", "takes one value"),
+        ("--json a.json --json b.json", "is given twice"),
         ("--course a --course b", "got a and b"),
         ("--algorithm Gossip=A --algorithm Gossip=B --quiet", "both A and B"),
         ("--no-require-all --submissions a", "is for a single submission"),
