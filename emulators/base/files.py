@@ -119,11 +119,30 @@ def temporary_folder(prefix: str = "run-") -> Iterator[Path]:
         tempfile.TemporaryDirectory(prefix=prefix, ignore_cleanup_errors=True) as name,
     ):
         folder = Path(name).resolve()
-        if not IN_BROWSER:  # which has no processes
-            with contextlib.suppress(OSError):
-                cleaner = cleaner_stack.enter_context(_start_cleaner(folder))
-                cleaner_stack.callback(cleaner.kill)
+        _remove_if_killed(folder, cleaner_stack)
         yield folder
+
+
+@contextlib.contextmanager
+def removed_afterward(folder: Path) -> Iterator[None]:
+    """Remove a folder that the caller may create, even if this process is killed.
+
+    Unlike a `temporary_folder`, it has ordinary permissions, which its files inherit on Windows.
+    """
+    import shutil
+
+    with contextlib.ExitStack() as stack:
+        _remove_if_killed(folder.resolve(), stack)
+        stack.callback(shutil.rmtree, folder, ignore_errors=True)
+        yield
+
+
+def _remove_if_killed(folder: Path, stack: contextlib.ExitStack) -> None:
+    """Have a folder removed if this process dies before `stack` is closed."""
+    if not IN_BROWSER:  # which has no processes
+        with contextlib.suppress(OSError):
+            cleaner = stack.enter_context(_start_cleaner(folder))
+            stack.callback(cleaner.kill)
 
 
 def _start_cleaner(folder: Path) -> subprocess.Popen[bytes]:

@@ -14,10 +14,8 @@ import re
 import time
 import zlib
 from collections.abc import Mapping
-from pathlib import Path
 from typing import NamedTuple
 
-from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_PROVIDED_FILES, check_limit
 from emulators.base.usage_error import UsageError, decode_text
 from emulators.bootstrap.version import __version__
@@ -113,15 +111,15 @@ def make_manifest_entry(name: str, content: bytes) -> ProvidedFile:
 # -- writing and reading
 
 
-def write_manifest(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Write a handout's manifest, given the content of each file by path. Raises `OSError`."""
+def build_handout_manifest(files: Mapping[str, bytes]) -> bytes:
+    """Return the content of a new handout's manifest, given the content of each file by path."""
     entries = {
         name: make_manifest_entry(name, content)
         for name, content in files.items()
         if name != MANIFEST_NAME
     }
     now = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())
-    write_atomically(folder / MANIFEST_NAME, encode_manifest(Manifest(entries, handed_out=now)))
+    return encode_manifest(Manifest(entries, handed_out=now))
 
 
 def encode_manifest(given: Manifest) -> bytes:

@@ -52,6 +52,7 @@ _FOR_INSTRUCTORS = (
     "how-to/courses.md",
     "how-to/grade-a-class.md",
     "how-to/hand-out.md",
+    "how-to/package.md",
     "how-to/suites.md",
     "reference/**/*.md",
     "pictures/*.png",

@@ -5,11 +5,11 @@ Start with `student_files`.
 student_files     assembles a handout
 file_selection    selects the files that are handed out; everything else stays private
 hidden_cases      removes the hidden cases from a suite
-leaks             finds code of hidden cases that other files would reveal
+leaks             refuses files that would reveal code of hidden cases
 markdown          finds the links, anchors and code in a text
 links             resolves the links in the texts, and finds dead ones
 front_pages       generates files for the handout, such as its README
-template_points   checks whether a template is a solution, of its lecture or of another
+template_points   refuses a template that is a solution, of its lecture or of another
 suite_checks      tests a course's own suites with its solutions and mutants
 missing_files     finds files that a lecture uses but students would not get
 task_texts        extracts the tasks from the text of a lecture

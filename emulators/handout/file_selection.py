@@ -20,6 +20,7 @@ from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR,
 from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE, Course
 from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
+from emulators.course.ignored_files import PRIVATE_FILES
 from emulators.course.module_copies import with_links_to_modules
 from emulators.course.templates.detection import TRAITS_FILE
 from emulators.export.captioned_run import load_captioned_run
@@ -60,6 +61,15 @@ def is_media_file(path: str) -> bool:
     return bool(_MEDIA_FILE.fullmatch(path))
 
 
+def list_main_files(course: Course, number: int) -> dict[str, Path]:
+    """Return a lecture's template, text and suite by their names. Some of them may not exist."""
+    return {
+        f"exercises/{course[number].file}.py": course.template_path(number),
+        f"docs/lectures/{number:02}.md": course.text_path(number),
+        f"{_SUITES_FOLDER}/test_lecture{number}.py": course.suite_path(number),
+    }
+
+
 class FileSelection:
     """Collects the files of a handout for the lectures `numbers`.
 
@@ -79,6 +89,14 @@ class FileSelection:
         self._with_hidden = with_hidden
         self._total_bytes = 0
         self._secret_paths = [path.resolve() for path in _list_secret_paths(course)]
+        self._withheld_files = {
+            name: lecture.number
+            for lecture in course.valid_lectures()
+            for name in list_main_files(course, lecture.number)
+        }
+        for number in numbers:  # Two lectures may share a template.
+            for name in list_main_files(course, number):
+                self._withheld_files.pop(name, None)
 
     def add_framework(self) -> None:
         """Add what every handout has: the framework, its scripts, and the students' manual."""
@@ -150,11 +168,7 @@ class FileSelection:
     def _list_lecture_files(self, number: int) -> dict[str, Path]:
         """Return the files that make up a lecture, by their names. Some of them may not exist."""
         course = self._course
-        files = {
-            f"exercises/{course[number].file}.py": course.template_path(number),
-            f"docs/lectures/{number:02}.md": course.text_path(number),
-            f"{_SUITES_FOLDER}/test_lecture{number}.py": course.suite_path(number),
-        }
+        files = list_main_files(course, number)
         files.update(self._list_declaration_files(number))
         if course.suite_path(number).is_file():
             conftest = f"{_SUITES_FOLDER}/conftest.py"
@@ -197,7 +211,7 @@ class FileSelection:
         input_limits.check_limit(
             self._total_bytes, input_limits.MAX_HANDOUT_BYTES, f"bytes with {name}"
         )
-        self._warn_if_from_other_lecture(name)
+        self._check_not_from_other_lecture(name)
         self._check_single_declaration(name)
         content = self._read_for_students(name, file)
         self.contents[name] = content
@@ -212,15 +226,13 @@ class FileSelection:
             if not name.startswith(_MANUAL_FOLDERS):
                 self._add_linked_pages(name)
 
-    def _warn_if_from_other_lecture(self, name: str) -> None:
-        """Add a warning if a file is the template or suite of a lecture that is not handed out."""
-        for lecture in self._course.valid_lectures():
-            template = f"exercises/{lecture.file}.py"
-            suite = f"{_SUITES_FOLDER}/test_lecture{lecture.number}.py"
-            if name in (template, suite) and lecture.number not in self._numbers:
-                self.warnings.append(
-                    f"{name} of {lecture} is included too: another lecture needs it"
-                )
+    def _check_not_from_other_lecture(self, name: str) -> None:
+        """Raise `UsageError` if a file would release a lecture that was not asked for."""
+        if name in self._withheld_files:
+            raise UsageError(
+                f"students would get {name}, because another lecture needs it; add "
+                f"{self._withheld_files[name]} to --lectures, or move what is needed into a module"
+            )
 
     def _check_single_declaration(self, name: str) -> None:
         """Raise `UsageError` if a file declares a lecture that another selected file declares."""
@@ -300,6 +312,9 @@ def _list_secret_paths(course: Course) -> Iterator[Path]:
     for root in course.roots:
         for name in _INSTRUCTOR_PATHS:
             yield Path(root, name)
+        for pattern in PRIVATE_FILES:
+            yield from Path(root).glob(pattern.strip("/"))
+        yield from Path(root).glob("*/*.secret")
 
 
 def _list_framework_files() -> Iterator[tuple[str, Path]]:

@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import PurePosixPath
 
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
-from emulators.bootstrap.file_locations import RUNNER_SCRIPT
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR, RUNNER_SCRIPT
 from emulators.course import manual, roles
-from emulators.course.catalog import Course
+from emulators.course.catalog import Course, using_course
+from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
+from emulators.course.ignored_files import GITIGNORE, GITIGNORE_FILE, PRIVATE_FILES
+from emulators.course.templates.detection import detect_template, has_original_template
 from emulators.grading.cases.suites import load_cases
 
 LECTURE_INDEX = "docs/lectures/README.md"
@@ -55,13 +60,23 @@ def build_front_pages(
         LECTURE_INDEX: _format_lecture_index(course, numbers, files),
         COURSE_SETTINGS_FILE: _format_course_settings(course, numbers, with_hidden),
         "pytest.ini": "[pytest]\npythonpath = .\naddopts = --import-mode=importlib\n",
-        ".gitignore": ".venv/\n__pycache__/\n.pytest_cache/\n/grading/\n",
+        GITIGNORE_FILE: _format_gitignore(files),
     }
 
 
 def is_for_a_grader(readme: bytes) -> bool:
     """Return whether a README is that of a handout with hidden cases."""
     return readme.startswith(_GRADER_NOTICE.encode())
+
+
+def _format_gitignore(names: Iterable[str]) -> str:
+    """Return a .gitignore that spares the handout's files, such as a lecture's data/grades.csv."""
+    exceptions = [
+        f"!/{name}\n"
+        for name in sorted(names)
+        if any(PurePosixPath(name).match(pattern) for pattern in PRIVATE_FILES)
+    ]
+    return GITIGNORE + "".join(exceptions)
 
 
 def _list_example_commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str]]:
@@ -95,8 +110,7 @@ def _format_course_settings(course: Course, numbers: Sequence[int], with_hidden:
     lines.append(f"lectures = {list(numbers)}")
     if not course.allows_locate:
         lines.append("locate = false")
-    if course.declared_template:
-        lines.append(f'template = "{course.declared_template}"')
+    lines.append(f'template = "{course.declared_template or _identify_templates(course, numbers)}"')
     for number in filter(course.get_points, numbers):
         # Each case is listed, because the hidden ones have a share in the points of their task.
         lines += ["", f"[points.{number}]"]
@@ -104,6 +118,21 @@ def _format_course_settings(course: Course, numbers: Sequence[int], with_hidden:
             if not case.given and (with_hidden or not case.hidden):
                 lines.append(f"{json.dumps(case.name, ensure_ascii=False)} = {case.points}")
     return "\n".join(lines) + "\n"
+
+
+def _identify_templates(course: Course, numbers: Sequence[int]) -> str:
+    """Return whose templates are handed out: ``ours`` or ``original``. Raises `UsageError`."""
+    files = {number: course.template_path(number) for number in numbers}
+    files = {number: file for number, file in files.items() if has_original_template(number)}
+    with using_course(PROVIDED_COURSE_DIR):  # Detection compares a file with the course's template.
+        examples = {detect_template(number, file): number for number, file in files.items()}
+    if len(examples) > 1:
+        raise UsageError(
+            f"lecture {examples[ORIGINAL]} has the original course's template, but lecture "
+            f'{examples[CURRENT_TEMPLATE]} has ours; write template = "ours" or "original" into '
+            f"{COURSE_SETTINGS_FILE} to say whose tasks count"
+        )
+    return next(iter(examples), CURRENT_TEMPLATE)
 
 
 def _format_lecture_index(

@@ -6,29 +6,47 @@ case is defined in it or imports from it.
 
 from __future__ import annotations
 
+import ast
 import os
 import re
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
+from typing import NamedTuple
 
 from emulators.base.source_locations import display_path
+from emulators.base.traversal import find_reachable
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.course.catalog import current_course
 from emulators.grading.cases.case import get_cases, get_definitions
 from emulators.grading.cases.suite_files import parse_lecture_number
 from emulators.grading.cases.suites import load_suite
+from emulators.handout.file_selection import list_main_files
+from emulators.handout.hidden_cases import remove_hidden_cases
 from emulators.inspection.imported_files import imports_of
+from emulators.inspection.name_usage import find_bound_names, find_read_names
+from emulators.inspection.source import parse_source
+from emulators.inspection.syntax_trees import find_nodes
 
 _HIDDEN_CASE_TEXT = re.compile(rb"\bcase\((?:(?!\bdef\b).)*\bhidden *= *True", re.DOTALL)
 
 
-def find_leaks(
-    sources: Mapping[str, Path], contents: Mapping[str, bytes], roots: Sequence[Path]
-) -> Iterator[str]:
-    """Yield a warning for each possible leak, and raise `UsageError` for a certain one.
+class _Module(NamedTuple):
+    """A Python file, with its path in a handout and the version of its source that matters."""
+
+    name: str
+    file: Path
+    source: bytes
+
+
+def check_for_leaks(sources: Mapping[str, Path], contents: Mapping[str, bytes]) -> None:
+    """Raise `UsageError` if students would get any part of a hidden case.
 
     For each path in the handout, `sources` gives the instructor's file and `contents` gives what
-    students get of it. `roots` are the folders of the course.
+    students get of it.
     """
     for name, file in sources.items():
         is_suite = name.startswith("tests/lectures/") and parse_lecture_number(file) is not None
@@ -36,25 +54,15 @@ def find_leaks(
             _check_module(name, file)
             continue
         if _HIDDEN_CASE_TEXT.search(contents[name]):
-            yield (
-                f"students get a comment or a string that looks like a hidden case in {name}; "
-                "use @pytest.mark.skip instead"
+            raise UsageError(
+                "students would get a comment or a string that looks like a hidden case in "
+                f"{name}; delete it, or make it code with @pytest.mark.skip"
             )
-        full_source = file.read_bytes()
-        # If nothing was cut out, the suite has no hidden cases.
-        if full_source == contents[name]:
-            continue
+        if file.read_bytes() != contents[name]:  # Something was cut out.
+            _check_case_functions(file, sources.values())
 
-        _check_case_functions(file, sources.values())
-        # Warn of modules that only the hidden cases import, but that students get all the same.
-        public_imports = set(imports_of(name, contents[name], file, roots))
-        for module in imports_of(name, full_source, file, roots):
-            is_for_hidden_cases = module not in public_imports and not module.is_parent_package
-            if is_for_hidden_cases and module.name in sources:
-                yield (
-                    f"students get all of {module.name}, including {module.imported_name}, "
-                    "which a hidden case imports"
-                )
+    modules = [_Module(name, file, contents[name]) for name, file in sources.items()]
+    _check_shared_modules([module for module in modules if module.name.endswith(".py")])
 
 
 def _check_module(name: str, file: Path) -> None:
@@ -88,4 +96,94 @@ def _build_leak_error(case_name: str, file: str) -> UsageError:
     return UsageError(
         f"the hidden case {case_name} is in {display_path(file)}, which students get; "
         "move it to its suite"
+    )
+
+
+# -- modules that both hidden and public code import
+
+
+def _check_shared_modules(handed_out: list[_Module]) -> None:
+    """Raise `UsageError` if a module that is handed out has a name that only hidden cases use.
+
+    The hidden cases of all lectures count, because a later lecture may share a module with these.
+    """
+    full_suites, public_files = _collect_suites_and_templates()
+    if not full_suites:
+        return
+    public_uses = _find_uses([*handed_out, *public_files], handed_out)
+    hidden_uses = _find_uses(full_suites, handed_out)
+    templates = {module.name for module in public_files if module.name.startswith("exercises/")}
+    has_own_folder = len(current_course().roots) > 1
+    for module in handed_out:
+        if module.name not in hidden_uses or module.name in templates:
+            continue
+        provided_file = Path(PROVIDED_COURSE_DIR, module.name)
+        if has_own_folder and module.file.resolve() == provided_file.resolve():
+            continue  # It is ours, and so no secret of the instructor's.
+        unused_names = _find_unused_names(module.source, public_uses[module.name])
+        if secrets := unused_names & hidden_uses[module.name]:
+            raise UsageError(
+                f"students would get all of {module.name}, including {min(secrets)}, which only "
+                "hidden cases use; move that to their suite, or to a module of its own"
+            )
+
+
+def _collect_suites_and_templates() -> tuple[list[_Module], list[_Module]]:
+    """Return the course's suites that have hidden cases, and the public code of its lectures."""
+    course = current_course()
+    full_suites = []
+    public_files = []
+    for lecture in course.valid_lectures():
+        for name, file in list_main_files(course, lecture.number).items():
+            if file.suffix != ".py" or not file.is_file():
+                continue
+            module = _Module(name, file, file.read_bytes())
+            if file != course.suite_path(lecture.number):
+                public_files.append(module)
+                continue
+            with suppress(UsageError):  # A later week's suite may be unfinished.
+                public_source = remove_hidden_cases(file)
+                public_files.append(module._replace(source=public_source))
+                if public_source != module.source:
+                    full_suites.append(module)
+    return full_suites, public_files
+
+
+def _find_uses(importers: list[_Module], handed_out: list[_Module]) -> dict[str, set[str]]:
+    """Return the names that some modules take from each module that they import.
+
+    The imports of a module that is not `handed_out` count as those of its importer.
+    """
+    roots = [Path(root) for root in current_course().roots]
+    public_names = {module.name for module in handed_out}
+    uses: dict[str, set[str]] = defaultdict(set)
+
+    def record_imports(importer: _Module) -> Iterator[_Module]:
+        with suppress(UsageError):  # A later week's file may have a syntax error.
+            imports = list(imports_of(importer.name, importer.source, importer.file, roots))
+            tree = parse_source(importer.source)
+            attributes = {node.attr for node in find_nodes(ast.Attribute, tree)}
+            for imported in imports:
+                if imported.name.startswith("emulators/"):
+                    continue
+                if imported.imported_name == "*":
+                    uses[imported.name] |= {node.id for node in find_nodes(ast.Name, tree)}
+                # The import may name the module itself, whose members are then attributes.
+                uses[imported.name] |= {imported.imported_name, *attributes}
+                if imported.name not in public_names:
+                    yield _Module(imported.name, imported.file, imported.file.read_bytes())
+
+    find_reachable(importers, record_imports)
+    return uses
+
+
+def _find_unused_names(source: bytes, used_names: set[str]) -> set[str]:
+    """Return a module's names that are not among `used_names`, and that none of these needs."""
+    needed_names = {"LECTURE", *used_names}  # We read a declaration ourselves.
+    dependencies: dict[str, set[str]] = defaultdict(set)
+    for statement in parse_source(source).body:
+        for name in find_bound_names(statement):
+            dependencies[name] |= find_read_names(statement)
+    return set(dependencies).difference(
+        find_reachable(needed_names, lambda name: dependencies.get(name, ()))
     )

@@ -8,10 +8,8 @@ editions. The browser's side is in web/site/src/offline.
 from __future__ import annotations
 
 import base64
-import contextlib
 import hashlib
 import json
-import os
 import re
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
@@ -19,8 +17,8 @@ from pathlib import Path, PurePosixPath
 import msgspec
 
 from emulators.base.clutter import find_paths
-from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
+from emulators.course.update.transaction import apply_file_changes
 
 PAGE_FOLDER = "emulators/export/site/"
 """The folder of the framework that holds the built page, with its scripts and its style sheet."""
@@ -116,33 +114,56 @@ def check_folder(folder: Path) -> None:
         raise UsageError(f"{folder} contains other files; name a new folder")
 
 
+def read_site_lectures(folder: Path) -> list[int] | None:
+    """Return the lectures of the site in a folder, or None if it holds no finished site."""
+    course_file = folder / _COURSE_FILE
+    if not course_file.is_file() or course_file.stat().st_size == 0:
+        return None
+    try:
+        return [int(entry["number"]) for entry in json.loads(course_file.read_bytes())["lectures"]]
+    except (OSError, ValueError, LookupError, TypeError):
+        raise UsageError(
+            f"cannot tell which lectures {folder} has; name them with --lectures"
+        ) from None
+
+
 def write_edition(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Write an edition's files and their manifest, and remove what only the previous one had."""
-    folder.mkdir(parents=True, exist_ok=True)
+    """Write an edition's files and their manifest, and remove what only the previous one had.
+
+    That is one transaction. Its order lets the next call clean up even if this process is killed:
+    the manifest lists each file for as long as it exists.
+    """
+    withdrawn_files = [
+        name
+        for name in sorted(_list_previous_files(folder) - set(files))
+        if (folder / name).is_file() and (folder / name).resolve().is_relative_to(folder.resolve())
+    ]
+    changes: dict[str, bytes | None] = dict.fromkeys(withdrawn_files)
+    # If only the case of a name has changed, removing the old file may remove the new one.
+    withdrawn_names = {name.casefold() for name in withdrawn_files}
+    manifest = json.dumps(["./", *sorted(files)]).encode()
+    for name, content in {_MANIFEST_FILE: manifest, **files}.items():
+        path = folder / name
+        # An unchanged file keeps its modification time, so an upload can skip it.
+        if not path.is_file() or path.read_bytes() != content or name.casefold() in withdrawn_names:
+            changes[name] = content
+
     course_file = folder / _COURSE_FILE
     if not course_file.exists():
+        folder.mkdir(parents=True, exist_ok=True)
         course_file.touch()  # so that `check_folder` accepts the folder after an interruption
-    for name in _list_previous_files(folder) - set(files):
-        _remove_file(folder, name)
-    manifest = json.dumps(["./", *sorted(files)])
-    _write_if_changed(folder / _MANIFEST_FILE, manifest.encode())
-    for name, content in files.items():
-        _write_if_changed(folder / name, content)
-
-
-def _write_if_changed(path: Path, content: bytes) -> None:
-    """Write a file. An unchanged one keeps its modification time, so an upload can skip it."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    if not path.is_file() or path.read_bytes() != content:
-        write_atomically(path, content)
+    apply_file_changes(folder, changes)
 
 
 def _list_previous_files(folder: Path) -> set[str]:
     """Return the names of the files that belong to the edition that a folder holds now."""
-    try:
-        manifest = msgspec.json.decode((folder / _MANIFEST_FILE).read_bytes(), type=set[str])
-    except (OSError, msgspec.DecodeError):
+    manifest_file = folder / _MANIFEST_FILE
+    if not manifest_file.exists():
         return set()
+    try:
+        manifest = msgspec.json.decode(manifest_file.read_bytes(), type=set[str])
+    except msgspec.DecodeError:
+        raise UsageError(f"{manifest_file} is damaged: restore it, or name a new folder") from None
     if manifest.isdisjoint(_FIRST_RELEASE_FILES):
         return manifest
     # A manifest of the first release lists the whole folder, including the instructor's own files.
@@ -152,14 +173,3 @@ def _list_previous_files(folder: Path) -> set[str]:
     pictures = {name for name in manifest if name.startswith("pictures/")}
     used_pictures = {name for name in pictures if f"/{PurePosixPath(name).name}" in texts}
     return _FIRST_RELEASE_FILES | used_pictures
-
-
-def _remove_file(folder: Path, name: str) -> None:
-    """Remove a file and the folders that it leaves empty, unless it lies outside `folder`."""
-    path = folder / name
-    if not path.is_file() or not path.resolve().is_relative_to(folder.resolve()):
-        return
-    path.unlink()
-    # This stops at the first folder that is not empty, which is the site's own at the latest.
-    with contextlib.suppress(OSError):
-        os.removedirs(path.parent)

@@ -14,7 +14,7 @@ from emulators.course.catalog import current_course
 from emulators.handout import links
 from emulators.handout.file_selection import FileSelection, is_media_file
 from emulators.handout.front_pages import LECTURE_TEXT_PATH, build_front_pages
-from emulators.handout.leaks import find_leaks
+from emulators.handout.leaks import check_for_leaks
 
 
 class StudentFiles(NamedTuple):
@@ -39,7 +39,7 @@ def collect_student_files(numbers: Sequence[int], with_hidden: bool = False) -> 
         if with_hidden:
             selection.add_data_of_suites()
         else:
-            selection.warnings += find_leaks(selection.sources, selection.contents, selection.roots)
+            check_for_leaks(selection.sources, selection.contents)
     except OSError as error:
         raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
 

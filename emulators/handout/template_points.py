@@ -7,7 +7,7 @@ class that another lecture asks students to write.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import Path
 
 from emulators.base.source_locations import display_path
@@ -22,11 +22,10 @@ from emulators.grading.submission import Submission
 from emulators.inspection.device_classes import find_algorithms
 
 
-def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
-    """Yield a warning wherever the template of one of the lectures `numbers` earns points.
+def check_templates_are_unsolved(names: Iterable[str]) -> None:
+    """Raise `UsageError` if an exercise file among the `names` of a handout earns points.
 
     A template is graded for its own lecture, and for any other that gives points for its classes.
-    An algorithm that its own lecture declares is there on purpose, and may be another's bonus task.
     """
     course = current_course()
     cases_by_lecture = {}
@@ -34,25 +33,30 @@ def find_solved_templates(numbers: Iterable[int]) -> Iterator[str]:
         with contextlib.suppress(UsageError):  # A later week's suite may be unfinished.
             cases_by_lecture[number] = load_cases(number)
 
-    for number in with_progress("Looking for solved templates", list(numbers), "lectures"):
-        template = course.template_path(number)
-        classes = find_algorithms(template) if template.is_file() else []
-        if not classes:
-            continue
+    templates = {
+        f"exercises/{lecture.file}.py": lecture.number for lecture in course.valid_lectures()
+    }
+    exercise_files = [
+        name for name in names if name.startswith("exercises/") and name.endswith(".py")
+    ]
+    for name in with_progress("Looking for solved templates", exercise_files, "files"):
+        if name in templates:
+            template = course.template_path(templates[name])
+        else:  # A template imports it, or a lecture lists it as data.
+            template = next(file for root in course.roots if (file := Path(root, name)).is_file())
+        classes = find_algorithms(template)
         for lecture, cases in cases_by_lecture.items():
-            rewards_classes = any(
-                case.points and case.algorithm in classes
-                for case in cases
-                if not (case.bonus and case.algorithm in course[number].algorithms)
-            )
-            if lecture != number and not rewards_classes:
+            rewards_classes = any(case.points and case.algorithm in classes for case in cases)
+            if lecture != templates.get(name) and not rewards_classes:
                 continue
             prepare_data(lecture)
-            if points := compute_points(template, lecture, cases):
+            points = compute_points(template, lecture, cases)
+            if round(points - course[lecture].template_points, 2) > 0:
                 max_points = sum(case.points for case in cases)
-                yield (
-                    f"students get {display_path(str(template))}, which already earns "
-                    f"{points:g} of the {max_points:g} points of lecture {lecture}"
+                raise UsageError(
+                    f"students would get {display_path(str(template))}, which already earns "
+                    f"{points:g} of the {max_points:g} points of lecture {lecture}; restore the "
+                    f"template, or put template_points={points:g} into that lecture's declaration"
                 )
 
 

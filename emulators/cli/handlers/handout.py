@@ -16,12 +16,17 @@ from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.cli.options.parser import CommandParser, build_simple_parser
 from emulators.course.declared_names import check_declared_names
 from emulators.grading.cases.suite_files import warn_of_outdated_copy
-from emulators.handout.folder import plan_changes, write_handout
-from emulators.handout.front_pages import is_for_a_grader
+from emulators.handout.folder import (
+    check_audience,
+    check_location,
+    plan_changes,
+    read_handout_lectures,
+    write_handout,
+)
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.student_files import collect_student_files
 from emulators.handout.suite_checks import check_own_suites
-from emulators.handout.template_points import find_solved_templates
+from emulators.handout.template_points import check_templates_are_unsolved
 from emulators.options.values import path
 
 
@@ -31,19 +36,18 @@ def main(arguments: list[str]) -> int:
     folder: Path | None = options.folder
     if folder is None:
         raise UsageError(f"handout needs a folder, as in: {command('handout', '../students')}")
-    numbers = select_lectures(options.lectures)
-    with Progress("Collecting the files for students"):
-        files, warnings = collect_student_files(numbers, options.with_hidden_cases)
-    for number in numbers:
-        warn_of_outdated_copy(number)
-        warnings.extend(check_declared_names(number, is_instructor=True))
     try:
+        check_location(folder)
+        check_audience(folder, options.with_hidden_cases)
+        current_numbers = None if options.lectures else read_handout_lectures(folder)
+        numbers = select_lectures(options.lectures, current_numbers)
+        with Progress("Collecting the files for students"):
+            files, warnings = collect_student_files(numbers, options.with_hidden_cases)
+        for number in numbers:
+            warn_of_outdated_copy(number)
+            warnings.extend(check_declared_names(number, is_instructor=True))
         changes = plan_changes(folder, files)
-        if options.with_hidden_cases and _is_for_students(folder):
-            raise UsageError(
-                f"{folder} is a copy for students; write the hidden cases to a different folder"
-            )
-        warnings.extend(find_solved_templates(numbers))
+        check_templates_are_unsolved(files)
         warnings.extend(find_missing_files(numbers, files))
         write_handout(folder, files, changes)
     except OSError as error:
@@ -64,11 +68,6 @@ def main(arguments: list[str]) -> int:
     for warning in check_own_suites(numbers):
         warn(warning)
     return 0
-
-
-def _is_for_students(folder: Path) -> bool:
-    readme = folder / "README.md"
-    return readme.is_file() and not is_for_a_grader(readme.read_bytes())
 
 
 def _build_parser() -> CommandParser:

@@ -8,7 +8,6 @@ from pathlib import Path
 from string import Template
 from typing import NamedTuple
 
-from emulators.base.files import write_atomically
 from emulators.base.input_limits import MAX_LECTURE_NUMBER, MAX_TITLE_LENGTH, check_limit
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError, warn
@@ -21,11 +20,14 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.course.ignored_files import GITIGNORE, GITIGNORE_FILE
+from emulators.course.update.transaction import apply_file_changes
 
 EXAMPLE_FOLDER = Path(PACKAGE_DIR, "course", "example")
 """The templates for the new lecture's files. They include its solution, so handouts omit them."""
 _CONFTEST = "conftest.py"
-"""All lectures share this file, so it may already exist."""
+_SHARED_FILES = (_CONFTEST, GITIGNORE_FILE)
+"""All lectures share these files, so they may already exist."""
 
 
 class _LectureFile(NamedTuple):
@@ -46,7 +48,9 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     title = title.strip()
     files = _render_files(number, title)
 
-    conflicts = [name for name in files if name != _CONFTEST and os.path.lexists(folder / name)]
+    conflicts = [
+        name for name in files if name not in _SHARED_FILES and os.path.lexists(folder / name)
+    ]
     for declared_number, declaration in declarations_in(str(folder)):
         if declared_number == number:
             conflicts.append(os.path.relpath(declaration, folder))
@@ -56,7 +60,7 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
     new_files = {name: file for name, file in files.items() if not os.path.lexists(folder / name)}
     # Look this up before writing: in a checkout, the new lecture becomes a built-in one.
     replaced_lecture = BUILTIN_COURSE.get(number)
-    _write_all_or_none(folder, new_files)
+    apply_file_changes(folder, {name: file.text.encode() for name, file in new_files.items()})
 
     print_unless_quiet(options, f"Lecture {number}, {title}, is in {folder}:")
     width = max(map(len, new_files))
@@ -146,25 +150,10 @@ def _render_files(number: int, title: str) -> dict[str, _LectureFile]:
             _render_template("extra_message.toml", number),
         ),
         _CONFTEST: _LectureFile("lets pytest grade", conftest),
+        GITIGNORE_FILE: _LectureFile("keeps grades and keys out of Git", GITIGNORE),
     }
 
 
 def _render_template(name: str, number: int, **values: str) -> str:
     template = Template((EXAMPLE_FOLDER / f"{name}.in").read_text("utf-8"))
     return template.substitute(number=number, page=f"{number:02}", **values)
-
-
-def _write_all_or_none(folder: Path, files: dict[str, _LectureFile]) -> None:
-    """Write files into a folder. If one fails, delete the earlier ones and raise `UsageError`."""
-    written_paths: list[Path] = []
-    try:
-        for name, file in files.items():
-            target = folder / name
-            target.parent.mkdir(parents=True, exist_ok=True)
-            write_atomically(target, file.text.encode())
-            written_paths.append(target)
-    except OSError as error:
-        for path in written_paths:
-            path.unlink()
-        failed_path = error.filename or folder
-        raise UsageError(f"new: cannot write {failed_path}: {error.strerror}") from None

@@ -28,12 +28,13 @@ from emulators.handout.site_content import collect_site_content
 from emulators.handout.site_edition import (
     build_edition,
     check_folder,
+    read_site_lectures,
     select_page_files,
     write_edition,
 )
 from emulators.handout.site_python import build_python_files
 from emulators.handout.student_files import collect_student_files
-from emulators.handout.template_points import find_solved_templates
+from emulators.handout.template_points import check_templates_are_unsolved
 from emulators.options.values import path
 
 
@@ -42,10 +43,11 @@ def main(arguments: list[str]) -> int:
     options = _build_parser().read(arguments)
     if options.folder is None and not options.open:
         raise UsageError(f"site needs a folder or --open, as in: {command('site', 'my-course')}")
-    numbers = select_lectures(options.lectures)
     with temporary_folder() as scratch_folder:
         folder: Path = options.folder or scratch_folder / "site"
         check_folder(folder)
+        current_numbers = None if options.lectures else read_site_lectures(folder)
+        numbers = select_lectures(options.lectures, current_numbers)
         try:
             byte_count = write_site(folder, numbers)
         except OSError as error:
@@ -56,8 +58,6 @@ def main(arguments: list[str]) -> int:
         print_unless_quiet(options, f"The course is in {folder.resolve()}: {contents}")
         for number in numbers:
             warn_of_outdated_copy(number)
-        for warning in find_solved_templates(numbers):
-            warn(warning)
         with hide_status_line():
             if options.open:
                 _serve_and_open(folder)
@@ -89,12 +89,13 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
         numbers = select_lectures(ranges=None)
     with Progress("Collecting the files for students"):
         student_files, warnings = collect_student_files(numbers)
+    check_templates_are_unsolved(student_files)
+    warnings.extend(find_missing_files(numbers, student_files))
     course, content_files = collect_site_content(numbers, student_files)
     python_files = build_python_files(student_files)
     page_files = select_page_files(student_files)
     files = build_edition(course, python_files | page_files | content_files)
     write_edition(folder, files)
-    warnings.extend(find_missing_files(numbers, student_files))
     for warning in warnings:
         warn(warning)
     return sum(len(content) for content in files.values())

@@ -17,7 +17,10 @@ def add_lectures_option(parser: CommandParser) -> None:
         "--lectures",
         type=_parse_ranges,
         metavar="LIST",
-        help="include only these lectures, as in 0-4,7 (default: all)",
+        help=(
+            "include only these lectures, as in 0-4,7 (default: those that the folder has, or all "
+            "for a new folder)"
+        ),
     )
 
 
@@ -37,13 +40,22 @@ def _parse_ranges(text: str) -> list[range]:
     return ranges
 
 
-def select_lectures(ranges: list[range] | None) -> list[int]:
-    """Return the numbers of the course's lectures that are in `ranges`, or else all of them.
+def select_lectures(ranges: list[range] | None, current: list[int] | None = None) -> list[int]:
+    """Return the numbers of the course's lectures that are in `ranges`.
+
+    Without `ranges`, these are the `current` lectures of the folder, or all if it has none.
 
     Raises `UsageError` if a range contains no lecture, or if the course has none. Warns of
     lectures in `ranges` that exist, but are not in the course.
     """
     course = current_course()
+    if not ranges and current:
+        if unknown := [number for number in current if number not in course]:
+            raise UsageError(
+                f"the folder has {format_lectures(unknown)}, but this course does not; name the "
+                "right course with --course, or other lectures with --lectures"
+            )
+        return [number for number in course if number in current]
     if not ranges:
         if not course:
             raise UsageError("this course has no lectures")

@@ -16,6 +16,7 @@ from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, d
 from emulators.course import manual, module_copies
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
+from emulators.course.ignored_files import GITIGNORE, GITIGNORE_FILE
 from emulators.course.manifest import (
     MANIFEST_NAME,
     Manifest,
@@ -50,6 +51,7 @@ def read_installed_package() -> UpdateSource:
     contents = {name: file.read_bytes() for name, file in _package_files(root) if file.is_file()}
     contents[manual.CONTENTS_PAGE] = manual.format_contents(root, contents).encode()
     contents[RUFF_FILE] = RUFF_SETTINGS
+    contents[GITIGNORE_FILE] = GITIGNORE.encode()
     _add_module_copies(root, contents)
     files = {name: make_manifest_entry(name, content) for name, content in contents.items()}
     return UpdateSource(Manifest(files), contents)

@@ -2,12 +2,14 @@
 
 import json
 import shutil
+from unittest import mock
 
 import pytest
 
 from emulators.cli.main import main
 from emulators.course.manifest import decode_manifest
 from emulators.course.templates.unedited import TEMPLATE_MANIFEST
+from emulators.handout.site_edition import write_edition
 from tests.framework.command_line import command, refusal
 from tests.framework.handout.courses import (
     files_in,
@@ -66,6 +68,30 @@ def test_the_site_of_one_lecture_has_that_lecture_and_its_template(written):
     course = json.loads(files["course.json"])
     assert [lecture["number"] for lecture in course["lectures"]] == [0]
     assert "exercises/demo.py" in files
+    assert b'template = "ours"' in files["course.toml"]
+
+
+@pytest.mark.slow
+def test_a_rerun_keeps_the_lectures_of_the_site(written):
+    names = written("--lectures", 0).keys()
+    assert written().keys() == names
+
+
+@pytest.mark.slow
+def test_a_solved_template_is_refused_before_a_site_is_written(tmp_path):
+    course = own_course(tmp_path / "own")
+    shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
+    assert "already earns" in refusal("site", tmp_path / "site", "--course", course)
+    assert not (tmp_path / "site").exists()
+
+
+def test_ctrl_c_leaves_the_earlier_site(tmp_path, monkeypatch):
+    write_edition(tmp_path, {"lectures/0.json": b"0", "course.json": b"0"})
+    before = files_in(tmp_path)
+    monkeypatch.setattr("os.fsync", mock.Mock(side_effect=[None, None, KeyboardInterrupt]))
+    with pytest.raises(KeyboardInterrupt):
+        write_edition(tmp_path, {"lectures/1.json": b"1", "course.json": b"1"})
+    assert files_in(tmp_path) == before
 
 
 @pytest.mark.slow

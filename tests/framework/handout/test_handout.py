@@ -1,13 +1,18 @@
 """The command `handout`: what goes out, that it works there, and what becomes of the folder."""
 
+import errno
 import json
 import re
 import shutil
+import subprocess
+from unittest import mock
 
 import pytest
 
+from emulators.base.usage_error import UsageError
 from emulators.cli.options.chosen_lectures import select_lectures
 from emulators.course.catalog import using_course
+from emulators.course.ignored_files import GITIGNORE
 from emulators.handout.folder import plan_changes, write_handout
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.student_files import collect_student_files
@@ -112,7 +117,7 @@ def test_an_outside_course_runs_and_grades_in_its_handout(out):
     commands = re.findall(rf"`python3 ({RUNNER} .*)`", (out / "README.md").read_text("utf-8"))
     assert commands
     for line in commands:
-        typed_in(out, *line.split())
+        typed_in(out, *line.split(), status=1 if "grade" in line.split() else 0)
     assert "Rings and numbers" in typed_in(out, RUNNER)
     shutil.copy(OWN_COURSE / "tests/solutions/exercise43.py", out / "exercises")
     assert "1 of 1 points" in typed_in(out, RUNNER, "grade", "--lecture", 43)
@@ -135,11 +140,11 @@ def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture,
 
 
 @slow
-def test_a_handout_knows_a_file_on_the_original_template(out):
-    hand_out(out, "--lectures", 7)
-    originals = ROOT / "tests" / "framework" / "grading" / "originals"
-    graded = typed_in(out, RUNNER, "grade", "--lecture", 7, "--seeds", 1, "--exercises", originals)
-    assert "the original course's template" in graded
+def test_a_handout_grades_a_file_on_the_original_template_by_our_tasks(out):
+    hand_out(out, "--lectures", 9)
+    originals = ("--exercises", ROOT / "tests/framework/grading/originals")
+    graded = typed_in(out, RUNNER, "grade", "--lecture", 9, "--seeds", 1, *originals, status=1)
+    assert "whose tasks do not count here" in " ".join(graded.split())
 
 
 @pytest.mark.slow
@@ -150,21 +155,44 @@ def test_a_lecture_that_is_replaced_leaves_what_others_import_from_it(tmp_path, 
     (tmp_path / "c" / "course.toml").write_text("lectures = [1, 2]")
     hand_out(out, "--course", tmp_path / "c")
     assert "Lecture 2: Mine" in typed_in(out, RUNNER, "--list")
-    assert "0 of 11 points" in typed_in(out, RUNNER, "grade", "--lecture", 1, "--seeds", 1)
+    graded = typed_in(out, RUNNER, "grade", "--lecture", 1, "--seeds", 1, status=1)
+    assert "0 of 11 points" in graded
     assert not (out / "docs/lectures/pictures/run-02.svg").exists()
 
 
 @slow
-def test_a_template_that_was_solved_in_place_is_named(course, out):
+def test_a_template_that_was_solved_in_place_is_refused(course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
-    assert "earns 3 of the 3 points of lecture 42" in hand_out(out, "--course", course)
+    assert "earns 3 of the 3 points of lecture 42" in refusal("handout", out, "--course", course)
+    assert not out.exists()
 
 
 @slow
-def test_a_template_that_solves_a_later_lecture_is_named(course, out):
+@pytest.mark.parametrize(("declared", "status"), [(2, 2), (3, 0)])
+def test_a_template_may_earn_the_points_that_its_lecture_declares(declared, status, course, out):
+    shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
+    declaration = f"LECTURE = LECTURE._replace(template_points={declared})"
+    append(course / "lectures/lecture42.py", declaration)
+    assert command("handout", out, "--course", course, "--lectures", 42).status == status
+
+
+@slow
+def test_a_solved_copy_among_the_data_is_refused(course, out):
+    shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises/data_mine.py")
+    append(course / "lectures/lecture42.py", 'LECTURE = LECTURE._replace(data=("*/data_*",))')
+    assert "data_mine.py, which already earns" in refusal("handout", out, "--course", course)
+
+
+def test_a_template_of_a_withheld_lecture_is_refused(course, out):
+    append(course / "exercises/exercise42.py", "import exercises.exercise44\n")
+    assert "add 44 to --lectures" in refusal("handout", out, "--course", course, "--lectures", 42)
+
+
+@slow
+def test_a_template_that_solves_a_later_lecture_is_refused(course, out):
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises/exercise44.py")
-    warnings = hand_out(out, "--course", course, "--lectures", 44)
-    assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in warnings
+    told = refusal("handout", out, "--course", course, "--lectures", 44)
+    assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in told
 
 
 @slow
@@ -173,14 +201,12 @@ def test_a_declared_algorithm_may_be_the_bonus_task_of_another_lecture(out):
 
 
 @pytest.mark.slow
-def test_what_only_looks_like_a_link_a_picture_or_a_case_is_not_mistaken(course):
+def test_what_only_looks_like_a_link_or_a_picture_is_not_mistaken(course):
     append(course / "docs/lectures/42.md", "\nV[i](e) grows. ![Answers](answers.md)\n")
     append(course / "docs/lectures/answers.md", "42")
-    append(course / "tests/lectures/test_lecture42.py", '# @case("Largest",\n#   hidden=True)\n')
     with using_course(course):
-        files, (case, link) = collect_student_files([42])
+        files, (link,) = collect_student_files([42])
     assert files["docs/lectures/42.md"].rstrip().endswith(b"V[i](e) grows. Answers")
-    assert "looks like a hidden case" in case
     assert "answers.md, which is not handed out" in link
 
 
@@ -215,7 +241,126 @@ def test_a_template_that_imports_a_solution_is_refused(course, out):
     assert not out.exists()
 
 
+@slow
+def test_no_pattern_of_data_hands_out_grades_or_keys(course):
+    private = ("grades.csv", "sheet-filled.csv", "grades.results/a.csv", "keys/device-0.secret")
+    for name in (*private, "data/grades.csv"):
+        append(course / name, "1")
+    patterns = '("**/*.csv", "keys/*")'
+    append(course / "lectures/lecture42.py", f"LECTURE = LECTURE._replace(data={patterns})")
+    with using_course(course):
+        files = collect_student_files([42]).contents
+    assert files.keys().isdisjoint(private)
+    assert files[".gitignore"].endswith(b"\n!/data/grades.csv\n")
+
+
+@pytest.mark.skipif(not shutil.which("git"), reason="needs git")
+@pytest.mark.parametrize(
+    "rules", [GITIGNORE, (ROOT / ".gitignore").read_text()], ids=["new", "ours"]
+)
+def test_gitignore_covers_grades_and_keys(rules, tmp_path):
+    private = [
+        *("grades.csv", "grades.toml", "grades.html", "grades.results/a.html", "week1/grades.xlsx"),
+        *("grades-lecture2.toml", "grades-before1.csv", "retake.toml", "retake.results/a.json"),
+        *("worksheet-filled.csv", "feedback.zip", "download.zip", "keys/device-0.secret"),
+    ]
+    (tmp_path / ".gitignore").write_text(rules)
+    subprocess.run(["git", "init", "-q"], cwd=tmp_path, check=True)
+    check = ["git", "check-ignore", *private, "exercises/grades.py", "keys/device-0.public"]
+    assert subprocess.check_output(check, cwd=tmp_path, text=True).split() == private
+
+
+# -- the declared template
+
+
+@pytest.fixture
+def with_original(tmp_path):
+    """A course that has the original template of lecture 6, and ours of lecture 9."""
+    original = ROOT / "tests/framework/grading/originals/exercise6.py"
+    append(tmp_path / "mixed/exercises/exercise6.py", original.read_text("utf-8"))
+    append(tmp_path / "mixed/course.toml", "lectures = [6, 9]\n")
+    return tmp_path / "mixed"
+
+
+@slow
+@pytest.mark.parametrize(("lecture", "template"), [(6, "original"), (9, "ours")])
+def test_a_handout_declares_the_template_that_it_has(lecture, template, with_original):
+    with using_course(with_original):
+        settings = collect_student_files([lecture]).contents["course.toml"].decode()
+    assert f'template = "{template}"' in settings
+
+
+@slow
+def test_mixed_templates_need_a_declaration(with_original, out):
+    assert 'write template = "ours"' in refusal("handout", out, "--course", with_original)
+
+
 # -- the folder
+
+
+@slow
+@pytest.mark.parametrize("lost_file", ["README.md", "course.toml", ".given.json"])
+def test_a_rerun_keeps_the_lectures_of_the_folder(lost_file, out):
+    hand_out(out, "--course", OWN_COURSE, "--lectures", "0,44")
+    names = files_in(out).keys()
+    (out / lost_file).unlink()
+    hand_out(out, "--course", OWN_COURSE)
+    assert files_in(out).keys() == names
+
+
+@slow
+def test_a_rerun_with_another_course_is_refused(out):
+    hand_out(out, "--course", OWN_COURSE, "--lectures", "0,44")
+    assert "the folder has lecture 44" in refusal("handout", out)
+
+
+@slow
+def test_code_that_was_edited_in_the_handout_is_refused(out):
+    hand_out(out, "--lectures", 1)
+    shutil.copy(ROOT / "tests/solutions/exercise1.py", out / "exercises")
+    assert "students would get the edits" in refusal("handout", out)
+
+
+@slow
+def test_an_unlisted_file_of_a_later_lecture_is_refused(out):
+    hand_out(out, "--lectures", 0)
+    append(out / "docs/lectures/06.md", "Left behind")
+    assert "06.md, which is no part of this handout" in refusal("handout", out)
+
+
+WEEK_1 = {"a.py": b"1", "lectures/one/b.py": b"1", "old.py": b"1"}
+WEEK_2 = {"a.py": b"2", "later.py": b"2", "lectures/one/b.py": b"1", "lectures/two/c.py": b"2"}
+KILLED_WRITER = f"""
+import os, pathlib, sys
+from emulators.handout.folder import plan_changes, write_handout
+def die_at(function):
+    return lambda *values: os._exit(9) if next(calls) == int(sys.argv[2]) else function(*values)
+os.fsync, pathlib.Path.replace = die_at(os.fsync), die_at(pathlib.Path.replace)
+folder = pathlib.Path(sys.argv[1])
+calls = iter(range(10))
+write_handout(folder, {WEEK_2}, plan_changes(folder, {WEEK_2}))
+"""
+
+
+@slow
+@pytest.mark.parametrize("step", range(10))
+def test_a_killed_update_is_undone_by_the_next(step, out):
+    write_handout(out, WEEK_1, plan_changes(out, WEEK_1))
+    paths = set(out.rglob("*"))
+    typed_in(ROOT, "-c", KILLED_WRITER, out, step, status=9)
+    write_handout(out, WEEK_1, plan_changes(out, WEEK_1))
+    assert set(out.rglob("*")) == paths
+    assert WEEK_1.items() < files_in(out).items()
+
+
+@pytest.mark.parametrize("mishap", [OSError(errno.ENOSPC, "No space"), KeyboardInterrupt()])
+def test_a_full_disk_or_ctrl_c_leaves_the_earlier_handout(mishap, out, monkeypatch):
+    write_handout(out, WEEK_1, plan_changes(out, WEEK_1))
+    before = files_in(out)
+    monkeypatch.setattr("os.fsync", mock.Mock(side_effect=[None, None, None, mishap]))
+    with pytest.raises((UsageError, KeyboardInterrupt)):
+        write_handout(out, WEEK_2, plan_changes(out, WEEK_2))
+    assert files_in(out) == before
 
 
 @slow
@@ -224,12 +369,12 @@ def test_writing_again_withdraws_files_and_keeps_those_of_others(out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", "43-50")
     append(out / "notes.txt", "mine")
     append(out / "tests/lectures/__pycache__/test_lecture43.cpython-311.pyc", "compiled")
-    append(out / "exercises/exercise44.py", "# mine")
+    append(out / ".gitignore", "# mine")
     assert "has been left as it is" in hand_out(out, "--course", OWN_COURSE, "--lectures", 44)
     files = files_in(out)
     assert [name for name in files if "43" in name] == []
     assert not (out / "data").exists()
-    for name in (".git/HEAD", "notes.txt", "exercises/exercise44.py"):
+    for name in (".git/HEAD", "notes.txt", ".gitignore"):
         assert files[name].endswith(b"mine")
 
 
@@ -258,7 +403,7 @@ def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
     append(mine / "exercises/exercise42.py", "# mine\n")
     hand_out(out, "--course", OWN_COURSE, "--lectures", "42,43")
     typed_in(mine, RUNNER, "new", "--update", "--from", out)
-    assert "0 of 1 points" in typed_in(mine, RUNNER, "grade", "--lecture", 43)
+    assert "0 of 1 points" in typed_in(mine, RUNNER, "grade", "--lecture", 43, status=1)
     assert (mine / "exercises/exercise42.py").read_text("utf-8").endswith("# mine\n")
 
 

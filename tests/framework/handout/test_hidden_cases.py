@@ -69,9 +69,54 @@ def test_a_helper_package_goes_out_without_the_modules_that_only_they_import(cou
 
 
 @slow
-def test_a_module_that_goes_out_for_other_code_is_named(course, tmp_path):
+def test_a_module_that_goes_out_for_other_code_is_refused(course, tmp_path):
     append(course / "exercises/exercise44.py", "import lectures.secret_sizes\n")
-    assert "including SECRET_SIZES" in hand_out(tmp_path / "out", "--course", course)
+    assert "including SECRET_SIZES" in refusal("handout", tmp_path / "out", "--course", course)
+    assert not (tmp_path / "out").exists()
+
+
+def share_sizes(course, imports, hidden_value, lecture=42):
+    """Let a visible case of lecture 42 and a hidden case of some lecture use one module."""
+    append(course / "tests/lectures/sizes.py", "BASE = 3\nUSUAL = (BASE,)\nEXAM = (7,)\n")
+    append(course / "tests/lectures/exam.py", "from tests.lectures.sizes import EXAM as BIG\n")
+    visible = '@case("Largest")\ndef test_usual(submission):\n    "Usual."\n    print(USUAL)\n'
+    append(course / SUITE, f"from tests.lectures.sizes import USUAL\n{visible}")
+    hidden = f'def test_exam(submission):\n    "Exam."\n    print({hidden_value})\n'
+    suite = course / f"tests/lectures/test_lecture{lecture}.py"
+    append(suite, f'{imports}\n@case("Largest", hidden=True)\n{hidden}')
+
+
+@slow
+@pytest.mark.parametrize(
+    ("imports", "value", "lecture"),
+    [
+        ("from tests.lectures.sizes import EXAM", "EXAM", 42),
+        ("from tests.lectures import sizes", "sizes.EXAM", 42),
+        ("from tests.lectures.exam import BIG", "BIG", 42),
+        ("from tests.lectures.sizes import EXAM", "EXAM", 43),
+    ],
+)
+def test_a_secret_in_a_shared_module_is_refused(imports, value, lecture, course, tmp_path):
+    share_sizes(course, imports, value, lecture)
+    told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
+    assert "all of tests/lectures/sizes.py, including EXAM" in told
+
+
+@slow
+@pytest.mark.parametrize(
+    ("module", "name"), [("tests.lectures.sizes", "BASE"), ("tests.lectures.sizes", "USUAL")]
+)
+def test_a_hidden_case_may_import_what_students_need_too(module, name, course):
+    share_sizes(course, f"from {module} import {name}", name)
+    with using_course(course):
+        assert "tests/lectures/sizes.py" in collect_student_files([42]).contents
+
+
+@slow
+def test_a_hidden_case_in_a_comment_is_refused(tmp_path):
+    course = own_course(tmp_path / "course")
+    append(course / SUITE, '# @case("Largest",\n#   hidden=True)\n')
+    assert "looks like a hidden case" in refusal("handout", tmp_path / "out", "--course", course)
 
 
 @slow
@@ -81,7 +126,8 @@ def test_a_student_is_told_how_many_there_are(course, tmp_path):
     assert printed.endswith(
         "3 of 3 points: 3 passed\nNot graded here: 1 case with 4 points is hidden\n"
     )
-    assert "4 points is hidden" in typed_in(tmp_path / "out", "-m", "pytest", "tests/lectures")
+    printed = typed_in(tmp_path / "out", "-m", "pytest", "tests/lectures", status=1)
+    assert "4 points is hidden" in printed
 
 
 @slow
@@ -141,8 +187,15 @@ def test_platforms_count_them_and_tell_students_nothing_early(course, tmp_path):
 @slow
 def test_they_are_not_written_over_a_copy_for_students(course, tmp_path):
     hand_out(tmp_path / "out", "--course", course)
+    (tmp_path / "out/README.md").unlink()
     told = refusal("handout", tmp_path / "out", "--course", course, "--with-hidden-cases")
     assert "is a copy for students" in told
+
+
+@slow
+def test_a_rerun_does_not_take_them_from_a_grader(course, tmp_path):
+    hand_out(tmp_path / "out", "--course", course, "--with-hidden-cases")
+    assert "is a grader's copy" in refusal("handout", tmp_path / "out", "--course", course)
 
 
 @slow
@@ -151,7 +204,7 @@ def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, t
     grade = (tmp_path / "project/exercise_runner.py", *GRADE, "--exercises", "exercises")
     forged = 'from emulators.api.suites import case\n@case("Largest")\ndef test_a(_):\n    "Yes."\n'
     (course / SUITE).write_text(forged)
-    assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json")
+    assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json", status=1)
 
 
 @pytest.mark.slow
