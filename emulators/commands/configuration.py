@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import read_text
 from emulators.base.source_locations import display_path
-from emulators.base.time_units import DEFAULT_LATENCY
+from emulators.base.time_units import DEFAULT_LATENCY, ROUND, ticks
 from emulators.base.usage_error import warn
 from emulators.bootstrap.file_locations import command
 from emulators.commands.example_commands import find_example_runs, suggest_run_options
@@ -31,7 +31,7 @@ from emulators.runs.program import default_device_count, default_network_type
 from emulators.runs.recording_header import config_of, with_recorded_checks
 from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
 from emulators.scenarios.latency import latency_in_seconds
-from emulators.scenarios.network import Network, to_network
+from emulators.scenarios.network import Network
 from emulators.scenarios.network_options import network_from_options
 
 if TYPE_CHECKING:
@@ -53,11 +53,13 @@ def build_run_config(
     if recorded is None:
         _add_lecture_and_type(fields, request.command, default_type)
         _add_network(fields, request, recorded=None)
+        _keep_earlier_limit(fields, recorded=None)
         config = _create_config(fields, checks)
         # A recording stores its limits, and a command must record the same bytes in every release.
         is_unrecorded_run = isinstance(request, RunRequest) and request.record is None
         return config.for_plain_run() if is_unrecorded_run else config
     _add_network(fields, request, recorded)
+    _keep_earlier_limit(fields, recorded)
     config = replace(_restore_config(recorded, fields), checks=checks)
     return with_recorded_checks(config, recorded.header)
 
@@ -99,9 +101,9 @@ def _with_script(fields: dict[str, Any], path: Path) -> dict[str, Any]:
         raise UsageError(f"--script: {subject} has scripts")
     text = read_text(path, "script")
     if not _list_script_commands(text):
-        warn(f"the script {path} has no commands")
+        raise UsageError(f"the script {path} has no commands: is it saved?")
     settings = dict(fields.get("settings", {}))
-    settings["SCRIPT"] = text or "\n"  # an empty string would mean that there is no script
+    settings["SCRIPT"] = text
     device_count = lecture.script(text)
     return {"devices": device_count, **fields, "settings": settings}
 
@@ -127,13 +129,14 @@ def _add_network(
 
     # A synchronous run counts latency in rounds, which is a setting of its network.
     latency_in_rounds = fields.pop("latency", None) if _starts_in_rounds(fields, recorded) else None
-    if latency_in_rounds and latency_in_rounds != (1, 1):
+    if recorded is None and latency_in_rounds and latency_in_rounds != (1, 1):
         low, high = latency_in_rounds
         if low <= 1 and high < 2:
-            warn("every message takes one round with this --latency; --type async counts seconds")
+            raise UsageError(
+                "--latency counts whole rounds here, so every message would take one: write a "
+                "range such as 1:3, or add --type async for seconds"
+            )
 
-    if request.network is not None and not to_network(request.network):
-        warn(f"the scenario {request.network} has no effect: its network is reliable")
     network = network_from_options(
         request.network,
         request.topology,
@@ -148,6 +151,15 @@ def _add_network(
         network = replace(network or Network(), latency=latency)
     if network is not None:
         fields["network"] = network
+
+
+def _keep_earlier_limit(fields: dict[str, Any], recorded: Recorded | None) -> None:
+    """Let ``--max-rounds`` stop a run without rounds, where a later `max_time` would replace it."""
+    if "max_rounds" not in fields or "max_time" not in fields:
+        return
+    has_earlier_rounds = fields["max_rounds"] * ROUND < ticks(fields["max_time"])
+    if has_earlier_rounds and not _starts_in_rounds(fields, recorded):
+        del fields["max_time"]
 
 
 def _starts_in_rounds(fields: dict[str, Any], recorded: Recorded | None) -> bool:
@@ -228,8 +240,8 @@ def _suggest_program_arguments(fields: dict[str, Any]) -> list[str]:
 
 def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig:
     config = RunConfig(**fields, checks=checks)
-    if config.max_rounds and config.max_time is not None and not config.starts_in_rounds:
-        warn("--max-time replaces --max-rounds in a run without rounds")
+    if config.network is not None:
+        config.network.validate_times(config.starts_in_rounds)
     if role := describe_role_only(config):
         warn(f"{config.algorithm} is {role}")
     if rounds_warning := describe_missing_rounds(config):

@@ -14,7 +14,7 @@ from typing import Any
 
 from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.explore_options import build_search_options, load_recorded_situation
@@ -178,15 +178,15 @@ def _prepare_search(request: ExploreRequest, record_path: Path | None) -> Search
 
     Raises `UsageError` if the search cannot start, or if that file is unsuitable.
     """
-    if request.schedule is not None:
-        request.warn_of(SEARCH_ONLY_OPTIONS, "with --schedule")
     if record_path is not None:
         check_recording_file(record_path)
     if request.replay is None:
         options = build_search_options(request)
         network = options.config.network
         if options.in_rounds and network is not None and network.has_delays:
-            warn("a search in rounds leaves out the scenario's delays; --type async tries them")
+            raise UsageError(
+                "a search in rounds cannot try the scenario's delays: add --type async"
+            )
     else:
         situation, run_checks = load_recorded_situation(request, request.replay, request.step)
         if record_path and record_path.exists() and record_path.samefile(request.replay):

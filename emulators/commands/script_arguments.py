@@ -123,7 +123,14 @@ def normalize_keywords(
         else:
             hint = f"choose from {', '.join(declarations)}"
         raise UsageError(f"{request_class.command} has no option {keyword!r}; {hint}")
-    return {field_by_keyword[keyword]: value for keyword, value in keywords.items()}
+
+    options = {}
+    for keyword, value in keywords.items():
+        name = field_by_keyword[keyword]
+        if name in options:
+            raise UsageError(f"{name} is given twice, under two of its names")
+        options[name] = value
+    return options
 
 
 def _merge_declarations(*option_classes: Any) -> dict[str, Option]:

@@ -15,7 +15,7 @@ from typing import Any
 from emulators.base.device_names import with_names
 from emulators.base.outcomes import BAD, OPEN, format_not_implemented
 from emulators.base.source_locations import SourceLocation
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
@@ -356,9 +356,13 @@ def _build_failure_models(request: StressRequest) -> list[FailureModel]:
             f"--victims: there is no device {highest_victim}; the devices are 0 to "
             f"{max_devices - 1}"
         )
-    request.warn_of_idle_bounds(config)
-    if "byzantine" in models[0].faults and not any(model.most_liars for model in models):
-        warn("no device may lie with so few victims: use --most-liars to allow it")
+    request.refuse_idle_bounds(config)
+    has_liars = any(model.most_liars for model in models)
+    if "byzantine" in models[0].faults and not has_liars and request.most_liars is None:
+        raise UsageError(
+            "no device may lie with so few victims: add devices, allow it with --most-liars 1, or "
+            "leave byzantine out of --faults"
+        )
     return models
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from emulators.base import input_limits
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT_GROUP, declare_record_option
 from emulators.course.declaration import NO_LECTURE
@@ -204,11 +204,8 @@ class StressRequest(ProgramRequest):
         options = self.given_options()
         return {name: value for name, value in options.items() if name in _FAULT_MODEL_OPTIONS}
 
-    def warn_of_idle_bounds(self, config: RunConfig) -> None:
-        """Warn of each bound on faults that a search of this program does not have.
-
-        It is no error: every run keeps such a bound.
-        """
+    def refuse_idle_bounds(self, config: RunConfig) -> None:
+        """Raise `UsageError` for a bound on faults that a search of this program does not have."""
         faults = config.declared_algorithm.survives if self.faults is None else self.faults
         given_options = self.given_options()
         if config.lecture == NO_LECTURE:  # the bound also keeps its threads from being stalled
@@ -216,16 +213,16 @@ class StressRequest(ProgramRequest):
         for name, bounded_faults in _FAULTS_BY_BOUND.items():
             value = given_options.get(name, False)
             if value is not False and set(bounded_faults).isdisjoint(faults or ()):
-                warn(
+                raise UsageError(
                     f"{options_of(StressRequest)[name].flag} is about faults that this search does "
                     f"not have: add {' or '.join(bounded_faults)} to --faults"
                 )
 
     def check(self) -> None:
-        """Warn of options that have no effect, and make sure that the recording can be written."""
+        """Raise `UsageError` for options that cannot apply, or for an unwritable recording."""
         if self.shrinks_single_run:
-            self.warn_of(("runs", "budget", "jobs", "cluster"), "when shrinking a single run")
-        elif self.cluster:
-            self.warn_of(["jobs"], "with --cluster")
+            for name in ("runs", "budget", "cluster"):
+                if name in self.given_options():
+                    raise UsageError(f"--{name} is for a search, not for shrinking a single run")
         if self.record is not None:
             check_recording_file(self.record)

@@ -136,10 +136,7 @@ class SweepRequest(Request):
         return [choice._replace(name=choice.name + number_suffix) for choice in choices]
 
     def check(self) -> None:
-        """Warn of options that have no effect, and raise `UsageError` for a bad output file."""
-        if self.cluster:
-            self.warn_of(["jobs"], "with --cluster")
-
+        """Raise `UsageError` for a bad output file."""
         # An output file must not replace an input file, such as a scenario.
         arguments: list[str] = []
         for axis in self.axes:

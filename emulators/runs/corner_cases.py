@@ -149,7 +149,7 @@ def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> Ru
     table = dict(defaults)
     if config.network is not None:
         table.update(config.network.as_overrides(defaults))
-    return replace(config, network=Network.parse(table, "an edge case of the workload"))
+    return replace(config, network=Network.restore(table, "an edge case of the workload"))
 
 
 def _with_limits_at_least(config: RunConfig, needed: Limits) -> RunConfig:

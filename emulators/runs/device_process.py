@@ -98,7 +98,7 @@ class DeviceProcess:
         try:
             transport = self._open_transport(job)
             self._transport = transport
-            network = Network.parse(job.network)
+            network = Network.restore(job.network)
             seed = int(job.seed)
             topology = draw_topology(network, job.devices, seed)
             factory = IsolatedDeviceFactory(lambda: _load_exercise(job), seed, topology)

@@ -10,8 +10,6 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import display_path
-from emulators.base.time_units import DEFAULT_LATENCY
-from emulators.base.usage_error import warn
 from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, exercise_file
@@ -87,8 +85,6 @@ def in_steps(
     from emulators.runs.stepping.stepper import Stepper
 
     validate_config(config)
-    if config.starts_in_rounds and config.latency != DEFAULT_LATENCY:
-        warn("this run starts in rounds, so its latency in seconds applies only after a swap")
     if config.operation_steps is None and not operations:
         config = replace(config, operation_steps=False)
     config, seed = ensure_seed(config.for_stepping())

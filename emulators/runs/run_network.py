@@ -45,7 +45,7 @@ def _merge_with_lecture_network(config: RunConfig, loader: Loader) -> Network | 
     if not lecture_table:
         return config.network
     overrides = {} if config.network is None else config.network.as_overrides(lecture_table)
-    return Network.parse(lecture_table | overrides, f"the network of {lecture}")
+    return Network.restore(lecture_table | overrides, f"the network of {lecture}")
 
 
 def _load_byzantine_classes(network: Network, loader: Loader) -> Network:

@@ -115,9 +115,12 @@ class SiteHost(Host):
                 warn("--jobs is ignored in a browser, which has one process")
             options.jobs = 1
         if command in ("explore", "stress") and options.budget is None:
-            # Even a search with ``--runs`` gets a limit. Replaying one schedule needs none.
-            replays_schedule = bool(getattr(options, "schedule", None))
-            if not replays_schedule:
+            # Even a search with ``--runs`` gets a limit. A single schedule or run needs none.
+            if command == "explore":
+                is_single_run = options.schedule
+            else:
+                is_single_run = options.shorten or options.replay
+            if not is_single_run:
                 options.budget = self.budget
         if command == "run" and options.type == "stepping":
             options.type = None  # Every run on the site can be stepped through.

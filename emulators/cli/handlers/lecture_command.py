@@ -7,14 +7,12 @@ import inspect
 
 from emulators.cli.handlers import run
 from emulators.cli.handlers.listing import print_choices_if_asked, print_list_if_asked
-from emulators.cli.options.parsed_options import build_request
+from emulators.cli.options.parsed_options import build_request, refuse_options
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
-    IGNORED_IN_MANY_RUNS,
     RUN_STATUSES,
     SINGLE_RUN_OPTIONS,
     add_request_options,
-    check_single_run_options,
 )
 from emulators.cli.terminal.presenter import TerminalListener, conclude
 from emulators.commands.lecture_command import LectureCommand
@@ -25,8 +23,7 @@ from emulators.course.catalog import current_course
 from emulators.experiments.report import align_columns
 from emulators.options.declaration import options_of
 
-_REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
-_IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
+_REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record", "html", "show_all")
 
 
 class LectureCommandHandler:
@@ -59,7 +56,7 @@ class LectureCommandHandler:
                 parser,
                 request_class,
                 title,
-                hidden=(*_REFUSED_OPTIONS, *_IGNORED_OPTIONS),
+                hidden=_REFUSED_OPTIONS,
                 quiet="do not print the heading above the report",
             )
         own_flags = [
@@ -82,7 +79,9 @@ class LectureCommandHandler:
         if print_choices_if_asked(options):
             return 0
         name_in_messages = request.what or request.command
-        check_single_run_options(options, name_in_messages, _REFUSED_OPTIONS, _IGNORED_OPTIONS)
+        refuse_options(
+            options, _REFUSED_OPTIONS, f"is for a single run, not for {name_in_messages}"
+        )
         result = request.do(TerminalListener(options))
         if not options.json:
             _print_report(result)

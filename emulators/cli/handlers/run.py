@@ -16,7 +16,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, TextIO
 
 from emulators.base.usage_error import UsageError
-from emulators.cli.options.parsed_options import build_request, get_typed_flag, warn_of_ignored
+from emulators.cli.options.parsed_options import (
+    build_request,
+    get_typed_flag,
+    refuse_options,
+)
 from emulators.cli.terminal.folded_output import FoldedOutput, FoldingConsole
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.cli.terminal.run_summary import print_heading, print_report
@@ -82,7 +86,6 @@ def execute_request(request: RunRequest, options: argparse.Namespace) -> Command
             request = replace(request, type="stepping")
 
     _check_option_combinations(options)
-    _warn_of_ignored_options(options)
     if options.check_determinism:
         return _run_twice_and_compare(request, options)
     if _is_stepping(options):
@@ -132,6 +135,12 @@ def _check_option_combinations(options: argparse.Namespace) -> None:
                 raise UsageError(f"{other_flag} cannot be combined with {flag}")
     if options.html and (_is_stepping(options) or options.hosts):
         raise UsageError("--html is for a whole run: use Export in the window, or `export`")
+    if options.replay:
+        refuse_options(options, ("hosts", "index"), "is not for a replay, which is simulated")
+    if options.check_determinism:
+        refuse_options(options, ("remote",), "cannot be combined with --check-determinism")
+    elif _is_stepping(options):
+        refuse_options(options, ("log",), "is for a whole run, not for stepping")
     if options.remote and not _is_stepping(options):
         raise UsageError("--remote is for stepping: add --type stepping")
 
@@ -144,17 +153,6 @@ def _check_option_combinations(options: argparse.Namespace) -> None:
                 f"{flag} does not work with real processes, {reason}. Record the "
                 f"run (--record FILE), then replay it (--replay FILE {flag} …)"
             )
-
-
-def _warn_of_ignored_options(options: argparse.Namespace) -> None:
-    if options.replay:
-        warn_of_ignored(options, ("hosts", "index"), "in a replay")
-    if options.check_determinism:
-        warn_of_ignored(options, ("show_all", "remote"), "with --check-determinism")
-    elif _is_stepping(options):
-        warn_of_ignored(options, ("log",), "while stepping")
-    elif options.json:
-        warn_of_ignored(options, ("show_all",), "with --json")
 
 
 # -- output during the run

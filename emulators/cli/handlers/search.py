@@ -12,13 +12,11 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from emulators.cli.handlers.listing import print_choices_if_asked
-from emulators.cli.options.parsed_options import build_request
+from emulators.cli.options.parsed_options import build_request, refuse_options
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
-    IGNORED_IN_MANY_RUNS,
     SINGLE_RUN_OPTIONS,
     add_request_options,
-    check_single_run_options,
 )
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.commands.request import Request
@@ -26,7 +24,6 @@ from emulators.commands.result import CommandResult
 
 # Unlike a sweep, a search can start from a recording, and has a run to show in full.
 _REFUSED_OPTIONS = tuple(name for name in SINGLE_RUN_OPTIONS if name != "replay")
-_IGNORED_OPTIONS = tuple(name for name in IGNORED_IN_MANY_RUNS if name != "show_all")
 
 
 # -- explore
@@ -62,7 +59,7 @@ def _execute_explore(options: argparse.Namespace) -> CommandResult | int:
     if print_choices_if_asked(options):
         return 0
     request = build_request(options, ExploreRequest)
-    check_single_run_options(options, request.what, _REFUSED_OPTIONS, _IGNORED_OPTIONS)
+    refuse_options(options, _REFUSED_OPTIONS, f"is for a single run, not for {request.what}")
     with temporary_recording(options) as recording:
         result = explore(request, TerminalListener(options, recording))
         if not options.json:
@@ -111,7 +108,7 @@ def _execute_stress(options: argparse.Namespace) -> CommandResult | int:
 
     if print_choices_if_asked(options):
         return 0
-    check_single_run_options(options, "stress", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
+    refuse_options(options, _REFUSED_OPTIONS, "is for a single run, not for stress")
     request = build_request(options, StressRequest)
     with temporary_recording(options) as recording:
         result = stress(request, TerminalListener(options, recording))
@@ -136,7 +133,7 @@ def _add_search_options(
         parser,
         request_class,
         title,
-        hidden=(*_REFUSED_OPTIONS, *_IGNORED_OPTIONS),
+        hidden=_REFUSED_OPTIONS,
         quiet="print only the verdict, without explaining the counterexample",
         show_all=show_all_help,
         html="write the counterexample as an HTML replay",

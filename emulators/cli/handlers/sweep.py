@@ -13,13 +13,11 @@ from typing import NamedTuple
 
 from emulators.cli.command_table import EXIT_INTERRUPTED
 from emulators.cli.handlers.listing import print_choices_if_asked
-from emulators.cli.options.parsed_options import build_request
+from emulators.cli.options.parsed_options import build_request, refuse_options
 from emulators.cli.options.parser import CommandParser
 from emulators.cli.options.run_options import (
-    IGNORED_IN_MANY_RUNS,
     SINGLE_RUN_OPTIONS,
     add_request_options,
-    check_single_run_options,
 )
 from emulators.cli.terminal.closed_pipe import outlive_reader
 from emulators.cli.terminal.presenter import TerminalListener, write_json
@@ -32,9 +30,9 @@ from emulators.commands.sweep import (
 )
 from emulators.commands.sweep_request import SweepRequest, list_variable_options, parse_choices
 from emulators.options.declaration import Option
+from emulators.options.single_value import StoreOnce
 
-_REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record")
-_IGNORED_OPTIONS = (*IGNORED_IN_MANY_RUNS, "html")
+_REFUSED_OPTIONS = (*SINGLE_RUN_OPTIONS, "record", "html", "show_all")
 _GROUP_TITLE = "the experiment"
 
 
@@ -49,11 +47,12 @@ def build_parser() -> CommandParser:
         "0 success; 1 a run failed or violated a property",
     )
     parser.main_flags = "--lecture --algorithm --file --devices --seeds --measures --plot --csv"
+    parser.register("action", None, StoreOnce)  # a second list must not replace the first
     add_request_options(
         parser,
         SweepRequest,
         title=_GROUP_TITLE,
-        hidden=(*_REFUSED_OPTIONS, *_IGNORED_OPTIONS),
+        hidden=_REFUSED_OPTIONS,
         type="the network model: sync (default) or async",
         settings=(
             "the values to try for a constant in the exercise file, as in P=0.2,0.5 or K=1:8; may "
@@ -82,7 +81,7 @@ def execute(options: argparse.Namespace) -> SweepResult | int:
     request = build_sweep_request(options)
     if print_choices_if_asked(options):
         return 0
-    check_single_run_options(options, "a sweep", _REFUSED_OPTIONS, _IGNORED_OPTIONS)
+    refuse_options(options, _REFUSED_OPTIONS, "is for a single run, not for a sweep")
     if request.plot:
         outlive_reader()  # a closed pipe must not keep the figure from being written
     try:
@@ -110,6 +109,9 @@ class _ValueList(NamedTuple):
 
     option: Option
     text: str
+
+    def __str__(self) -> str:
+        return self.text
 
 
 def _accept_value_list(parser: CommandParser, option: Option) -> None:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.options.declaration import Option, options_of
 from emulators.options.run_options import RunOptions
+from emulators.options.single_value import StoreOnce
 from emulators.options.values import output_path
 
 if TYPE_CHECKING:
@@ -28,6 +29,9 @@ def add_declared_option(group: OptionGroup, option: Option) -> None:
         settings = value_settings | {"action": "append", "default": []}
     elif option.is_switch:
         settings = {"action": "store_false" if option.default else "store_true"}
+    elif option.metavar in ("FILE", "DIR") or "," in option.metavar:
+        # A second number overrides the first, but a second file or list looks like an addition.
+        settings = value_settings | {"action": StoreOnce}
     else:
         settings = value_settings
     add_option_with_aliases(group, *option.flags, help=option.help, dest=option.name, **settings)
@@ -68,6 +72,9 @@ class _JsonAction(argparse.Action):
 
     def __call__(self, parser: Any, options: Any, file: Any, option_string: Any = None) -> None:
         uses_stdout = file is None or f"{file}" == "-"
+        earlier_file = options.json_file
+        if earlier_file not in (None, file) or (options.json and not uses_stdout):
+            raise argparse.ArgumentError(self, "is given twice, but has only one destination")
         options.json = uses_stdout
         options.json_file = None if uses_stdout else file
 

@@ -10,7 +10,7 @@ import argparse
 from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from emulators.base.usage_error import warn
+from emulators.base.usage_error import UsageError, warn
 from emulators.options.declaration import options_of
 
 if TYPE_CHECKING:
@@ -35,6 +35,16 @@ def build_request(options: argparse.Namespace, request_class: type[_Request]) ->
     explicit_names = values.keys() & options.typed.keys()
     values["named"] = tuple(explicit_names)
     return request_class(**values)
+
+
+def refuse_options(options: argparse.Namespace, names: Iterable[str], reason: str) -> None:
+    """Raise `UsageError` if the user has switched on one of the options in `names`.
+
+    `reason` completes the message, as in "--log *does not work while stepping*".
+    """
+    for name in names:
+        if name in options.typed and getattr(options, name) is not False:  # False is --no-gui
+            raise UsageError(f"{options.typed[name]} {reason}")
 
 
 def warn_of_ignored(options: argparse.Namespace, names: Iterable[str], where: str) -> None:

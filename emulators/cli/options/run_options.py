@@ -10,11 +10,9 @@ import argparse
 from collections.abc import Collection
 from typing import TYPE_CHECKING
 
-from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.version import __version__
 from emulators.cli.options.flags import add_json_option, add_quiet_option
-from emulators.cli.options.parsed_options import warn_of_ignored
 from emulators.cli.options.parser import CommandParser
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.run_request import MACHINES_GROUP, OUTPUT_GROUP, RunRequest
@@ -30,10 +28,19 @@ RUN_STATUSES = (
     "a device failed, the devices deadlocked or should have ended and did not, a property named "
     "by --check could not be decided, or a replay diverged from its recording"
 )
-SINGLE_RUN_OPTIONS = ("replay", "gui", "live", "remote", "check_determinism", "pace", "list")
+SINGLE_RUN_OPTIONS = (
+    "replay",
+    "gui",
+    "live",
+    "remote",
+    "check_determinism",
+    "pace",
+    "list",
+    "log",
+    "hosts",
+    "index",
+)
 """The options that a command with many runs, such as `sweep`, refuses."""
-IGNORED_IN_MANY_RUNS = ("log", "show_all", "hosts", "index")
-"""The options that such a command ignores with a warning."""
 
 
 def build_parser() -> CommandParser:
@@ -183,17 +190,3 @@ def add_request_options(
             changed_defaults[name] = option.default
     parser.add_declared_options(new_options + reworded_options, default_group=command_group)
     parser.set_defaults(**changed_defaults)
-
-
-def check_single_run_options(
-    options: argparse.Namespace, what: str, refused: Collection[str], ignored: Collection[str]
-) -> None:
-    """Check that a command with many runs was given no option that only suits a single run.
-
-    An option named in `refused` raises `UsageError`, unless it is switched off as by ``--no-gui``.
-    That case and the options in `ignored` get a warning. `what` names the command in the messages.
-    """
-    for name in refused:
-        if name in options.typed and getattr(options, name):
-            raise UsageError(f"{options.typed[name]} is for a single run, not for {what}")
-    warn_of_ignored(options, [*refused, *ignored], f"in {what}")

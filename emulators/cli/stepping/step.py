@@ -7,7 +7,7 @@ import sys
 from dataclasses import replace
 
 from emulators.bootstrap.status_line import hide_status_line
-from emulators.cli.options.parsed_options import warn_of_ignored
+from emulators.cli.options.parsed_options import refuse_options
 from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
 from emulators.cli.terminal import run_summary
@@ -38,17 +38,15 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     except ImportError as error:
         print(f"No window, stepping in the terminal: {error}", file=sys.stderr)
         return None
+    refuse_options(options, ("record",), "is not for the window: use Save there, or add --no-gui")
+    refuse_options(options, ("remote",), "is not for the window: use its View menu, or --no-gui")
+    refuse_options(options, ("pace",), "is not for the window: add --no-gui")
     config = _build_config(request, options)
     if not options.replay:
         run_summary.print_heading(config, None)
     can_answer_debugger = sys.stdin is not None and sys.stdin.isatty()
     if can_answer_debugger:
         replay_for_debugger(config, options.replay, options.quiet, "the window opens")
-    warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
-    warn_of_ignored(
-        options, ("remote",), "in the window, where the View menu switches the remote on"
-    )
-    warn_of_ignored(options, ("pace", "show_all"), "in the window")
     with hide_status_line():
         return run_stepping(config, options.replay, options.host.step, options.host.is_outdated)
 

@@ -71,6 +71,9 @@ def format_rerun_command(run: GradedRun) -> str | None:
         # The command must not stop sooner than the graded run, whose default limit may be higher.
         config = replace(config, max_messages=config.limits.messages)
 
+    if config.max_time is not None and not config.starts_in_rounds:
+        config = replace(config, max_rounds=None)  # It had no effect, but its flag would have one.
+
     arguments = []
     for name in _BASIC_FIELDS:
         arguments += [f"--{name}", str(getattr(config, name))]

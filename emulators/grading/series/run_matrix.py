@@ -11,7 +11,7 @@ from dataclasses import replace
 from itertools import product
 from typing import Any
 
-from emulators.base.usage_error import warn
+from emulators.base.usage_error import UsageError
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.student_program import StudentProgram
 from emulators.runs.config import RunConfig
@@ -94,7 +94,12 @@ def _validate_configs(configs: Sequence[RunConfig], options: Mapping[str, Any]) 
     if not configs:
         raise ValueError("there is no run: devices, seeds or types is empty")
     if "latency" in options and all(config.type == "sync" for config in configs):
-        warn('a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}')
+        raise UsageError(
+            'a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}'
+        )
+    for config in configs:
+        if config.network is not None:
+            config.network.validate_times(config.starts_in_rounds)
     config_of_each_shape = {(config.type, config.devices): config for config in configs}
     for config in config_of_each_shape.values():
         validate_options(config)

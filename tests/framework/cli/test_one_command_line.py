@@ -78,9 +78,6 @@ def test_abbreviated_flag_is_refused_only_if_it_matches_several():
 @pytest.mark.parametrize(
     ("arguments", "option"),
     [
-        (WITH_RESULTS["sweep"], "--html"),
-        (WITH_RESULTS["game"], "--log"),
-        (GOAL, "--log"),
         ((*GRADE, "--memory", 500), ""),
         (("--list",), "--algorithm"),
     ],
@@ -97,10 +94,17 @@ def test_options_that_have_an_effect_get_no_warning(name):
 
 
 @pytest.mark.parametrize("text", ["", "# nothing yet\n"])
-def test_an_empty_scenario_or_script_is_mentioned(tmp_path, text):
-    (file := tmp_path / "empty.toml").write_text(text)
-    assert "has no effect" in command(*PING, "--network", file).err
-    assert "has no commands" in command("bank", file, "--type", "async", "--devices", 4).err
+def test_an_empty_script_is_refused(tmp_path, text):
+    (file := tmp_path / "empty.txt").write_text(text)
+    assert "has no commands" in refusal("bank", file, "--type", "async", "--devices", 4)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "option"),
+    [(WITH_RESULTS["sweep"], "--html"), (WITH_RESULTS["game"], "--log"), (GOAL, "--log")],
+)
+def test_an_output_that_would_not_be_written_is_refused(arguments, option):
+    assert f"{option} is for a single run" in refusal(*arguments, option, "z.html")
 
 
 def test_json_does_not_take_the_script_of_the_bank_for_its_file(tmp_path):

@@ -149,12 +149,17 @@ def window(monkeypatch):
     return opened
 
 
-def test_with_a_display_it_opens_the_window_and_says_what_that_does_itself(call, window):
-    status, _, problems = call(f"{BASE} --type stepping --record run.jsonl --remote")
+def test_with_a_display_it_opens_the_window(call, window):
+    status, _, _ = call(f"{BASE} --type stepping")
     ((config, recorded),) = window
     assert (status, config.algorithm, config.seed, recorded) == (0, "PingPong", 1, None)
-    assert "--record is ignored in the window, where Save" in problems
-    assert "--remote is ignored in the window, where the View menu" in problems
+
+
+@pytest.mark.parametrize("option", ["--record run.jsonl", "--remote", "--pace 1"])
+def test_the_window_refuses_the_options_of_the_terminal(call, window, option):
+    status, _, problems = call(f"{BASE} --type stepping {option}")
+    assert (status, window) == (2, [])
+    assert f"{option.split()[0]} is not for the window" in problems
 
 
 def test_the_window_refuses_a_type_that_contradicts_the_recording(call, window, tmp_path):

@@ -426,7 +426,6 @@ def complete_search_covers_plain_runs(shell: Shell, step: Step, search: Result) 
     assume(search.data["verdict"] == "holds in every schedule")
     not_tried = "; ".join(search.data["not_tried"])
     assume(not re.search("timeouts that expire|early timeouts|later requests", not_tried))
-    assume("leaves out the scenario's delays" not in search.output.text)
     assume("--topology random" not in step.arguments)  # Each seed has another one.
     limits = {name: int(limit) for name, limit in re.findall(r"more (\w+) than (\d+)", not_tried)}
     proven = {entry["name"] for entry in search.data["properties"] if entry["holds"]}

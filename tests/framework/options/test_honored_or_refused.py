@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.api.scripts import grade, in_steps, stress
+from emulators.api.scripts import grade, stress
 from emulators.api.suites import Submission
 from emulators.base.usage_error import UsageError
 from emulators.options.declaration import options_of
@@ -142,21 +142,16 @@ def test_the_default_latency_replaces_that_of_a_lecture(tmp_path):
     assert command("--replay", path, "--latency", "0:0.05").status == chosen.status
 
 
-def test_a_latency_that_sync_rounds_away_gets_a_warning():
-    assert "takes one round" in command(*PING, "--latency", "0:0.5").err
+def test_a_latency_that_sync_rounds_away_is_refused():
+    assert "every message would take one" in refusal(*PING, "--latency", "0:0.5")
     assert not command(*PING, "--latency", "1.5").err  # that is two rounds
 
 
-def test_a_latency_in_seconds_gets_a_warning_if_a_script_steps_in_rounds(capsys):
-    _, stepper = in_steps(RunConfig(0, "PingPong", "sync", seed=1, latency=(3, 3)))
-    stepper.close()
-    assert "applies only after a swap" in capsys.readouterr().err
-
-
-@pytest.mark.parametrize(("types", "warns"), [(["sync"], True), (["sync", "async"], False)])
-def test_a_latency_gets_a_warning_if_a_case_has_no_run_in_async(capsys, types, warns):
-    Submission(1, SOLUTIONS).runs("RingGossip", types=types, seeds=1, latency=(2, 3))
-    assert ("latency= is only for async" in capsys.readouterr().err) == warns
+def test_a_latency_is_refused_if_a_case_has_no_run_in_async():
+    submission = Submission(1, SOLUTIONS)
+    submission.runs("RingGossip", types=["sync", "async"], seeds=1, latency=(2, 3))
+    with pytest.raises(UsageError, match="latency= is only for async"):
+        submission.runs("RingGossip", types=["sync"], seeds=1, latency=(2, 3))
 
 
 def test_a_run_in_rounds_replays_although_its_latency_has_replaced_that_of_the_lecture(tmp_path):
@@ -167,16 +162,39 @@ def test_a_run_in_rounds_replays_although_its_latency_has_replaced_that_of_the_l
     assert command("--replay", path).status == 0
 
 
-def test_two_limits_on_the_time_get_a_warning():
-    limits = ("--type", "async", "--max-rounds", 1, "--max-time", 9)
-    assert "--max-time replaces --max-rounds" in command(*PING, *limits).err
+@pytest.mark.parametrize(("rounds", "time"), [(1, 9), (90, 0.1)])
+def test_the_earlier_of_two_limits_stops_a_run_in_async(tmp_path, rounds, time):
+    limits = ("--max-rounds", rounds, "--max-time", time)
+    path = tmp_path / "run.jsonl"
+    answer = command(*PING, "--type", "async", *limits, "--record", path)
+    assert "0.1 virtual seconds" in answer.out
+    assert command("--replay", path, *limits).status == answer.status
 
 
-@pytest.mark.slow
-def test_a_search_in_rounds_says_that_it_leaves_out_delays(tmp_path):
+def test_a_search_in_rounds_refuses_delays(tmp_path):
     (tmp_path / "slow.toml").write_text("latency = 3", encoding="utf-8")
     search = ("explore", *PING, "--type", "sync", "--states", 1)
-    assert "the scenario's delays" in command(*search, "--network", tmp_path / "slow.toml").err
+    assert "the scenario's delays" in refusal(*search, "--network", tmp_path / "slow.toml")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "--network lossy --network reliable",
+        "--record a.jsonl --record b.jsonl",
+        "--json a.json --json b.json",
+        "stress --faults loss --faults crash",
+        "sweep --loss 0.1 --loss 0.2",
+    ],
+)
+def test_a_second_file_or_list_is_refused(line):
+    words = line.split()
+    assert f"argument {words[-2]}: " in refusal(*words, *PING)
+
+
+def test_a_keyword_under_two_names_is_refused():
+    with pytest.raises(UsageError, match="checks is given twice"):
+        stress(0, check="all", checks="none")
 
 
 @pytest.mark.slow
@@ -191,17 +209,18 @@ def test_a_search_in_rounds_says_that_it_leaves_out_delays(tmp_path):
         "--longest-outage 1",
     ],
 )
-def test_a_bound_on_a_fault_that_stress_does_not_try_gets_a_warning(bound):
-    status, _, err = command("stress", *PING, "--faults", "none", "--runs", 1, *bound.split())
-    assert status == 0
-    assert f"{bound.split()[0]} is about faults that this search does not have" in err
+def test_a_bound_on_a_fault_that_stress_does_not_try_is_refused(bound):
+    problem = refusal("stress", *PING, "--faults", "none", "--runs", 1, *bound.split())
+    assert f"{bound.split()[0]} is about faults that this search does not have" in problem
 
 
-@pytest.mark.parametrize("option", ["--jobs 2", "--prune False", "--stage True"])
-def test_what_only_steers_a_search_gets_a_warning_with_a_schedule(option):
-    single_run = ("explore", *PING, "--type", "async", "--schedule", "0")
-    warning = f"{option.split()[0]} is ignored with --schedule"
-    assert warning in command(*single_run, *option.split()).err
+def test_byzantine_faults_without_a_liar_are_refused():
+    assert "no device may lie" in refusal("stress", *PING, "--devices", 3, "--faults", "byzantine")
+
+
+@pytest.mark.parametrize("option", ["--runs", "--budget"])
+def test_a_bound_on_a_search_is_refused_when_shrinking(option):
+    assert f"{option} is for a search" in refusal("stress", *PING, "--shorten", option, 1)
 
 
 def test_a_replay_accepts_the_latency_that_an_earlier_release_has_recorded(tmp_path):

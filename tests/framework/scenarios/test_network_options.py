@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from emulators.runs.run import RunConfig, in_steps
+from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.scenarios.network import Network, scenario_files
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command, refusal
@@ -185,3 +185,26 @@ def test_a_route_around_a_cut_link_is_the_shortest(tmp_path):
     rip = ("--lecture", 2, "--algorithm", "RipCommunication", "--devices", 3, "--type", "sync")
     out = command("--exercises", tmp_path, *rip, "--cut", "0-1@2", "--check", "shortest_routes").out
     assert "shortest_routes holds (6 routes)" in out
+
+
+@pytest.mark.parametrize(
+    ("kind", "times"),
+    [("sync", "15:5"), ("async", "5:5"), ("sync", "1s:5"), ("async", "1:5r"), ("sync", "2:2.2")],
+)
+def test_a_cut_that_is_over_before_it_begins_is_refused(kind, times):
+    assert "the cut 0-1 begins at" in refusal(*PING, "--type", kind, "--cut", f"0-1@{times}")
+
+
+@pytest.mark.parametrize(("kind", "times"), [("async", "1s:5"), ("sync", "1:5r")])
+def test_a_cut_with_mixed_units_is_read_in_the_type_of_the_run(kind, times):
+    assert command(*PING, "--type", kind, "--cut", f"0-1@{times}").status != 2
+
+
+def test_a_recording_with_a_reversed_cut_replays(tmp_path):
+    network = Network.restore({"partition": [{"link": [0, 1], "start": 300, "heal": 1}]})
+    path = tmp_path / "run.jsonl"
+    with prepared(
+        RunConfig(0, "PingPong", seed=1, network=network), quiet=True, record=path
+    ) as run:
+        run.run_and_record()
+    assert command("--replay", path).status == 0

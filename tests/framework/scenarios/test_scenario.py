@@ -26,6 +26,8 @@ MISTAKES = [
     ("[[partition]]\ngroups = [[0, 1], [1]]", "a device can be in only one group"),
     ("[[partition]]\nlink = [3, 3]", "link: [3, 3] is not two devices, such as [0, 9]"),
     ("[[partition]]\ngroups = [[0]]\nhold = true", "hold needs the key heal"),
+    ("[[partition]]\ngroups = [[0]]\nstart = 9\nheal = 3", "partition begins at 9 and ends at 3"),
+    ('[[pause]]\ndevice = 1\nfrom = "1s"\nto = "10r"', "device 1 begins at 1s and ends at 10r"),
     ("[[pause]]\ndevice = 1", "[[pause]] 1: it needs the key to"),
     ("[[pause]]\ndevice = 1\nfactor = 0.5", "factor: 0.5 is not a number from 1 to 1000"),
     ("[[link]]\nfrom = 0", "[[link]] 1: it has no effect"),

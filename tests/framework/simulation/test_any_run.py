@@ -271,7 +271,7 @@ NETWORKS = st.fixed_dictionaries(
         ),
         "byzantine": tables({"device": DEVICES, "behaviour": LIARS}, probability=CHANCES),
     },
-).map(Network.parse)
+).map(Network.restore)  # A recording may hold a fault that ends before it begins.
 SHORT = Limits(rounds=60, time=20.0)
 
 
