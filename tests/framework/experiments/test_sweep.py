@@ -127,7 +127,7 @@ def test_sizes_that_an_algorithm_cannot_have_are_left_out_with_a_warning():
         ("--devices 3:9:0.5", "'3.5' is not a whole number"),
         ("--devices 2:999999999999", "too many rows"),
         ("--loss 0:2", "is not a probability"),
-        ("--algorithm PingPong,PingPang", "no algorithm 'PingPang'"),
+        ("--algorithm PingPang", "takes one value, but got PingPong and PingPang"),
         ("--type sync,process", "--type sync or async"),
         ("--fifo maybe", "neither no nor yes"),
         ("--measures messages,,rounds", "an empty name"),
@@ -142,6 +142,11 @@ def test_sizes_that_an_algorithm_cannot_have_are_left_out_with_a_warning():
 )
 def test_wrong_input_is_refused_before_anything_runs(words, said):
     assert said in refusal("sweep", *PING, *words.split())
+
+
+def test_an_unknown_algorithm_in_a_list_is_refused():
+    program = ("--lecture", 0, "--algorithm", "PingPong,PingPang")
+    assert "no algorithm 'PingPang'" in refusal("sweep", *program)
 
 
 def test_a_failing_run_has_its_seed_and_a_command_that_plays_it(program):
