@@ -53,7 +53,9 @@ def make_result(text, status=1, tone="bad", line="", **data):
 def make_grade(outcome, points=0):
     case = {"name": "all_agree", "outcome": outcome, "points": 0, "bonus": False}
     case["happened"] = "nothing"
-    return make_result(f"{points} of 1 points: …", cases=[case], points=points)
+    result = make_result(f"{points} of 1 points: …", cases=[case], points=points)
+    result.data["tone"] = "bad"
+    return result
 
 
 def make_round_trip(answer):
