@@ -55,6 +55,7 @@ class Hand(Protocol):
 def use_window(arguments: Sequence[str], use: Callable[[MainWindow], None]) -> None:
     """Run a command in this process, and call `use` with the window that it opens."""
     errors: list[Exception] = []
+    failures: list[str] = []
 
     def use_instead_of_event_loop(*_: object) -> int:
         # The command line would report an exception as a bug of its own, so it is raised later.
@@ -62,6 +63,8 @@ def use_window(arguments: Sequence[str], use: Callable[[MainWindow], None]) -> N
             widgets = QApplication.topLevelWidgets()
             window = next(widget for widget in widgets if isinstance(widget, MainWindow))
             use(window)
+            if (snapshot := window.session.snapshot) is not None:
+                failures.extend(snapshot.failures)
         except Exception as error:
             errors.append(error)
         return 0
@@ -70,7 +73,8 @@ def use_window(arguments: Sequence[str], use: Callable[[MainWindow], None]) -> N
         status = run_command(list(arguments))
     if errors:
         raise errors[0]
-    if status != 0 or not loop.called:
+    # Many a scene shows a violated property, which has status 1.
+    if failures or status not in (0, 1) or not loop.called:
         raise SceneError(f"the command opens no window, or its run fails (status {status})")
 
 
