@@ -184,6 +184,5 @@ def _find_unused_names(source: bytes, used_names: set[str]) -> set[str]:
     for statement in parse_source(source).body:
         for name in find_bound_names(statement):
             dependencies[name] |= find_read_names(statement)
-    return set(dependencies).difference(
-        find_reachable(needed_names, lambda name: dependencies.get(name, ()))
-    )
+    defined_names = set(dependencies)
+    return defined_names - set(find_reachable(needed_names, lambda name: dependencies[name]))
