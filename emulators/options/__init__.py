@@ -7,4 +7,5 @@ derived from that declaration. Start reading at `declaration`.
 - `run_options`: the options of a run.
 - `values`: converters that validate the value of an option.
 - `value_lists`: lists and ranges of values, for sweeps.
+- `single_value`: refuses a second value for an option.
 """
