@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 import linecache
 import os
+import re
 import symtable
 import threading
 import warnings
@@ -21,6 +22,7 @@ from emulators.base.input_limits import MAX_TEXT_BYTES, MB, read_at_most
 
 _Result = TypeVar("_Result")
 _UNNAMED = "<unknown>"
+_CONFLICT_MARKER = re.compile(r"(<{7}|>{7})(\s|$)")
 _UTF8_BOM = b"\xef\xbb\xbf"
 """The byte order mark with which some editors on Windows begin a file."""
 
@@ -145,6 +147,17 @@ def symbol_table_of(source: bytes | str, name: str = _UNNAMED) -> symtable.Symbo
     return _run_parser(symtable.symtable, source, name)
 
 
+def raise_if_merge_conflict(source: bytes | str, name: str, error: SyntaxError) -> None:
+    """Raise a clearer SyntaxError if a source with this `error` has the markers of a conflict."""
+    text = source if isinstance(source, str) else decode_source_leniently(source)
+    for number, line in enumerate(text.split("\n"), start=1):
+        # The middle marker may also underline a heading in a docstring.
+        is_offending_divider = number == error.lineno and line.rstrip() == "======="
+        if is_offending_divider or _CONFLICT_MARKER.match(line):
+            problem = "unresolved merge conflict; keep one version, and delete the marker lines"
+            raise SyntaxError(problem, (name, number, None, line)) from None
+
+
 def _run_parser(
     parser: Callable[..., _Result], source: bytes | str, name: str, mode: str = "exec"
 ) -> _Result:
@@ -160,5 +173,6 @@ def _run_parser(
         if bad_line:
             raise SyntaxError("save the file as UTF-8", (name, bad_line, None, None)) from None
         if isinstance(error, SyntaxError):
+            raise_if_merge_conflict(source, name, error)
             raise
         raise SyntaxError(str(error), (name, None, None, None)) from None

@@ -15,6 +15,7 @@ import ast
 import re
 from types import CodeType
 
+from emulators.inspection.source import raise_if_merge_conflict
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.thread_state import thread_state
 
@@ -34,10 +35,14 @@ REQUIRED_BUILTINS = {_CHECK_NAME: _raise_if_force_killed}
 
 def compile_program(source: bytes, file: str) -> CodeType:
     """Compile a file whose functions run as tasks. Line numbers are preserved."""
-    if not _MAY_CATCH_ALL.search(source):
-        return compile(source, file, "exec", dont_inherit=True, optimize=0)
-    # Unlike `parse_source`, this lets Python show its warnings about the source.
-    tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)
+    try:
+        if not _MAY_CATCH_ALL.search(source):
+            return compile(source, file, "exec", dont_inherit=True, optimize=0)
+        # Unlike `parse_source`, this lets Python show its warnings about the source.
+        tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)
+    except SyntaxError as error:
+        raise_if_merge_conflict(source, file, error)
+        raise
     assert isinstance(tree, ast.Module)
     return compile_tree(tree, source, file)
 
