@@ -125,7 +125,7 @@ def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
             yield from (f"  {name}: {reason}" for name, reason in reasons.items())
         else:
             yield f"{heading} {listed(reasons)}"
-        if concern in (Concern.REVIEW, Concern.ORIGINAL_TASKS):
+        if concern is Concern.REVIEW:
             yield from (f"  {reason}" for reason in dict.fromkeys(reasons.values()))
 
 

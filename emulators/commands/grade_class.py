@@ -10,7 +10,6 @@ from __future__ import annotations
 import contextlib
 import os
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -41,8 +40,7 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
 from emulators.course.catalog import current_course
-from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading.grades import Concern, Grade
+from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import ClassOverview
 from emulators.grading.reports.student_page import render_student_page
 from emulators.processes.child_process import available_cores
@@ -287,12 +285,6 @@ class _GradingSession:
         report = self._store.build_report(record, self._input.cases)
         decision = self._input.decisions.students.get(hand_in.student.submission)
         grade = compute_grade(hand_in.student, record, report, decision, job.entry.unread)
-        if record.template == ORIGINAL and not job.rests_on and grade.points is not None:
-            advice = (
-                'To grade all files by the same tasks, put template = "ours" or '
-                'template = "original" into course.toml.'
-            )
-            grade = replace(grade, concerns={**grade.concerns, Concern.ORIGINAL_TASKS: advice})
         grade = self.history.compare(grade, decision)
         if record.trouble:
             self._discard_result(job)  # an earlier page would look like a current grade

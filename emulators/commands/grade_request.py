@@ -44,7 +44,8 @@ class _GradingRequest(Request):
     template: str = option(
         "",
         "the template that the files are based on: this course's or the original course's "
-        "(default: the key template in course.toml, or else detected for each file)",
+        "(default: the key template in course.toml; without it, a class or an autograder gives a "
+        "file of the original course no grade)",
         values.one_of(*TEMPLATE_KINDS),
         "|".join(TEMPLATE_KINDS),
         group=SOLUTION_GROUP,

@@ -72,7 +72,6 @@ class Concern(Enum):
     ZERO = "No points"
     DOES_NOT_LOAD = "The file does not load"
     REVIEW = "Code to read"
-    ORIGINAL_TASKS = "Graded by the original tasks"
     CHANGED = "Changed since the last grading"
 
 

@@ -31,7 +31,7 @@ from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PRO
 from emulators.classroom.batch import suite_time_file, worker
 from emulators.classroom.batch.newer_python import find_error_of_older_python
 from emulators.classroom.batch.os_isolation import find_strongest_isolation, wrap_in_sandbox
-from emulators.classroom.batch.record import GradingRecord
+from emulators.classroom.batch.record import GradingRecord, join_remarks
 from emulators.classroom.batch.sandbox import (
     MEGABYTE,
     ProcessLimits,
@@ -50,6 +50,8 @@ from emulators.classroom.batch.supervision import (
 from emulators.classroom.batch.versions import choose_version
 from emulators.classroom.batch.worker_answer import read_answer, read_recordings
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
+from emulators.course.earlier_templates import ORIGINAL
+from emulators.course.templates.choice import UNDECLARED_TEMPLATE
 from emulators.grading.isolation.access_rules import find_package_folders
 from emulators.grading.isolation.working_folder import create_working_folder
 from emulators.grading.outcome import Outcome
@@ -154,7 +156,8 @@ def grade_in_isolation(job: GradingJob) -> GradingRecord:
 
     If several files may be the student's work, each is graded in a process of its own. After a
     failure of the machine or the grader, we try once more. If that fails too, the `trouble` of the
-    result says why.
+    result says why. A file must not choose the original course's easier tasks by its looks, so such
+    a one is undecided unless the job names the template.
     """
     versions = (job.entry, *job.entry.rivals)
     records = [_grade_with_retry(replace(job, entry=version)) for version in versions]
@@ -163,6 +166,9 @@ def grade_in_isolation(job: GradingJob) -> GradingRecord:
             record.problem = error
             record.undecided = True
     record = choose_version(versions, records)
+    if record.template == ORIGINAL and not job.rests_on:
+        record.problem = join_remarks(record.problem, UNDECLARED_TEMPLATE)
+        record.undecided = True
     return replace(record, digest=job.entry.digest)
 
 

@@ -1,7 +1,8 @@
 """Decides by which template's tasks a file is graded: this course's, or the original course's.
 
 The option ``--template`` comes first, and then the key `template` in course.toml. Only if neither
-says does the file itself decide, through `detection`.
+says does the file itself decide, through `detection`. That is enough for a student's own check, but
+a class or an autograder then gives no grade by the original tasks.
 """
 
 from __future__ import annotations
@@ -12,6 +13,12 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE
 from emulators.course.templates.detection import detect_template, has_original_template
 from emulators.inspection.imported_files import imported_module_names
+
+UNDECLARED_TEMPLATE = (
+    "the file looks like the original course's template, and the course does not say whose tasks "
+    'count: put template = "ours" or template = "original" into course.toml'
+)
+"""Why a file gets no grade in a class or an autograder."""
 
 
 def choose_template(lecture: int, file: Path, option: str = "") -> str:

@@ -1,5 +1,6 @@
 """The key `template` in course.toml decides by which tasks a file is graded, wherever that is."""
 
+import csv
 import json
 import shutil
 import subprocess
@@ -9,15 +10,13 @@ from pathlib import Path
 import pytest
 
 from emulators.checklists.checklist import Checklist
-from emulators.classroom.batch import isolated_process
-from emulators.classroom.batch.record import GradingRecord
 from emulators.course.catalog import using_course
 from emulators.course.templates.choice import choose_template, describe_other_template
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.mutants import SOLUTIONS
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.single_case import grade_case
-from tests.framework.command_line import ROOT, command
+from tests.framework.command_line import ROOT, command, refusal
 
 ORIGINAL_FILE = Path(__file__).parent / "originals" / "exercise7.py"
 OUR_FILE = SOLUTIONS / "exercise7.py"
@@ -148,23 +147,40 @@ def test_class_names_the_key_and_is_graded_again_once_it_is_set():
     hand_in(ORIGINAL_FILE, "class/anna")
     declare("original", "class/anna")
     before = command(*GRADE, "--submissions", "class", "--course", declare("")).out
-    assert "Graded by the original tasks (1): anna\n" in before
+    assert "anna: needs a look" in before
     assert 'template = "ours"' in before
 
     after = command(*GRADE, "--submissions", "class", "--course", declare("ours")).out
     assert "kept from before" not in after
-    assert "original tasks" not in after
+    assert "needs a look" not in after
     assert WARNING in Path("grades.csv").read_text("utf-8")
 
 
 @pytest.mark.slow
-def test_class_does_not_list_a_file_without_a_grade(monkeypatch):
+@pytest.mark.parametrize(
+    ("key", "options", "row"),
+    [
+        ("", (), ("needs a look", "")),
+        ("original", (), ("graded", "5")),
+        ("", ("--template", "original"), ("graded", "5")),
+    ],
+)
+def test_class_grades_by_the_original_tasks_only_if_told_to(key, options, row):
     hand_in(ORIGINAL_FILE, "class/anna")
-    record = GradingRecord("anna", "", 7, "", template="original", timed_out=True)
-    monkeypatch.setattr(isolated_process, "_grade_once", lambda job: record)
-    out = command(*GRADE, "--submissions", "class").out
-    assert "needs a look" in out
-    assert "original tasks" not in out
+    command(*GRADE, "--submissions", "class", "--course", declare(key), *options)
+    (anna,) = csv.DictReader(Path("grades.csv").read_text("utf-8-sig").splitlines())
+    assert (anna["status"], anna["total"]) == row
+
+
+@pytest.mark.slow
+def test_autograder_writes_no_score_for_an_original_file_until_the_key_is_set():
+    hand_in(ORIGINAL_FILE, "student")
+    autograde = (*GRADE, "--exercises", "student", "--gradescope", "out.json")
+    assert 'template = "original"' in refusal(*autograde)
+    assert not Path("out.json").exists()
+
+    command(*autograde, "--course", declare("original"))
+    assert json.loads(Path("out.json").read_text("utf-8"))["score"] == 5
 
 
 @pytest.mark.slow

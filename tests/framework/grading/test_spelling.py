@@ -221,7 +221,7 @@ def test_the_instructor_is_told_when_an_unreadable_vote_costs_points(tmp_path, m
     file.parent.mkdir(parents=True)
     file.write_text(re.sub(r"value\b", "vote", text), "utf-8")
     monkeypatch.chdir(tmp_path)
-    answer = command("grade", "--lecture", 6, "--submissions", "in")
+    answer = command("grade", "--lecture", 6, "--submissions", "in", "--template", "original")
     assert "ada: needs a look: points lost without a test: the message" in answer.out
 
 

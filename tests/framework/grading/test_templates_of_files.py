@@ -130,8 +130,8 @@ def test_the_option_counts_for_a_class_and_its_stored_results(tmp_path):
     (tmp_path / "class" / "anna").mkdir(parents=True)
     shutil.copy(ORIGINALS / "exercise7.py", tmp_path / "class" / "anna")
     options = ("--submissions", tmp_path / "class", "--gradebook", tmp_path / "grades.csv")
-    for overruling, is_original in (((), True), (("--template", "ours"), False)):
-        grade(*options, *overruling)
+    for template, is_original in (("original", True), ("ours", False)):
+        grade(*options, "--template", template)
         assert ("original course" in (tmp_path / "grades.csv").read_text("utf-8")) is is_original
 
 
