@@ -79,7 +79,7 @@ def detect_canvas_layout(columns: Sequence[SheetColumn]) -> SheetLayout | None:
         rows=[row for row in rows if row.system_id],
         reserved_columns=[id_column, *name_columns, *key_columns, *read_only_columns],
         assignments=assignments,
-        excerpt=Excerpt(columns[:needed_count], preamble_rows),
+        excerpt=Excerpt([*columns[:needed_count], id_column, *name_columns], preamble_rows),
     )
 
 
@@ -281,7 +281,8 @@ def _is_brightspace_identifier(cell: str) -> bool:
 
 # -- any table
 
-_MIN_STUDENT_NUMBER_DIGITS = 5
+_STUDENT_NUMBER = re.compile(r"\d{5,}([.,]0+)?")
+"""A spreadsheet may have given it decimals."""
 
 
 def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn]) -> SheetLayout:
@@ -296,7 +297,9 @@ def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn])
         column for column in columns if column not in written and column not in reserved_columns
     ]
     # The header of the student numbers may be in any language.
-    number_columns = [column for column in other_columns if column.is_mostly(_is_student_number)]
+    number_columns = [
+        column for column in other_columns if column.is_mostly(_STUDENT_NUMBER.fullmatch)
+    ]
     if name_columns:
         rows = _build_rows(name_columns, key_columns + number_columns)
     else:
@@ -321,10 +324,6 @@ def _guess_rows(
         if has_whole_names:
             return [replace(row, names=[*row.names, column.cells[row.index]]) for row in rows]
     return rows
-
-
-def _is_student_number(cell: str) -> bool:
-    return cell.isdigit() and len(cell) >= _MIN_STUDENT_NUMBER_DIGITS
 
 
 # -- the columns that identify a student, in every kind of sheet

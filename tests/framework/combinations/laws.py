@@ -641,7 +641,7 @@ def class_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None:
     folder = Path(SUBMISSION)
     files = f"--submissions {folder.parent.as_posix()} --gradebook out/grades.csv"
     output = call(shell, f"grade {step.arguments} --jobs 1 {files}")
-    assert output.status == 0, output.last_line
+    assert output.status in (0, 1), output.last_line
 
     stored = json.loads(Path(f"out/grades.results/{folder.name}.json").read_bytes())
     alone, in_class = (
@@ -653,4 +653,9 @@ def class_gives_the_same_grade(shell: Shell, step: Step, grade: Result) -> None:
             f"{name}: {alone.get(name)} <> {in_class.get(name)}"
         )
     (row,) = csv.DictReader(Path("out/grades.csv").read_text("utf-8-sig").splitlines())
+    if output.status == 1:  # The points are withheld if a correct program may have lost some.
+        has_untested_case = any(outcome == "could not run" for outcome, _ in alone.values())
+        assert has_untested_case or stored["ungraded_classes"], output.last_line
+        assert (row["status"], row["total"]) == ("needs a look", ""), row["note"]
+        return
     assert float(row["total"]) == grade.data["points"], f"{grade.data['points']} <> {row['total']}"

@@ -267,7 +267,7 @@ def test_canvas_name_with_two_readings_fills_a_row_only_if_one_fits(
     [
         ("Student number,Name,Points\n20260001,Ida Holm,\n", "Points"),
         ("Studienummer,Name,Points\n020260001,Ida Holm,\n", "Points"),
-        ("Nr,Navn,Email,Points\n20260001,Ida Holm,ida@uni.example,\n", "Points"),
+        ("Nr,Navn,Email,Points\n20260001.0,Ida Holm,ida@uni.example,\n", "Points"),
         (MOODLE.replace("ida@uni.example", "20260001"), ""),
         (CANVAS, "Gossip"),
         (BLACKBOARD, ""),
