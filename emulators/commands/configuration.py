@@ -18,6 +18,7 @@ from emulators.base.input_limits import read_text
 from emulators.base.source_locations import display_path
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND, ticks
 from emulators.base.usage_error import warn
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.file_locations import command
 from emulators.commands.example_commands import find_example_runs, suggest_run_options
 from emulators.commands.request import ProgramRequest
@@ -84,7 +85,7 @@ def _collect_config_fields(request: ProgramRequest) -> dict[str, Any]:
     if request.program is not None:
         fields["exercises"] = request.program
     if request.script is not None:
-        return _with_script(fields, request.script)
+        return _with_script(fields, anchor_path(request.script))
     return fields
 
 

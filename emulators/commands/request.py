@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from emulators.base.usage_error import UsageError, warn
+from emulators.base.user_paths import anchor_path
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import using_course
 from emulators.options import values
@@ -147,7 +148,8 @@ class ProgramRequest(Request, RunOptions):
     @property
     def program(self) -> Path | None:
         """The file or the folder of exercise files that the request names, or None."""
-        return self.file or self.exercises
+        path = self.file or self.exercises
+        return anchor_path(path) if path else None
 
     def with_detected_lecture(self) -> Self:
         """If the request names a file but no lecture, return a copy with that file's lecture."""
@@ -155,7 +157,7 @@ class ProgramRequest(Request, RunOptions):
             return self
         from emulators.commands.lecture_detection import detect_lecture  # slow to import
 
-        return replace(self, lecture=detect_lecture(self.file))
+        return replace(self, lecture=detect_lecture(anchor_path(self.file)))
 
     def run_options(self) -> dict[str, Any]:
         """Return the values of the options that all commands share with `run`, by name."""
