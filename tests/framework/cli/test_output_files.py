@@ -111,7 +111,7 @@ def test_stress_shrinks_a_recording_in_place():
 def test_grading_again_keeps_a_recording_with_bookmarks(source):
     (mutant,) = (mutant for mutant in load_mutants(1) if mutant.name == "stops_one_short")
     mutant.write(Path("class/ann"))
-    arguments = (*GRADE, *source, "--jobs", 1)
+    arguments = ("grade", "--lecture", 1, "--seeds", 1, *source, "--jobs", 1)
     command(*arguments)
     file = min(Path().rglob("*.jsonl"))
     bookmarked = file.read_bytes().replace(b"{", b'{"bookmarks":[{"step":1}],', 1)
