@@ -184,5 +184,5 @@ def _find_unused_names(source: bytes, used_names: set[str]) -> set[str]:
     for statement in parse_source(source).body:
         for name in find_bound_names(statement):
             dependencies[name] |= find_read_names(statement)
-    defined_names = set(dependencies)
-    return defined_names - set(find_reachable(needed_names, lambda name: dependencies[name]))
+    reachable_names = find_reachable(needed_names, lambda name: dependencies.get(name, set()))
+    return set(dependencies).difference(reachable_names)
