@@ -37,7 +37,7 @@ COMMAND_IN_TEXT = re.compile(
     rf"^ *(?:\$+ )?(python3 .*)|`({PROGRAM} [^`\n]*)`|<code>({PROGRAM} .*?)</code>", re.MULTILINE
 )
 COMMAND_IN_DOCSTRING = re.compile(r"^ +((?:python3|pytest -|exercise-runner).*)", re.MULTILINE)
-WORKS_EVERYWHERE = re.compile(rf"({PROGRAM}|\.venv/bin/python) .*|(cd|mkdir) [\w-]+")
+WORKS_EVERYWHERE = re.compile(rf"({PROGRAM}|\.venv/bin/python|ssh) .*|(cd|mkdir) [\w-]+")
 NAMES_A_SYSTEM = re.compile(r"\b(Windows|Linux|Ubuntu|bash)\b")
 
 HAZARDS = {
