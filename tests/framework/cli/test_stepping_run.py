@@ -76,7 +76,7 @@ def test_what_was_done_is_counted_and_recorded_and_replayed(call, tmp_path):
     assert "Not finished: stopped after 9 rounds (--max-rounds sets another limit)" in walked
     status, again, _ = call(f"--replay {file}")
     again = re.sub(r"  Step through it: .*\n", "", again)
-    assert (status, results(again)) == (0, results(walked))
+    assert (status, results(again)) == (1, results(walked))
 
 
 @pytest.mark.sampled(every=3)

@@ -39,7 +39,7 @@ def test_every_device_draws_for_itself_the_same_again_sleeps_and_pickles():
 
 
 RUNS = """
-Talker --max-time 1 -> 0
+Talker --max-time 1 -> 1
     Device 0 heard [1, 2]
     Device 1 heard [0, 2]
     Device 2 heard [0, 1]
@@ -184,7 +184,8 @@ def test_an_order_to_a_process_that_has_just_died_does_not_end_the_run(monkeypat
         done = real("Talker", "--devices", 2, "--crash", "1@0.2s", "--max-time", 0.5)
     finally:
         signal.signal(signal.SIGPIPE, before)
-    assert done.status == 0, done.err
+    assert (done.status, done.err) == (1, "")
+    assert done.out.splitlines()[-1].startswith("Not finished: stopped after 0.5 seconds")
 
 
 @pytest.mark.slow

@@ -91,9 +91,9 @@ FAULTS = ("--latency", "0.01:0.2", "--duplicate", "0.5", "--loss", "0.3", "--cra
 @pytest.mark.parametrize("options", [FAULTS, (*FAULTS, "--fifo")])
 def test_faults_happen_again_at_the_same_events(file, options):
     done = real("Talker", "--max-time", 1, "--record", file, *options)
-    assert done.status == 0, done.err
+    assert done.status == 1, done.err  # A `Talker` never ends.
     again = replayed(file)
-    assert again.status == 0, again.err
+    assert again.status == 1, again.err
     assert {"lose", "duplicate", "crash"} <= {line.e for line in lines(file)}
 
 
@@ -154,7 +154,7 @@ def test_of_a_process_that_was_killed_everything_is_known_that_others_could_see(
     assert "its process was killed by the signal SIGKILL; it has been missing since then" in err
     assert "Device 1: no result, its process is gone" in out
     again = replayed(file)
-    assert again.status == 0, again.err
+    assert again.status == 1, again.err
     assert any(line.e == "crash" and line.d == 1 for line in lines(file))
 
 

@@ -232,7 +232,8 @@ def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution
         start.set_folder(solution.parent)
     start.lectures.setCurrentRow(list(course).index(number))
     start.seed.setText("1")
-    start.options.setText("--quiet --max-messages 100 --max-rounds 20")
+    checks = "--check none" if has_solution else ""  # A solution needs more than these limits.
+    start.options.setText(f"--quiet --max-messages 100 --max-rounds 20 {checks}")
     defaults = set()
     for index in range(start.tasks.count()):
         start.choose_task(index)
