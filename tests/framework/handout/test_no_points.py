@@ -44,13 +44,12 @@ TEMPLATES = {
 }
 """The lecture of each template that has a suite."""
 GIVEN_ELSEWHERE = {
-    ("exercises/exercise4.py", 7): {"the_largest_becomes_the_leader"},
     ("lectures/lecture04_mutual_exclusion/leader_election.py", 7): {
         "the_largest_becomes_the_leader"
     },
 }
 """Files with an algorithm that does the task of another lecture, and a case that shows it:
-Bully is the bonus task of lecture 7."""
+Bully is the bonus task of lecture 7. An import of it earns nothing, but a copy does."""
 
 
 def with_less_work(source):
