@@ -67,6 +67,9 @@ if TYPE_CHECKING:  # These parts import this module, so a port knows them only b
 
         byzantine_behaviors: dict[int, Liar]
 
+        def apply_byzantine_behavior(
+            self, index: int, message: MessageStub
+        ) -> list[MessageStub]: ...
         def has_pauses(self, index: int) -> bool: ...
         def wait_out_pause(self, port: Port) -> None: ...
         def wait_with_slowdown(self, port: Port) -> None: ...
@@ -426,7 +429,8 @@ class ControlledPort(Port):
             simulation.check_thread()
             check_message(message)
             # The behavior may change the message, but the device's own object must stay as it is.
-            injector = simulation.ensure_fault_injector()
+            injector = simulation.fault_injector
+            assert injector is not None  # The behavior has come from it.
             messages = injector.apply_byzantine_behavior(self.index, copy_message(message))
         for outgoing in messages:
             if self.pause_injector is not None and not simulation.in_rounds:

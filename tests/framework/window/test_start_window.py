@@ -16,6 +16,7 @@ from emulators.checklists.job import Explanation
 from emulators.course.catalog import current_course, using_course
 from emulators.explanation.answer import Why, WhyStep
 from emulators.export.captioned_run import load_captioned_run
+from emulators.runs.config import RunConfig
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
 from emulators.window.start.markdown_html import strip_markdown
@@ -192,6 +193,17 @@ def test_a_recorded_run_is_shown_where_it_was(app, tmp_path):
     when_shown(app, MainWindow, lambda shown: positions.append(shown.session.snapshot.position))
     run_stepping(config(tmp_path), path)
     assert positions == [5]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("lecture", "algorithm", "status"), [(3, "WallClocks", 1), (1, "Gossip", 0)]
+)
+def test_stepping_has_status_1_after_a_violation_but_not_for_a_template(
+    app, lecture, algorithm, status
+):
+    when_shown(app, MainWindow, finish)
+    assert run_stepping(RunConfig(lecture, algorithm, "stepping", seed=1)) == status
 
 
 @pytest.mark.slow
