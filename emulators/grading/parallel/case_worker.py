@@ -1,9 +1,9 @@
 """Grades one case in a worker process, while other workers test the same submission.
 
-Workers cannot disturb each other, because they do nothing but compute. Just before a case writes a
-file, prints, or asks for input, its worker ends and hands the case back to the main process. It
-does the same with a case that changes a global variable of its suite. A worker that is the only one
-may write files.
+Workers cannot disturb each other, because each case has its own working folder. Just before a suite
+writes a file, or a case prints or asks for input, the worker ends and hands the case back to the
+main process. It does the same with a case that changes a global variable of its suite. A worker
+that is the only one may write files.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ from emulators.grading.cases.suites import load_cases
 from emulators.grading.grader import Grader
 from emulators.grading.isolation import access_rules, audit_hook
 from emulators.grading.outcome import Outcome
+from emulators.stand_ins.loader import GRADED_MARKER
 from emulators.stand_ins.output_capture import capture_output
 from emulators.workers.worker import current_worker
 
@@ -205,28 +206,28 @@ class _InstallationInterceptor:
 def _intercept_audit_event(
     events: frozenset[str], event: str, arguments: tuple[Any, ...], frame: FrameType | None
 ) -> None:
-    """Hand the case back if a program or a suite acts outside the process."""
+    """Hand the case back if a suite acts outside the process."""
     if event not in events:
         return
     if event == "open":
         flags = arguments[2]  # The arguments are the path, the mode and the flags.
         if not flags & access_rules.WRITE_FLAGS:
             return
-    if not _is_internal_call(frame):
+    if _is_called_by_suite(frame):
         _hand_case_back()
 
 
-def _is_internal_call(frame: FrameType | None) -> bool:
-    """Return whether the code in a frame was called by the framework or by an import.
+def _is_called_by_suite(frame: FrameType | None) -> bool:
+    """Return whether a suite has called the code in a frame, directly or through libraries.
 
-    Frames of libraries are skipped to find the real caller. These two may write files: the
-    framework writes recordings and a lecture's data, and Python writes cached bytecode.
+    All others may write files: the framework writes recordings and a lecture's data, Python writes
+    cached bytecode, and the program is confined to its working folder.
     """
     if frame is not None and frame.f_code.co_filename.startswith("<frozen importlib"):
-        return True
+        return False
     while frame is not None:
         code = frame.f_code
         if not is_library_file(code.co_filename) and not audit_hook.is_forwarding(code):
-            return is_framework_file(code.co_filename)
+            return not is_framework_file(code.co_filename) and GRADED_MARKER not in frame.f_builtins
         frame = frame.f_back
-    return True
+    return False

@@ -61,6 +61,7 @@ def test_last(submission):
     {last}
     assert submission.has("PingPong")
 """
+GO = "tests/lectures/go"  # The sandbox sees this folder.
 RUNS = "submission.runs(devices=(2,), seeds=1).satisfy('none')"
 
 
@@ -77,8 +78,8 @@ def grade(folder, forks=True, first=RUNS, last="pass", then="pass", more=""):
 
 
 def until_go(folder):
-    """Return a line for a case that waits until the test creates the file `go`."""
-    return f"while not os.path.exists({str(folder / 'go')!r}): time.sleep(0.02)"
+    """Return a line for a case that waits until the test creates the file `GO`."""
+    return f"while not os.path.exists({str(folder / GO)!r}): time.sleep(0.02)"
 
 
 @each_start
@@ -117,10 +118,10 @@ def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
 
 @pytest.mark.slow
 @each_start
-def test_a_program_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, forks):
+def test_a_suite_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, forks):
     log = tmp_path / "log"
     write = f"import os; print(os.getpid(), file=open({str(log)!r}, 'a'), flush=True)"
-    done = process(*grade(tmp_path, forks, then=write, more="import os; print(os.getpid())"))
+    done = process(*grade(tmp_path, forks, first=write, more="import os; print(os.getpid())"))
     assert set(log.read_text().split()) == {done.stdout.split()[0]}
 
 
@@ -135,7 +136,7 @@ def test_what_a_suite_prints_is_shown_once(tmp_path):
 def test_a_terminal_gets_a_case_before_a_slower_one_and_sees_which_is_at_work(tmp_path):
     with in_terminal(*grade(tmp_path, first=until_go(tmp_path))[1:], "--show-all") as terminal:
         terminal.until(r"4 of 5 cases, first \(")
-        (tmp_path / "go").touch()
+        (tmp_path / GO).touch()
         order = [line.split()[-1] for line in terminal.screen()[1:6]]
     assert order == ["Wrong.", "Last.", "Anyway.", "Blocked.", "First."]  # longest chain, then last
 
@@ -146,7 +147,7 @@ def test_a_terminal_sees_which_case_is_at_work_for_a_platform(tmp_path):
     arguments = grade(tmp_path, last=until_go(tmp_path))[1:]
     with in_terminal(*arguments, "--gradescope", str(tmp_path / "results.json")) as terminal:
         terminal.until(r"4 of 5 cases, last \(")
-        (tmp_path / "go").touch()
+        (tmp_path / GO).touch()
         assert not any("Grading:" in line for line in terminal.screen())
 
 
@@ -162,7 +163,8 @@ def at_work(folder):
     ) as child:
         try:
             next(line for line in child.stdout if "Anyway." in line)
-            workers = children(child.pid)
+            # The process that cleans up the temporary folder is in a session of its own.
+            workers = [pid for pid in children(child.pid) if os.getpgid(pid) == child.pid]
             assert len(workers) == 2
             yield child, workers
         finally:
@@ -177,7 +179,7 @@ def test_ctrl_z_holds_all_processes_until_the_command_goes_on(tmp_path):
         until(lambda: state(child.pid) == "T")
         os.killpg(child.pid, signal.SIGTSTP)
         until(lambda: set(map(state, workers)) == {"T"})
-        (tmp_path / "go").touch()
+        (tmp_path / GO).touch()
         child.send_signal(signal.SIGCONT)
         assert "3 passed" in child.stdout.read()
 
