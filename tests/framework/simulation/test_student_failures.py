@@ -162,7 +162,8 @@ def test_devices_that_only_poll_and_never_send_are_deadlocked():
 )
 def test_a_run_that_ends_or_is_stopped_has_its_results(typed, words):
     answer = run(*typed.split())
-    assert (answer.status, answer.err) == (0, "")
+    is_endless = typed.startswith("Loops")
+    assert (answer.status, answer.err) == (int(is_endless), "")
     assert re.findall(r"Device (\d) was here", answer.out) == ["0", "1", "2"]
     assert words in answer.out
 

@@ -119,16 +119,16 @@ def test_the_right_program_is_told_nothing(tmp_path, network):
 
 
 @pytest.mark.parametrize(
-    ("right", "other"),
+    ("right", "other", "status"),
     [
-        (UNION, "self._secrets = (\n    self._secrets.union(message.secrets)\n)"),
-        (f"while {LOOP}", "self.medium.wait_for_message()\n        while False"),
-        ("class Gossip(", "class Unused:\n    sorted([])\n\nclass Gossip("),
+        (UNION, "self._secrets = (\n    self._secrets.union(message.secrets)\n)", 0),
+        (f"while {LOOP}", "self.medium.wait_for_message()\n        while False", 1),
+        ("class Gossip(", "class Unused:\n    sorted([])\n\nclass Gossip(", 0),
     ],
 )
-def test_no_result_is_called_lost_that_is_used_or_not_needed(tmp_path, right, other):
+def test_no_result_is_called_lost_that_is_used_or_not_needed(tmp_path, right, other, status):
     answer = run(tmp_path, right, other, "--seed", 1)
-    assert (answer.status, answer.err) == (0, "")
+    assert (answer.status, answer.err) == (status, "")
 
 
 @pytest.mark.parametrize(
