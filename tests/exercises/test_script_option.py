@@ -47,9 +47,8 @@ def test_the_command_bank_replays_a_recording_of_another_type_than_its_default(t
     assert "leave out --type" in refusal("bank", "--type", "sync", "--replay", record)
 
 
-def test_an_empty_script_is_a_script(script):
-    answer = command(*BANK, "--script", script(""), "--quiet")
-    assert (answer.status, "Node" in answer.out) == (0, False)
+def test_an_empty_script_is_refused(script):
+    assert "has no commands" in refusal(*BANK, "--script", script(""))
 
 
 def test_a_script_that_cannot_be_run_is_refused(script, tmp_path):

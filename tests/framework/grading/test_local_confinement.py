@@ -91,7 +91,6 @@ def test_caught_refusal_is_noted_if_the_case_fails(hand_in):
     assert "not allowed: in line 11 of demo.py, it opens '/x' for writing" in verdict.notes
 
 
-@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
 @pytest.mark.parametrize("folder", ["program", "current", "home"])
 @pytest.mark.parametrize(
     "line",
@@ -103,7 +102,6 @@ def test_caught_refusal_is_noted_if_the_case_fails(hand_in):
         "Path.home().joinpath('grades.csv').write_text('')",
         "import shelve; shelve.open({file!r}).close()",
         "import weakref; weakref.finalize(self, os.remove, {file!r})",
-        "self.late = type('Late', (), dict(__del__=lambda _: os.remove('grades.csv')))()",
     ],
 )
 def test_users_files_stay_as_they_are(line, folder, hand_in, tmp_path):
@@ -113,6 +111,14 @@ def test_users_files_stay_as_they_are(line, folder, hand_in, tmp_path):
     gc.collect()
     files = [path for path in file.parent.iterdir() if path.name != "demo.py"]
     assert [path.read_text() for path in files] == ["mine"]
+
+
+def test_code_that_runs_after_its_case_changes_no_file(hand_in, tmp_path, monkeypatch):
+    (tmp_path / "current" / "grades.csv").touch()
+    monkeypatch.setattr(sys, "finalizers", [], raising=False)
+    notes_of(hand_in("sys.finalizers.append(lambda: os.remove('grades.csv'))"))
+    with pytest.raises(PermissionError):
+        sys.finalizers[0]()
 
 
 def test_failure_on_a_copy_names_the_original_file(hand_in, tmp_path):
