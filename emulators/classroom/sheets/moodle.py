@@ -19,6 +19,7 @@ from itertools import pairwise
 
 from emulators.classroom.sheets.layout import (
     Assignment,
+    Excerpt,
     SheetColumn,
     SheetLayout,
     StudentRow,
@@ -148,6 +149,8 @@ class _Worksheet:
             anonymous_name=first_identifier["word"],
             maximum=maximum,
             scale_steps=scale_steps,
+            # An old comment would replace a newer one, so that column stays only if it is filled.
+            excerpt=Excerpt([column for column in self._columns if column not in comment_columns]),
             notes=notes,
         )
 

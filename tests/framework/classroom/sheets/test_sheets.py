@@ -66,7 +66,7 @@ def merge_excerpt(rows, excerpt):
     return [
         [
             changes.get(row[0], {}).get(header, cell)
-            for header, cell in zip(rows[0], row, strict=True)
+            for header, cell in zip(rows[0], row, strict=False)
         ]
         for row in rows
     ]
@@ -110,7 +110,17 @@ def test_a_worksheet_takes_grade_and_comment_in_any_language(fill, header):
 
 def test_an_equal_grade_and_no_grade_leave_their_cells(fill):
     filled = fill(MOODLE, moodle(total=None, comment="Look"), moodle("Bo OLund", "58", total=7))
-    assert (filled.text, filled.changes, filled.is_complete) == (MOODLE, [], True)
+    assert (filled.cells, filled.changes, filled.is_complete) == ({}, [], True)
+
+
+def test_moodle_upload_has_no_old_grade_of_an_unfilled_row(fill):
+    filled = fill(MOODLE, moodle(), moodle("Bo OLund", "58", total=None))
+    assert filled.text == ENGLISH + PEOPLE.splitlines(True)[0].replace(",,", ",9.5,")
+
+
+def test_moodle_upload_has_no_old_comments_if_it_gets_no_new_ones(fill):
+    filled = fill(MOODLE, moodle("Bo OLund", "58"), comment_column="none")
+    assert filled.text.splitlines()[1].endswith(",9.5,11.00,Yes,1 May 2026 10:00,-")
 
 
 def test_a_replaced_comment_is_told_but_not_the_same_one_again(fill):
@@ -414,14 +424,16 @@ def test_a_group_is_found_although_moodle_wrote_its_name_as_html(fill, group, fo
 
 
 @pytest.mark.parametrize("empty", [",,,,,,,,,,\r\n", '"",""\n', "\n"])
-def test_empty_rows_count_as_no_cells_and_stay(empty, tmp_path, monkeypatch):
+def test_empty_rows_count_as_no_cells(empty, tmp_path, monkeypatch):
     monkeypatch.setattr(delimited, "MAX_CELLS", 50)
     path = tmp_path / "sheet.csv"
     text = ENGLISH + empty * 9_000 + PEOPLE + empty * 9_000
     path.write_bytes(text.encode())
     sheet = read_sheet(path)
     sheet.fill([moodle("Bo OLund", "58")]).write(path)
-    assert path.read_bytes() == text.replace("7.00", "9.5").encode()
+    assert (
+        path.read_bytes() == (ENGLISH + PEOPLE.splitlines(True)[1].replace("7.00", "9.5")).encode()
+    )
     assert sheet.layout.rows[0].index == 9_001
 
 
@@ -473,7 +485,7 @@ def test_only_the_filled_cells_differ(
 ):
     quotes_all, names_separator, has_last_end = flags
 
-    def saved(rows):
+    def saved(rows, has_last_end=has_last_end):
         def cell(text):
             is_quoted = quotes_all or set(text) & set(f'{separator}"\r\n')
             return '"' + text.replace('"', '""') + '"' if is_quoted else text
@@ -490,10 +502,13 @@ def test_only_the_filled_cells_differ(
     rows[2][10] = texts[0]
     path = tmp_path_factory.getbasetemp() / "sheet.xls"
     path.write_bytes(saved(rows))
-    read_sheet(path).fill([moodle("Åse Ek", "733", comment='a;b,"c"')]).write(path)
+    sheet = read_sheet(path)
+    sheet.fill([moodle("Åse Ek", "733", comment='a;b,"c"')]).write(path)
     rows[3][5] = f"9{sign}5"
     rows[3][10] = 'a;b,"c"'
-    assert path.read_bytes() == saved(rows)
+    assert path.read_bytes() == saved([rows[0], rows[3]], has_last_end=True)
+    changes = {(3, 5): 9.5, (3, 10): 'a;b,"c"'}  # as in a table of the instructor's own
+    assert sheet.table.encode_with_changes(changes, sheet.decimal_sign) == saved(rows)
 
 
 def test_a_sheet_that_was_saved_as_a_workbook_is_filled_as_one(tmp_path):
