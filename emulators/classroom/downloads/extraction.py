@@ -77,7 +77,7 @@ def extract_programs(
         if is_blank(program.source):
             has_cells = _is_notebook(path) and not is_blank(contents.read(path))
             if has_cells and not contents.has_written_files(path):
-                contents.obstacles.append(f"no program was found in the cells of {path}")
+                contents.notebooks_without_program.append(path)
         elif is_python(path) or _is_device_program(program, template):
             yield program
 

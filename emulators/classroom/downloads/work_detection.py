@@ -301,8 +301,12 @@ class _WorkSearch:
 
         `has_template` tells whether the attempt contains the untouched template.
         """
-        if self._contents.obstacles:
-            return "; ".join(self._contents.obstacles[:_MAX_LISTED_OBSTACLES])
+        obstacles = self._contents.obstacles + [
+            f"no program was found in the cells of {path}"
+            for path in self._contents.notebooks_without_program
+        ]
+        if obstacles:
+            return "; ".join(obstacles[:_MAX_LISTED_OBSTACLES])
         quoting_file = next(find_files_quoting_code(self._contents, self._template), None)
         if quoting_file is not None:
             exercise_file = self._template.path.name

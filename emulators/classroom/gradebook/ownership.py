@@ -7,6 +7,7 @@ until it ends. `paths` reads the lecture from there, if there is no gradebook ye
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -14,7 +15,7 @@ from pathlib import Path
 import msgspec
 
 from emulators.base.file_copies import append_to_stem
-from emulators.base.usage_error import UsageError, reporting_write_errors, write_bytes
+from emulators.base.usage_error import UsageError, reporting_write_errors, write_text
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.bootstrap.virtualenv import try_lock
 from emulators.classroom.downloads.contents import hash_contents
@@ -40,8 +41,8 @@ class Owner(msgspec.Struct):
 def read_owner(results: Path) -> Owner | None:
     """Return the class of a folder of results, with absolute paths. Earlier releases wrote none."""
     try:
-        owner = msgspec.json.decode((results / OWNER_FILE).read_bytes(), type=Owner)
-    except (OSError, ValueError, msgspec.DecodeError):
+        owner = msgspec.convert(json.loads((results / OWNER_FILE).read_bytes()), type=Owner)
+    except (OSError, ValueError, msgspec.ValidationError):
         return None
     owner.download = os.path.realpath(results / owner.download)
     owner.decisions = os.path.realpath(results / owner.decisions)
@@ -56,7 +57,8 @@ def write_owner(results: Path, owner: Owner) -> None:
         download=_make_relative(owner.download, results),
         decisions=_make_relative(owner.decisions, results),
     )
-    write_bytes(results / OWNER_FILE, msgspec.json.encode(relative_owner))
+    # Unlike msgspec, json can store a file name that is not valid UTF-8.
+    write_text(results / OWNER_FILE, json.dumps(msgspec.structs.asdict(relative_owner)))
 
 
 def _make_relative(path: str, folder: Path) -> str:

@@ -57,8 +57,14 @@ def compute_grade(
         full_note = join_remarks(grade.note, *case_notes)
         grade = replace(grade, concerns=find_concerns(record, report), note=full_note)
         if doubts := find_doubts(record, report, unread):
+            # The note may name the same file or class as a doubt, but says less about it.
+            remarks = [
+                remark
+                for remark in full_note.split("; ")
+                if not any(remark in doubt for doubt in doubts)
+            ]
             points = f"as it is, it gets {format_total(report)}"
-            grade = withhold_grade(replace(grade, note=""), *doubts, points)
+            grade = withhold_grade(replace(grade, note=""), *doubts, *remarks, points)
     if decision is not None:
         grade = _apply_decision(grade, decision)
     return grade

@@ -9,6 +9,7 @@ import json
 import os
 import re
 import shutil
+import sys
 import zipfile
 from pathlib import Path
 from unittest import mock
@@ -23,7 +24,7 @@ from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.downloads.systems import canvas
 from emulators.classroom.gradebook import class_results
 from emulators.classroom.gradebook.decisions import format_table_header
-from emulators.classroom.gradebook.ownership import lock_results
+from emulators.classroom.gradebook.ownership import lock_results, read_owner
 from emulators.classroom.gradebook.table import match_rows
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.reports.class_page import ClassOverview
@@ -335,6 +336,29 @@ def test_unreadable_archive_beside_a_program_needs_a_look_if_points_are_lost():
     assert totals(files) == {"anna": "", "ben": "13"}
     decide('[students.anna]\nfile = "a.py"\nreason = "the archive has only pictures"')
     assert (grade().status, rows()["anna"]["total"]) == (0, "2")
+
+
+@pytest.mark.slow
+def test_notebook_without_a_program_withholds_no_grade_beside_a_program():
+    notebook = json.dumps({"cells": [{"cell_type": "markdown", "source": "Proof"}], "nbformat": 4})
+    files = {"anna/a.py": ONE, "anna/proof.ipynb": notebook, "ben/proof.ipynb": notebook}
+    assert totals(files) == {"anna": "2", "ben": ""}
+
+
+@pytest.mark.slow
+def test_withheld_grade_keeps_its_note():
+    totals({"anna/a.py": ONE, "anna/final.rar": "x", "ben/a.py": ALL})
+    note = rows()["anna"]["note"]
+    assert ("a.py was treated as exercise1.py" in note, note.count("final.rar")) == (True, 1)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="other systems refuse such names")
+def test_download_with_a_name_in_another_encoding_is_graded_and_stays_the_owner():
+    hand_in({"anna/a.py": ALL, "ben/a.py": ALL})
+    download = Path("in.zip").rename(os.fsdecode(b"l\xf8sninger.zip"))
+    assert command("grade", "--lecture", 1, "--submissions", download).status == 0
+    assert read_owner(Path("grades.results")).download == str(download.resolve())
 
 
 def test_all_questions_are_asked_at_once_and_before_any_run(runs):
