@@ -239,7 +239,7 @@ threading.Event().wait(1)"""
 )
 def test_a_hidden_file_cannot_be_read(tmp_path):
     (tmp_path / "work").mkdir()
-    shown = SOLUTIONS.parents[1] / "exercises" / "exercise0.py"
+    shown = SOLUTIONS.parents[1] / "exercises" / "exercise2.py"
     hidden = shown.with_name("exercise1.py")
     command = wrap_in_sandbox(BUBBLEWRAP, ["cat", str(shown), str(hidden)], tmp_path, [hidden])
     assert subprocess.run(command, capture_output=True).stdout == shown.read_bytes()
