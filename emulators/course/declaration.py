@@ -451,9 +451,10 @@ class Lecture(NamedTuple):
     the template's version. `()` protects nothing.
 
     `"*"`, the default, stands for all finished classes and functions. It leaves out message
-    classes, classes without methods, classes that assign roles, and each class with a `todo` or an
-    empty method, along with its base classes. It also protects the *inputs*: attributes in `reads`
-    that a constructor draws with `random` in a single, unconditional assignment.
+    classes, classes without methods, classes that assign roles, and each class with a `todo`, an
+    empty method or one that ends in `raise NotImplementedError`, along with its base classes. It
+    also protects the *inputs*: attributes in `reads` that a constructor draws with `random` in a
+    single, unconditional assignment.
 
     If a table of `roles` no longer uses a class of the harness, the table is restored too.
     Name the `System` to fix its numbers as well, unless students may put their own classes into it.

@@ -260,8 +260,10 @@ class ProvidedCode:
         left_open = set(self._declaration.editable)
         # A class of a per-run module is either imported, or referred to as in `given.Client`.
         attributes = find_nodes(ast.Attribute, self.template.tree)
-        for reference in {*self.template.bindings, *map(ast.unparse, attributes)}:
-            lineage = classes_in_lineage(self._path, reference)
+        references = {*self.template.bindings, *map(ast.unparse, attributes)}
+        lineages = {name: classes_in_lineage(self._path, name) for name in references}
+        bases = {base.name for lineage in lineages.values() for base in lineage[1:]}
+        for reference, lineage in lineages.items():
             if not lineage:
                 if self._is_finished_function(reference):
                     finished.add(reference)
@@ -270,6 +272,8 @@ class ProvidedCode:
             methods = {node.name: node for base in reversed(lineage) for node in methods_of(base)}
             behavior = [methods[name] for name in methods.keys() - DISPLAY_METHODS]
             is_task = any(map(is_left_to_student, behavior)) or not _members_of(lineage[0])
+            if lineage[0].name not in bases:  # A base may leave a method to provided subclasses.
+                is_task = is_task or any(map(_raises_not_implemented, behavior))
             if is_task or reference in self._declaration.editable:
                 left_open.update(ancestors)  # A solution may adapt what it inherits.
             elif behavior and not self._assigns_roles(reference) and "MessageStub" not in ancestors:
@@ -432,7 +436,17 @@ def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:
 def _is_dependency(file: FileParts, name: str) -> bool:
     if name in file.classes:
         return False
-    return not any(map(is_left_to_student, _functions_named(file, name)))
+    return not any(
+        is_left_to_student(function) or _raises_not_implemented(function)
+        for function in _functions_named(file, name)
+    )
+
+
+def _raises_not_implemented(function: FunctionNode) -> bool:
+    match function.body[-1]:
+        case ast.Raise(exc=ast.Name(id=name) | ast.Call(func=ast.Name(id=name))):
+            return name == NotImplementedError.__name__
+    return False
 
 
 def _functions_named(file: FileParts, name: str) -> list[FunctionNode]:

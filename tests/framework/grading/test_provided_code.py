@@ -236,6 +236,30 @@ def test_harness_is_all_finished_code_by_default(hand_in):
     assert (verdict.points, verdict.needs_own_harness) == (0, True)
 
 
+@pytest.mark.parametrize(
+    "template",
+    [
+        edited(TODO, "raise NotImplementedError", TEMPLATE),
+        f"{TEMPLATE}def serve():\n    raise NotImplementedError('task 2')\n",
+    ],
+    ids=["method", "function"],
+)
+def test_stub_that_raises_is_not_in_the_default_harness(hand_in, tmp_path, template):
+    (tmp_path / "exercises/exercise42.py").write_text(template, "utf-8")
+    submission = hand_in(f"{RIGHT}def serve():\n    return 1\n")
+    assert changed_harness_parts(42, submission.file) == []
+
+
+def test_abstract_base_of_a_client_is_in_the_default_harness(hand_in, tmp_path):
+    def with_abstract_base(text):
+        abstract = f"{ASK}\n        raise NotImplementedError\n\nclass Client(Base):\n{ASK}"
+        return edited(ASK, abstract, edited("class Client(", "class Base(", text))
+
+    (tmp_path / "exercises/exercise42.py").write_text(with_abstract_base(TEMPLATE), "utf-8")
+    submission = hand_in(with_abstract_base(without_writes(RIGHT)))
+    assert changed_harness_parts(42, submission.file) == ["Base.run"]
+
+
 def test_with_an_empty_harness_a_change_costs_nothing(hand_in):
     verdict, note = graded(hand_in(without_writes(FORGETFUL), "harness=()"))
     assert (verdict.points, note) == (1, "Provided code was changed: Client.run")
