@@ -56,10 +56,13 @@ def find_borrowed_class(lecture: int, file: Path, name: str, algorithm: str) -> 
 def _adds_nothing(definition: ast.ClassDef) -> bool:
     if definition.decorator_list or definition.keywords:
         return False
-    return all(is_noop_or_print(member) or _is_idle_method(member) for member in definition.body)
+    return all(
+        is_noop_or_print(member) or _is_idle_method(member, definition)
+        for member in definition.body
+    )
 
 
-def _is_idle_method(member: ast.stmt) -> bool:
+def _is_idle_method(member: ast.stmt, owner: ast.ClassDef) -> bool:
     """Return whether this is a method that only displays something, or only calls the base's."""
     if not isinstance(member, ast.FunctionDef) or member.decorator_list:
         return False
@@ -67,14 +70,30 @@ def _is_idle_method(member: ast.stmt) -> bool:
         return True
     if member.args.defaults or member.args.kwonlyargs:
         return False
-    arguments = [parameter.arg for parameter in member.args.args[1:]]
-    if member.args.vararg:
-        arguments.append(f"*{member.args.vararg.arg}")
-    if member.args.kwarg:
-        arguments.append(f"**{member.args.kwarg.arg}")
-    call = f"super().{member.name}({', '.join(arguments)})"
-    body = [ast.unparse(statement) for statement in member.body if not is_noop_or_print(statement)]
-    return body in ([call], [f"return {call}"])
+    match [statement for statement in member.body if not is_noop_or_print(statement)]:
+        case [ast.Expr(ast.Call() as call) | ast.Return(ast.Call() as call)]:
+            return _passes_on_to_base(call, member, owner)
+    return False
+
+
+def _passes_on_to_base(call: ast.Call, method: ast.FunctionDef, owner: ast.ClassDef) -> bool:
+    """Return whether a call gives the base's version of a method just the method's parameters."""
+    parameters = [parameter.arg for parameter in method.args.args]
+    if method.args.vararg:
+        parameters.append(f"*{method.args.vararg.arg}")
+    if method.args.kwarg:
+        parameters.append(f"**{method.args.kwarg.arg}")
+    arguments = [ast.unparse(argument) for argument in call.args]
+    for keyword in call.keywords:
+        is_own_name = ast.unparse(keyword.value) == keyword.arg  # as in `medium=medium`
+        arguments.append(ast.unparse(keyword.value if is_own_name else keyword))
+
+    receiver, _, name = ast.unparse(call.func).rpartition(".")
+    if name != method.name:
+        return False
+    if receiver in ("super()", f"super({owner.name}, self)"):
+        return arguments == parameters[1:]
+    return [receiver] == [ast.unparse(base) for base in owner.bases] and arguments == parameters
 
 
 def _has_patch(file: str) -> bool:

@@ -25,11 +25,15 @@ BORROWED = {
     "ellipsis": f"{SUBCLASS}...",
     "display": f"{SUBCLASS}def print_result(self): print(self.index)",
     "call of the base": f"{SUBCLASS}def __init__(self, *values): super().__init__(*values)",
+    "call by the base's name": f"{SUBCLASS}def run(self): Given.run(self)",
+    "long form of super": f"{SUBCLASS}def run(self): return super(Bully, self).run()",
+    "keywords": f"{SUBCLASS}def __init__(self, i, medium): super().__init__(i, medium=medium)",
     "two subclasses": f"{IMPORT}class Between(Given): pass\nclass Bully(Between): pass",
 }
 OWN_WORK = {
     "method": f"{SUBCLASS}def run(self): self.start_election()",
     "other arguments": f"{SUBCLASS}def __init__(self, i, n, m): super().__init__(i, n - 1, m)",
+    "call of another class": f"{SUBCLASS}def run(self): Mine.run(self)",
     "attribute": f"{SUBCLASS}patience = 3",
     "mixin": f"{IMPORT}class Retry:\n    tries = 3\nclass Bully(Retry, Given): pass",
     "later mixin": f"{IMPORT}from mine.parts import Retry\nclass Bully(Given, Retry): pass",
