@@ -9,7 +9,7 @@ import signal
 from collections.abc import Sequence
 
 from emulators.base import input_limits
-from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, describe_violated
+from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, UNDECIDED, describe_violated
 from emulators.base.usage_error import warn
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.file_locations import IN_BROWSER
@@ -91,6 +91,8 @@ def _summarize(results: ExperimentResults) -> str:
     for row in results.rows:
         violated_names += [name for name, tally in row.tallies.items() if tally.is_bad]
     parts += [describe_violated(name) for name in distinct(violated_names)]
+    undecided_names = distinct(name for sample in results.samples for name in sample.undecided)
+    parts += [f"{name}: {UNDECIDED}" for name in undecided_names]
     parts += [f"{NOT_IMPLEMENTED}: {todo}" for todo in results.todos]
     return "; ".join(parts)
 

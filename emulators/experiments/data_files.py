@@ -30,6 +30,7 @@ _RESERVED_JSON_KEYS = (
     "runs",
     "failed",
     "bad_runs",
+    "undecided",
     "missed_faults",
     "published",
     "properties",
@@ -142,6 +143,9 @@ def _row_to_json(results: ExperimentResults, row: PointResults) -> Record:
         "runs": len(row.samples),
         "failed": row.failed_count,
         "bad_runs": [_bad_run_record(run) for run in row.bad_runs],
+        "undecided": dict(
+            Counter(name for sample in row.samples.values() for name in sample.undecided)
+        ),
         "missed_faults": dict(
             Counter(text for sample in row.samples.values() for text in sample.missed_faults)
         ),

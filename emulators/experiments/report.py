@@ -168,6 +168,10 @@ def verdict_lines(results: ExperimentResults) -> Iterator[str]:
     violations = Counter(name for sample in results.samples for name in sample.violated)
     for name, count in violations.items():
         yield f"{describe_violated(name)} in {count} of {runs} runs"
+    undecided = Counter(name for sample in results.samples for name in sample.undecided)
+    for name, count in undecided.items():
+        reason = next(run.undecided[name] for run in results.samples if name in run.undecided)
+        yield replace_unprintable(f"{name}: {UNDECIDED} in {count} of {runs} runs: {reason}")
 
 
 def bad_run_lines(results: ExperimentResults) -> Iterator[str]:

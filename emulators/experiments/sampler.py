@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.base.outcomes import BAD, VIOLATED, describe_violated
+from emulators.base.outcomes import BAD, UNDECIDED, VIOLATED, describe_violated
 from emulators.course.used_files import FileUse
 from emulators.experiments.measures import MeasureReader
 from emulators.properties.guard import raise_first_mistake
@@ -27,6 +27,7 @@ class Sample(msgspec.Struct, omit_defaults=True):
     - `values`: The value of each measure that the run has.
     - `failure`: Why the run failed, if it did, unless that is only a violation in `votes`.
     - `violated`: The names of the promises that the run has violated, other than those in `votes`.
+    - `undecided`: For each such promise whose outcome is *cannot tell*, the reason.
     - `missed_faults`: The requested faults that never happened.
     - `limit`: The limit that stopped the run, if any: "rounds", "time" or "messages".
     - `votes`: The verdict of each property that the user asked to check.
@@ -41,6 +42,7 @@ class Sample(msgspec.Struct, omit_defaults=True):
     values: dict[str, float] = {}
     failure: str = ""
     violated: list[str] = []
+    undecided: dict[str, str] = {}
     missed_faults: list[str] = []
     limit: str = ""
     votes: list[TallyEntry] = []
@@ -131,5 +133,8 @@ def _build_sample(
     if verdict.tone == BAD:
         sample.failure = verdict.headline
         sample.violated = [judgement.name for judgement in promises if judgement.violation]
+    sample.undecided = {
+        judgement.name: judgement.detail for judgement in promises if judgement.outcome == UNDECIDED
+    }
     sample.missed_faults = [fault.text for fault in verdict.missed_faults]
     return sample

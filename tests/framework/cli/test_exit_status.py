@@ -38,6 +38,10 @@ class Endless(Gossip):
         while True:
             self.pass_on()
 
+class MadeUp(Gossip):
+    def run(self):
+        self._secrets = set(range(self.number_of_devices))
+
 class Half(Gossip):
     def run(self):
         todo("send the secrets")
@@ -118,6 +122,13 @@ def test_sweep_keeps_the_runs_that_violate_a_measured_promise(gossip):
     status, out, _ = in_one_process("sweep", *gossip, "OneHop", *options)
     (row,) = json.loads(out)["rows"]
     assert (status, row["messages"]["mean"], row["properties"][0]["violated"]) == (1, 4, 2)
+
+
+def test_sweep_names_a_promise_that_it_cannot_decide(gossip):
+    sweep = ("sweep", *gossip, "MadeUp", "--seeds", 2)
+    assert "all_secrets_known: cannot tell in 2 of 2 runs: device 0" in in_one_process(*sweep).out
+    (row,) = json.loads(in_one_process(*sweep, "--json").out)["rows"]
+    assert row["undecided"] == {"all_secrets_known": 2}
 
 
 def test_sweep_of_a_template_has_status_0():
