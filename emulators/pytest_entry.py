@@ -24,6 +24,7 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     Call it in the `conftest.py` of a course, with pytest's plugin manager. If a required package is
     missing, pytest continues in `.venv`, or else says how to install it.
     """
+    _refuse_submission_as_path(plugins)
     missing_packages = missing_requirements("run")
     pytest_version = getattr(pytest, "version_tuple", ())  # an old pytest lacks this attribute
     if pytest_version < _MIN_PYTEST_VERSION:
@@ -35,6 +36,19 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     for hooks in (options, collection, outcomes, score):
         if not plugins.is_registered(hooks):  # Several files may call this function.
             plugins.register(hooks)
+
+
+def _refuse_submission_as_path(plugins: pytest.PytestPluginManager) -> None:
+    """Refuse ``--exercises DIR`` without an equals sign, before pytest looks into that folder.
+
+    pytest does not know the option yet, so it takes DIR for a folder of tests. It would go on to
+    run a student's `conftest.py`, outside the sandbox.
+    """
+    config = plugins.get_plugin("pytestconfig")
+    if config is not None and "--exercises" in config.invocation_params.args:
+        raise pytest.UsageError(
+            "write --exercises=DIR with the equals sign, or pytest would run files in that folder"
+        )
 
 
 def _restart_or_advise(

@@ -89,15 +89,15 @@ def pytest_collection(session: pytest.Session) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """Ignore the tests that are not asked for, copies of suites, and other courses in this one."""
+    """Ignore the tests that are not asked for, copies of suites, and folders of other people."""
     is_among_suites = collection_path.match("tests*/lectures*/*")
     if is_among_suites and any(map(is_copy, (collection_path, *collection_path.parents[:2]))):
         return True
     lecture = parse_lecture_number(collection_path)
     if lecture is None:
-        is_other_course = _is_other_course(collection_path) and _collects_whole_course(config)
+        is_foreign = _may_hold_submissions(collection_path) and _collects_whole_course(config)
         is_unwanted_file = bool(get_named_lectures(config)) and collection_path.is_file()
-        is_ignored = is_other_course or is_unwanted_file
+        is_ignored = is_foreign or is_unwanted_file
     else:
         is_left_out_of_course = _collects_whole_course(config) and lecture not in current_course()
         is_ignored = is_left_out_of_course or not _is_lecture_selected(config, lecture)
@@ -241,6 +241,11 @@ def _resolve_path_arguments(config: pytest.Config) -> set[Path]:
     return {Path(config.invocation_params.dir, file).resolve() for file in files}
 
 
-def _is_other_course(path: Path) -> bool:
-    is_course = (path / "tests" / "lectures").is_dir() and (path / "exercises").is_dir()
-    return is_course and path != Path(current_course().folder)
+def _may_hold_submissions(path: Path) -> bool:
+    """Return whether a path is a folder of the course other than `tests` and `exercises`.
+
+    Downloads and results are kept in such folders, under any name. pytest would run each
+    `conftest.py` and test file that a student has handed in, outside the sandbox.
+    """
+    is_at_top = path.parent.resolve() == Path(current_course().folder).resolve()
+    return is_at_top and path.is_dir() and path.name not in ("tests", "exercises")

@@ -365,7 +365,7 @@ def test_a_suite_beside_the_work_does_not_replace_ours_for_a_platform(tmp_path):
 @pytest.mark.slow
 def test_pytest_grades_by_its_suites():
     suites = str(COURSE / "tests" / "lectures")
-    done = process("-m", "pytest", suites, "--exercises", str(SOLVED[1]), "-p", "no:cacheprovider")
+    done = process("-m", "pytest", suites, f"--exercises={SOLVED[1]}", "-p", "no:cacheprovider")
     assert " 3 passed" in done.stdout
 
 

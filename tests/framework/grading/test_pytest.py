@@ -88,9 +88,9 @@ def wrong(handout):
 
 @pytest.mark.slow
 def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
-    options = ("--lecture", 7, "--exercises", "tests/solutions", "-p", "no:cacheprovider")
+    options = ("--lecture", 7, "--exercises=tests/solutions", "-p", "no:cacheprovider")
     status, lines = typed(ROOT, *options, "--grading-seeds=1")
-    graded = command("grade", *options[:4], "--seeds", 1).out.splitlines()[-1]
+    graded = command("grade", *options[:3], "--seeds", 1).out.splitlines()[-1]
     assert (status, f"Lecture 7: {graded}" in lines) == (0, True)
     assert lines[-2].startswith("This graded the exercises; `python")
     assert f" {graded.partition(': ')[2]}, {graded.partition(':')[0]} in " in lines[-1]
@@ -289,6 +289,24 @@ def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, un
 
 
 @slow
+@pytest.mark.parametrize(
+    ("options", "status"),
+    [
+        ("", 0),
+        ("--exercises=week 1/ben", 0),
+        ("--lecture=1,--exercises=week 1/ben", 0),
+        ("--lecture=1,--exercises,week 1/ben", 4),
+    ],
+)
+def test_pytest_runs_no_conftest_or_test_of_a_submission(handout, options, status):
+    submission = shutil.copytree(handout / "exercises", handout / "week 1/ben")
+    for name in ("conftest.py", "test_mine.py"):
+        append(submission / name, "open('has_run', 'w').close()\n")
+    answer = typed(handout, "--collect-only", *filter(None, options.split(",")))
+    assert (answer[0], (handout / "has_run").exists()) == (status, False)
+
+
+@slow
 def test_a_named_lecture_leaves_out_other_tests(handout):
     append(handout / "exercises/test_mine.py", "import absent\n")
     status, lines = typed(handout, "--lecture", 1)
@@ -317,7 +335,7 @@ def test_a_course_of_ones_own_is_graded_in_its_folder_and_from_a_checkout(tmp_pa
     command("new", "--lecture", 42, "Largest", "--course", course)
     solved = f"--exercises={course / 'tests' / 'solutions'}"
     for status, lines in (
-        typed(course, "--exercises", "tests/solutions", PYTHONPATH=str(ROOT)),
+        typed(course, "--exercises=tests/solutions", PYTHONPATH=str(ROOT)),
         typed(ROOT, f"--course={course}", solved, "-p", "no:cacheprovider"),
     ):
         assert (status, [line[:11] for line in lines if "Lecture" in line]) == (0, ["Lecture 42:"])
