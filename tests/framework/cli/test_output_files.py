@@ -66,6 +66,14 @@ def test_an_output_does_not_replace_a_file_of_another_kind(arguments):
     assert notes.read_text() == "important"
 
 
+@pytest.mark.parametrize("platform", ["--gradescope", "--classroom", "--classroom50"])
+def test_a_platform_finds_no_earlier_result_if_grading_is_refused(platform):
+    result = Path("result.json")
+    result.write_text('{"score": 100}')
+    assert "no folder" in refusal(*GRADE, "--exercises", "deleted", platform, result)
+    assert not result.exists()
+
+
 @pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("arguments", REPORTS)
 def test_a_report_replaces_an_earlier_one_whatever_its_suffix(arguments):
