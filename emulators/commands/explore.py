@@ -162,6 +162,9 @@ def explore(request: ExploreRequest, listener: Listener | None = None) -> Explor
         options = _prepare_search(request, request.record or listener.scratch)
         listener.announce(_format_announcement(request, options))
         options, answer = _search(request, options, listener, time_limit)
+        if answer.stop_reason:  # Part of the states says nothing about a check that needs them all.
+            doubt = "needs all states, and the search stopped early"
+            answer.weaken_if_doubtful([f"{name} {doubt}" for name in options.graph_checks])
 
         recorded_run = None
         if answer.counterexample is not None:

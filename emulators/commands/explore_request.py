@@ -48,7 +48,7 @@ class ExploreRequest(ProgramRequest):
             "the property to check, such as `mutual_exclusion` (default: all that the algorithm "
             "promises); also takes `can_finish`, `livelock`, FILE.py:NAME for your own property, "
             "a Python condition on `devices`, or `none` to look only for deadlocks and failures. "
-            "`can_finish` and `livelock` stay undecided if a limit stops the search"
+            "`can_finish` and `livelock` need a search that no limit stops"
         ),
         "loss": "any P above 0 allows one lost message; to allow more, use --losses",
         "duplicate": "any P above 0 allows one duplicate; to allow more, use --duplicates",

@@ -10,6 +10,7 @@ from emulators.explore.fault_model import Faults
 from emulators.explore.search import default_search
 from emulators.scenarios.network import Network
 from emulators.scenarios.schedule_options import Bounds
+from tests.framework.command_line import command
 from tests.framework.explore.bounded_runs import (
     Subject,
     condition_on,
@@ -252,6 +253,13 @@ def test_a_bound_of_one_move_is_named_in_the_singular():
 def test_a_check_of_all_states_is_undecided_if_the_search_stops_early(check, limit):
     answer = ask("TokenRing", checks=(check,), **limit)
     assert str(answer.judgements[0]).startswith(f"{check}: cannot tell: it needs all states")
+
+
+@pytest.mark.parametrize("check", ["can_finish", "livelock"])
+def test_explore_cannot_tell_if_a_check_of_all_states_is_undecided(check):
+    ring = ("--lecture", 4, "--algorithm", "TokenRing")
+    status, out, _ = command("explore", *ring, "--check", check, "--depth", 3)
+    assert (status, f"Cannot tell: {check} needs all states" in out) == (3, True)
 
 
 # -- symmetry
