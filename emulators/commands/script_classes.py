@@ -20,7 +20,7 @@ from typing import Any
 
 from emulators.base.errors import describe
 from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
-from emulators.base.usage_error import UsageError, warn
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.course.catalog import current_course
 from emulators.Device import Device
@@ -156,7 +156,7 @@ def _compare_with_file(
 def _report_differences(
     differences: Sequence[CopyDifference], class_name: str, advice: str
 ) -> None:
-    """Raise `UsageError` if a reloaded class differs, or just warn if only imported data does."""
+    """Raise `UsageError` if a reloaded class differs, be it only in data that it imports."""
     for difference in differences:
         if not difference.is_imported_data:
             raise UsageError(
@@ -164,9 +164,9 @@ def _report_differences(
                 f"differs in {difference.name}): {advice}"
             )
     if differences:
-        warn(
+        raise UsageError(
             f"each run takes {differences[0].name} from its file, not its current value: use "
-            "settings= to change it"
+            f"settings= to change it, or pass {class_name!r} and file= to run the file as it is"
         )
 
 

@@ -265,10 +265,10 @@ def test_a_patched_method_of_an_imported_class_is_refused(monkeypatch):
         run(PingPong)
 
 
-def test_a_patched_constant_of_an_imported_class_gets_a_warning(monkeypatch, capsys):
+def test_a_patched_constant_of_an_imported_class_is_refused(monkeypatch):
     monkeypatch.setattr(PingPong, "LIMIT", 3, raising=False)
-    run(PingPong)
-    assert "each run takes PingPong from its file, not its current value" in capsys.readouterr().err
+    with pytest.raises(UsageError, match="takes PingPong from its file, not its current value"):
+        run(PingPong)
 
 
 @pytest.mark.content
