@@ -81,6 +81,6 @@ def describe_omitted_events(data: dict[str, Any], path: Path) -> str:
             f"{path} shows {MAX_DRAWN_EVENTS:,} of {event_count:,} events (the last ones); "
             ".html shows more"
         )
-    if event_count >= MAX_EVENTS:
+    if event_count == MAX_EVENTS:  # Data with more events was collected without the limit.
         return f"{path} has only the first {MAX_EVENTS:,} events of the run"
     return ""

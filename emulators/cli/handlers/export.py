@@ -22,7 +22,7 @@ from emulators.export.formats import (
     write_export,
 )
 from emulators.export.repeated_run import load_recorded_data
-from emulators.export.run_data import story_to_data
+from emulators.export.run_data import MAX_EVENTS, story_to_data
 from emulators.export.saved_run import load_story
 from emulators.export.svg_diagram import render_svg
 from emulators.options.values import output_path, path
@@ -75,6 +75,7 @@ def _export_recording(options: argparse.Namespace, target: Path) -> _ExportProbl
             options.exercises,
             checks,
             for_page=suffix == ".html",
+            most=sys.maxsize if suffix in TEXT_FORMATS else MAX_EVENTS,
             for_text=suffix in TEXT_FORMATS,
         )
     if suffix != ".png":

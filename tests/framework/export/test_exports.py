@@ -41,6 +41,14 @@ def test_a_table_begins_with_a_byte_order_mark_and_leaves_empty_cells_empty(expo
     assert {row["text"] for row in csv.DictReader(text.splitlines())} == {"Käse", ""}
 
 
+def test_a_table_has_more_events_than_a_page_can_show(export, monkeypatch):
+    monkeypatch.setattr("emulators.cli.handlers.export.MAX_EVENTS", 3)
+    monkeypatch.setattr("emulators.export.formats.MAX_EVENTS", 3)
+    text, said = export(".csv", many=5)
+    texts = [row["text"] for row in csv.DictReader(text.splitlines())]
+    assert (texts.count("Käse"), said) == (5, "")
+
+
 def test_a_message_that_nobody_reads_is_drawn(export):
     assert "d0--)d1: Käse (not received)" in export(".mmd")[0]
     picture, said = export(".svg")
