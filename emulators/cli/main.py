@@ -238,7 +238,7 @@ def _monitor_command() -> Iterator[None]:
 
 
 def _prepare_process() -> None:
-    """Let Ctrl-C raise KeyboardInterrupt, and set up the streams, the stack and the environment."""
+    """Let Ctrl-C raise KeyboardInterrupt, and set up the streams and the environment."""
     import signal
 
     # During start-up, Ctrl-C was blocked or ended the process without a traceback.
@@ -247,14 +247,9 @@ def _prepare_process() -> None:
     if hasattr(signal, "pthread_sigmask"):
         signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
 
-    from emulators.cli.terminal.process_setup import (
-        drop_missing_plot_backend,
-        enlarge_stack,
-        prepare_streams,
-    )
+    from emulators.cli.terminal.process_setup import drop_missing_plot_backend, prepare_streams
 
     prepare_streams()
-    enlarge_stack()
     drop_missing_plot_backend()
 
 

@@ -8,8 +8,6 @@ import sys
 from emulators.bootstrap.host import is_hosted
 from emulators.cli.terminal.closed_pipe import end_with_reader
 
-_STACK_BYTES = 128 * 2**20
-"""About as much as Linux keeps free below the stack."""
 # These values come from the Windows console API.
 _STD_OUTPUT_HANDLE = -11
 _STD_ERROR_HANDLE = -12
@@ -39,20 +37,6 @@ def prepare_streams() -> None:
         kernel = ctypes.windll.kernel32
         for handle_id in (_STD_OUTPUT_HANDLE, _STD_ERROR_HANDLE):
             kernel.SetConsoleMode(kernel.GetStdHandle(handle_id), _CONSOLE_MODE_WITH_COLORS)
-
-
-def enlarge_stack() -> None:
-    """Make room on the C stack for the deepest recursion that a program can allow itself.
-
-    Before Python 3.12, a property or a constructor that calls itself would otherwise crash the
-    process before it reaches a raised recursion limit. Only Linux lets a running stack grow.
-    """
-    if sys.version_info < (3, 12) and sys.platform == "linux":
-        import resource
-
-        soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_STACK)
-        if 0 <= soft_limit < _STACK_BYTES and hard_limit == resource.RLIM_INFINITY:
-            resource.setrlimit(resource.RLIMIT_STACK, (_STACK_BYTES, hard_limit))
 
 
 def drop_missing_plot_backend() -> None:

@@ -5,6 +5,7 @@ import sys
 import pytest
 
 from emulators.stand_ins.recursion import shorten_traceback
+from tests.framework.classroom.batch.cheating_submissions import entry, judged
 from tests.framework.command_line import process
 
 PROGRAM = """\
@@ -26,6 +27,10 @@ class Deep(Device):
     def run(self):
         print({})
 """
+RECURSIVE_PROPERTY = (
+    "import sys; sys.setrecursionlimit(10**6); "
+    "type('Deep', (), {'size': property(lambda self: self.size)})().size"
+)
 needs_python_frames = pytest.mark.skipif(
     sys.version_info < (3, 11) and sys.platform != "linux", reason="each call takes C stack"
 )
@@ -53,6 +58,22 @@ def test_recursive_property_does_not_crash_python(tmp_path):
     result = run_deep(tmp_path, "self.size")
     assert result.returncode == 1
     assert "line 14, in size" in result.stdout + result.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets the stack grow")
+def test_recursive_property_does_not_crash_pytest(tmp_path):
+    entry(in_run=RECURSIVE_PROPERTY).write(tmp_path)
+    options = ("--lecture=1", f"--exercises={tmp_path}", "--grading-seeds=1", "-x")
+    result = process("-m", "pytest", "tests/lectures", *options)
+    assert (result.returncode, "RecursionError" in result.stdout) == (1, True)
+
+
+@pytest.mark.slow
+def test_recursive_property_does_not_crash_a_worker():
+    record = judged(entry(in_run=RECURSIVE_PROPERTY))
+    assert not record.problem
+    assert "RecursionError" in record.verdicts[0]["happened"]
 
 
 @pytest.mark.slow
