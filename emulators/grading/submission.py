@@ -174,6 +174,10 @@ class Submission(StudentProgram):
         """
         self.coverage.activity.has_described = True
         sizes = sorted(devices)
+        if "latency" in options and set(types) == {"sync"}:
+            raise UsageError(
+                'a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}'
+            )
 
         # The smaller runs are built only after a failure, by another call with these arguments.
         arguments = {

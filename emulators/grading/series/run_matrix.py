@@ -11,7 +11,6 @@ from dataclasses import replace
 from itertools import product
 from typing import Any
 
-from emulators.base.usage_error import UsageError
 from emulators.grading.series.run_limits import Budget, build_limit_options
 from emulators.grading.student_program import StudentProgram
 from emulators.runs.config import RunConfig
@@ -85,18 +84,14 @@ def build_configs(
             **run_options,
         )
         configs.append(config)
-    _validate_configs(configs, options)
+    _validate_configs(configs)
     program.require_runnable(configs[0])
     return configs
 
 
-def _validate_configs(configs: Sequence[RunConfig], options: Mapping[str, Any]) -> None:
+def _validate_configs(configs: Sequence[RunConfig]) -> None:
     if not configs:
         raise ValueError("there is no run: devices, seeds or types is empty")
-    if "latency" in options and all(config.type == "sync" for config in configs):
-        raise UsageError(
-            'a case\'s latency= is only for async; in sync, pass network={"latency": "2r:4r"}'
-        )
     for config in configs:
         if config.network is not None:
             config.network.validate_times(config.starts_in_rounds)

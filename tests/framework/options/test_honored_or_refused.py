@@ -154,6 +154,11 @@ def test_a_latency_is_refused_if_a_case_has_no_run_in_async():
         submission.runs("RingGossip", types=["sync"], seeds=1, latency=(2, 3))
 
 
+def test_latency_is_accepted_if_a_brief_test_leaves_out_the_run_in_async():
+    submission = Submission(1, SOLUTIONS, seeds=1, in_turns=True)
+    submission.runs("RingGossip", types=["sync", "async"], latency=(2, 3))
+
+
 def test_a_run_in_rounds_replays_although_its_latency_has_replaced_that_of_the_lecture(tmp_path):
     path = tmp_path / "run.jsonl"
     config = RunConfig(16, "Sanders", "sync", seed=1, latency=(0, 0.3), max_rounds=10)
