@@ -53,7 +53,7 @@ from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.templates.choice import UNDECLARED_TEMPLATE
 from emulators.grading.isolation.access_rules import find_package_folders
-from emulators.grading.isolation.working_folder import create_working_folder
+from emulators.grading.isolation.working_folder import FOLDER_VARIABLES, create_working_folder
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.provided_changes import list_solution_edits
 from emulators.workers.pool import ClusterErrorText, Pool, ThreadPool
@@ -346,9 +346,7 @@ def _build_environment(course: Course, folder: Path) -> dict[str, str]:
     work_folder = str(folder / "work")
     return {
         **inherited,
-        "HOME": work_folder,
-        "USERPROFILE": work_folder,
-        "TMPDIR": work_folder,
+        **dict.fromkeys(FOLDER_VARIABLES, work_folder),
         "OMP_NUM_THREADS": "1",  # Otherwise, importing numpy takes memory for each core.
         "PYTHONHASHSEED": "0",
         "PYTHONUTF8": "1",

@@ -29,12 +29,15 @@ from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
 from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.isolation import access_rules, audit_hook
-from emulators.grading.isolation.working_folder import copy_program, create_working_folder
+from emulators.grading.isolation.working_folder import (
+    FOLDER_VARIABLES,
+    copy_program,
+    create_working_folder,
+)
 from emulators.grading.outcome import CouldNotRun
 from emulators.stand_ins import loader
 from emulators.stand_ins.threads import Thread
 
-_HOME_VARIABLES = ("HOME", "USERPROFILE")
 _active: Workspace | None = None
 
 
@@ -219,8 +222,7 @@ def _list_wrapped_functions() -> list[tuple[object, str, Callable[[_Function], _
         wrappers[name] = partial(_add_event, "_thread.start_new_thread")
     wrappers["atexit.register"] = _skip_exit_handler
     wrappers["weakref.finalize.__init__"] = _confine_finalizer
-    wrappers["os.path.expanduser"] = _move_home
-    wrappers["pathlib.Path.expanduser"] = _move_home  # Python 3.10 has kept the function above.
+    wrappers["os._Environ.__getitem__"] = _move_home  # `expanduser` and `getenv` end there too.
 
     functions = []
     for qualified_name, wrap in wrappers.items():
@@ -268,17 +270,14 @@ def _call_for_program(function: _Function, /, *arguments: Any, **keywords: Any) 
     return None
 
 
-def _move_home(expand: _Function) -> _Function:
+def _move_home(get_variable: _Function) -> _Function:
     """Make the working folder a program's home. pip and the libraries keep the user's."""
 
-    def wrapper(path: Any) -> Any:
-        if _active is None or _list_calls_by_program(sys._getframe()) is None:
-            return expand(path)
-        homes = {name: os.environ[name] for name in _HOME_VARIABLES if name in os.environ}
-        os.environ.update(dict.fromkeys(homes, str(_active.working_folder)))
-        try:
-            return expand(path)
-        finally:
-            os.environ.update(homes)
+    def wrapper(environment: object, name: object) -> Any:
+        if _active is not None and name in FOLDER_VARIABLES:
+            calls = _list_calls_by_program(sys._getframe())
+            if calls is not None and not any(is_engine_file(call.co_filename) for call in calls):
+                return str(_active.working_folder)
+        return get_variable(environment, name)
 
     return wrapper

@@ -13,6 +13,8 @@ from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.course.catalog import Course
 from emulators.course.course_errors import describe_course_error
 
+FOLDER_VARIABLES = ("HOME", "USERPROFILE", "TMPDIR")
+"""The environment variables in which a graded program finds its working folder."""
 _MAX_COPIED_PATHS = 2_000
 _MAX_COPIED_BYTES = 50_000_000
 

@@ -85,6 +85,11 @@ def test_blocked_call_fails_as_in_a_class(line, offence, hand_in):
     assert offence in verdict.happened
 
 
+@pytest.mark.parametrize("variable", ["HOME", "USERPROFILE", "TMPDIR"])
+def test_folder_variable_names_the_working_folder_as_in_a_class(variable, hand_in):
+    assert notes_of(hand_in(f"Path(os.environ[{variable!r}], 'log').write_text('')")) == ()
+
+
 def test_caught_refusal_is_noted_if_the_case_fails(hand_in):
     line = 'exec(\'try: open("/x", "w")\\nexcept OSError: pass\'); 1 / 0'
     [verdict] = verdicts(hand_in(line), CASES[:1])
