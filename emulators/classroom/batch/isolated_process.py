@@ -347,6 +347,7 @@ def _build_environment(course: Course, folder: Path) -> dict[str, str]:
     return {
         **inherited,
         **dict.fromkeys(FOLDER_VARIABLES, work_folder),
+        "LOGNAME": "student",  # For `getpass`, since bubblewrap shows no list of users.
         "OMP_NUM_THREADS": "1",  # Otherwise, importing numpy takes memory for each core.
         "PYTHONHASHSEED": "0",
         "PYTHONUTF8": "1",

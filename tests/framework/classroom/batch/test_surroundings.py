@@ -33,6 +33,11 @@ def test_own_error_is_final(line):
     assert ("failed" in outcomes(record), record.needs_a_look) == (True, False)
 
 
+def test_name_of_the_user_costs_nothing():
+    record = judged(entry(at_load="import getpass; AUTHOR = getpass.getuser()"))
+    assert (outcomes(record), record.needs_a_look) == ({"passed"}, False)
+
+
 def test_optional_variable_costs_nothing():
     record = judged(entry(at_load="import os; DEBUG = os.getenv('DEBUG')"))
     assert (outcomes(record), record.needs_a_look) == ({"passed"}, False)
