@@ -256,6 +256,11 @@ def test_bubblewrap_hides_submissions_inside_a_visible_folder(ask_sandbox):
     assert ask_sandbox(f"os.listdir({str(folder)!r})", hidden=[folder]) == "[]"
 
 
+def test_bubblewrap_hides_secrets_of_a_course_that_lies_among_the_submissions(ask_sandbox):
+    folder = SUITES / "books"
+    assert ask_sandbox(f"os.listdir({str(folder)!r})", hidden=[ROOT.parent, folder]) == "[]"
+
+
 def test_bubblewrap_lets_only_the_own_folder_change(ask_sandbox):
     paths = [".", "/", str(ROOT), str(ROOT / "lectures")]
     assert ask_sandbox(f"*[path for path in {paths} if os.access(path, os.W_OK)]") == "."
