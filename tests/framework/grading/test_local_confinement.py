@@ -73,7 +73,7 @@ def test_harmless_habits_pass_without_a_note(line, hand_in):
         ("import socket; socket.socket().close()", "it calls socket."),
         ("import sqlite3; sqlite3.connect(':memory:').close()", "it calls sqlite3."),
         ("import _thread; _thread.start_new_thread(int, ())", "it calls _thread."),
-        ("from multiprocessing.pool import ThreadPool; ThreadPool(1)", "it calls _thread."),
+        ("from multiprocessing.pool import ThreadPool; ThreadPool(1)", "is not allowed"),
         ("open('../log', 'w').close()", "it opens"),
         ("logging.FileHandler('../log').close()", "it opens"),
         ("os.listdir(Path(__file__).parent.parent)", "it lists"),
