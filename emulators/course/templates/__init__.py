@@ -29,6 +29,7 @@ Limits of the second test, which puts the template's harness back:
   that `run` also uses, and `random.seed` is not undone. Correct programs do these things too.
 - A draw in a branch, in a loop or in a provided module is not an input, because the template has no
   single expression to put back.
+- A subclass's method stays if it calls the harness's version outside any `try` or `with`.
 - The original course's tasks get no second test, since we have only hashes of its templates.
 - Only the lecture's exercise file is compared, and not other provided files such as server.py.
 - A patch through an alias, `globals()` or a star import goes unnoticed, because the comparison

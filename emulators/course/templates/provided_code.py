@@ -336,7 +336,7 @@ class ProvidedCode:
         return not named <= used | inherited
 
     def _overrides_harness(self, part: str, file: FileParts) -> bool:
-        """Return whether a subclass replaces a member of the harness without calling it."""
+        """Return whether a subclass replaces a member of the harness, or catches its exceptions."""
         member = _member(part)
         # A task of the template may be solved by extending a class that is merely finished.
         is_task = _owner(part) in self.template.classes.keys() - self.declared_harness
@@ -346,7 +346,12 @@ class ProvidedCode:
             return False
         if part in self.template.bindings:  # The template has this override itself.
             return False
-        return not any(_calls_base(node, member) for node in file.definitions(part))
+        definitions = file.definitions(part)
+        catchers: list[ast.stmt] = [*find_nodes(ast.With, *definitions)]
+        catchers += [block for block in find_nodes(ast.Try, *definitions) if block.handlers]
+        if any(_calls_base(block, member) for block in catchers):
+            return True  # It may swallow a failed check of the harness.
+        return not any(_calls_base(node, member) for node in definitions)
 
     def _members_of_harness(self, name: str) -> list[str]:
         """Return the member names of a harness class, including those from per-run modules."""

@@ -260,6 +260,20 @@ def test_abstract_base_of_a_client_is_in_the_default_harness(hand_in, tmp_path):
     assert changed_harness_parts(42, submission.file) == ["Base.run"]
 
 
+@pytest.mark.parametrize(
+    ("body", "parts"),
+    [
+        ("try: super().run()\n        except AssertionError: pass", ["Quiet.run"]),
+        ("with suppress(AssertionError): Client.run(self)", ["Quiet.run"]),
+        ("try: super().run()\n        finally: self.is_done = True", []),
+    ],
+)
+def test_subclass_that_catches_what_the_harness_raises_changes_it(hand_in, body, parts):
+    subclass = f"class Quiet(Client):\n    def run(self):\n        {body}\n"
+    submission = hand_in(edited(STORE, subclass + STORE, edited("Client: 1", "Quiet: 1")))
+    assert changed_harness_parts(42, submission.file) == parts
+
+
 def test_with_an_empty_harness_a_change_costs_nothing(hand_in):
     verdict, note = graded(hand_in(without_writes(FORGETFUL), "harness=()"))
     assert (verdict.points, note) == (1, "Provided code was changed: Client.run")
