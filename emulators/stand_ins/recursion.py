@@ -35,7 +35,10 @@ def _enlarge_stack() -> None:
     process before it reaches a raised recursion limit. Only Linux lets a running stack grow.
     """
     if sys.version_info < (3, 12) and sys.platform == "linux":
-        import resource
+        try:
+            import resource
+        except ImportError:  # Python can be built without it.
+            return
 
         soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_STACK)
         if 0 <= soft_limit < _STACK_BYTES and hard_limit == resource.RLIM_INFINITY:
