@@ -21,7 +21,7 @@ _MAX_COPIED_BYTES = 50_000_000
 
 def create_working_folder(folder: Path, course: Course, lecture: int) -> None:
     """Create a folder with nothing but the data of a lecture. Raises `OSError` or `UsageError`."""
-    folder.mkdir(parents=True)
+    folder.mkdir(parents=True, exist_ok=True)  # Windows cannot remove a log that is still open.
     if lecture not in course:
         return
 
@@ -58,7 +58,7 @@ def copy_program(folder: Path, copy: Path) -> None:
         SCRIPT_BY_TEMP_FILE[str(target)] = SCRIPT_BY_TEMP_FILE.get(str(path), str(path))
         with suppress(OSError):  # The program could not read it either.
             if path.is_dir() and path != copy.parent:
-                target.mkdir()
+                target.mkdir(exist_ok=True)
                 children = [child for child in path.iterdir() if not child.name.startswith(".")]
                 pending += sorted(children, key=lambda child: child.suffix != ".py")
             elif path.is_file() and path.stat().st_size <= remaining_bytes:

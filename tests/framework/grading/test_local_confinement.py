@@ -2,8 +2,10 @@
 
 import gc
 import os
+import shutil
 import subprocess
 import sys
+from contextlib import closing
 from dataclasses import replace
 
 import psutil
@@ -12,7 +14,9 @@ import pytest
 from emulators.api.suites import case
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.grading.cases.case import get_cases
+from emulators.grading.isolation.local_confinement import Workspace
 from emulators.grading.outcome import Outcome
+from emulators.grading.verdicts.single_case import grade_confined_case
 from tests.framework.classroom.batch.cheating_submissions import entry
 from tests.framework.command_line import ROOT, command
 from tests.framework.grading.small_submissions import CASES, handed_in, verdicts
@@ -130,6 +134,18 @@ def test_failure_on_a_copy_names_the_original_file(hand_in, tmp_path):
     submission = hand_in("Path(__file__).with_name('log').write_text(''); 1 / 0")
     [verdict] = verdicts(submission, CASES[:1])
     assert verdict.place.file == (tmp_path / "program" / "demo.py").as_posix()
+
+
+def test_workspace_is_refilled_around_a_log_that_cannot_be_removed(hand_in, monkeypatch):
+    submission = hand_in("open('log', 'w').close()")
+    with closing(Workspace(submission.lecture, submission.folder, has_copy=True)) as workspace:
+        with workspace.confining():
+            grade_confined_case(CASES[0], replace(submission, folder=workspace.program))
+        program = workspace.program / "demo.py"
+        with monkeypatch.context() as windows:
+            windows.setattr(shutil, "rmtree", lambda *_, **__: program.unlink())
+            workspace.refresh()
+        assert program.is_file()
 
 
 def test_later_trace_is_confined_too(hand_in, tmp_path):
