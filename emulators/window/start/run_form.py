@@ -95,7 +95,7 @@ class RunForm(QWidget):
         self.seed = QLineEdit()
         self.seed.setPlaceholderText("a new one each time")
         self.options = QLineEdit()
-        self.options.setPlaceholderText("--fifo   --latency 0:0.5   --max-rounds 50")
+        self.options.setPlaceholderText("--fifo   --latency 1:3   --max-rounds 50")
         self.seed_button = create_button(
             "Pick", "Pick a random seed and keep it for the following runs", self._pick_random_seed
         )
