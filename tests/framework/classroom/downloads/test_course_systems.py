@@ -104,12 +104,11 @@ def test_the_filled_sheet_differs_in_the_filled_cells_only(system, resaved, tmp_
     )
     totals = {key: TOTALS[row.expected] for row in made.rows for key in row.sheet_ids}
     most = 13 if system == "brightspace" else 11
-    if not system.startswith("moodle"):  # The other systems would import old grades too.
-        given = [
-            {column: row[column] for column in filled[0]}
-            for row in given
-            if totals.get(row[made.id_column]) or not row[made.id_column]
-        ]
+    given = [  # The systems would import old grades too.
+        {column: row[column] for column in filled[0]}
+        for row in given
+        if totals.get(row[made.id_column]) or not row[made.id_column]
+    ]
     for before, after in zip(given, filled, strict=True):
         if total := totals.get(before[made.id_column]):
             assert float(after[made.grade_column].replace(",", ".")) == min(int(total), most)
