@@ -42,8 +42,9 @@ class _LectureTrial(NamedTuple):
 
 
 def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterator[str]:
-    """Yield a warning for each file that some lectures use, but that is not handed out.
+    """Raise `UsageError` if some lectures use a file of the course that is not handed out.
 
+    Yield a warning for any other such file, which may be only a library's or the solution's.
     `numbers` are the lectures, and `given` maps the paths of the handout's files to their contents.
     """
     course = current_course()
@@ -67,11 +68,22 @@ def find_missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> It
             used_paths = {Path(path).resolve() for path in future.result()}
             for path in sorted(used_paths - known_paths):
                 if _is_left_behind(path, known_paths) and not _is_read_by_framework(path):
-                    yield (
-                        f"{course[number]} uses {display_path(str(path))}, "
-                        "which is not handed out; name it in `data` of the lecture's declaration"
-                    )
+                    use = f"{course[number]} uses {display_path(str(path))}"
+                    if _could_be_data(path, number):
+                        raise UsageError(
+                            f"{use}, which is not handed out; name it in `data` of the lecture's "
+                            "declaration, or keep it in tests/lectures if only hidden cases use it"
+                        )
+                    yield f"{use}, which cannot be handed out from there"
                 known_paths.add(path)  # The worker will list it for later lectures too.
+
+
+def _could_be_data(path: Path, number: int) -> bool:
+    """Return whether a path is in the course, and not with a lecture's solution."""
+    course = current_course()
+    if path.is_relative_to(course.solution_path(number).parent.resolve()):
+        return False
+    return any(path.is_relative_to(Path(root).resolve()) for root in course.roots)
 
 
 def _is_left_behind(path: Path, known_paths: set[Path]) -> bool:

@@ -14,6 +14,7 @@ from emulators.course.catalog import current_course
 from emulators.handout import links
 from emulators.handout.file_selection import FileSelection, is_media_file
 from emulators.handout.front_pages import LECTURE_TEXT_PATH, build_front_pages
+from emulators.handout.hidden_data import check_for_hidden_data
 from emulators.handout.leaks import check_for_leaks
 
 
@@ -40,6 +41,7 @@ def collect_student_files(numbers: Sequence[int], with_hidden: bool = False) -> 
             selection.add_data_of_suites()
         else:
             check_for_leaks(selection.sources, selection.contents)
+            check_for_hidden_data(selection.contents)
     except OSError as error:
         raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
 

@@ -1,7 +1,8 @@
 """Tests a course's own suites: the solution has to pass each case, and the mutants to fail theirs.
 
-A slip in a case usually lets every program pass, so only a wrong program can show it. The findings
-are warnings, since the handout is complete by then.
+A suite that fails its solution would cost students points, so it is refused. But a slip in a case
+usually lets every program pass, and only a wrong program can show it. That is slow and less
+certain, so it is tested after the handout is written, and the findings are warnings.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import inspect
 from collections.abc import Collection, Iterable, Iterator
 from itertools import pairwise
 from pathlib import Path
+from typing import NamedTuple
 
 from emulators.base.clutter import find_paths
 from emulators.base.source_locations import display_path
@@ -27,35 +29,62 @@ from emulators.inspection.source import syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes
 
 
-def check_own_suites(numbers: Iterable[int]) -> Iterator[str]:
-    """Yield warnings about the suites that the course itself has for the lectures `numbers`."""
+class SolvedSuite(NamedTuple):
+    """What grading the solution of a lecture has shown."""
+
+    lecture: int
+    warnings: list[str]
+    cases: list[Case] | None = None
+    """None if the suite could not be tested."""
+    faulty_cases: Collection[str] = ()
+
+
+def check_own_solutions(numbers: Iterable[int]) -> list[SolvedSuite]:
+    """Grade the solutions of those lectures `numbers` for which the course has its own suite.
+
+    Raises `UsageError` if a solution fails a case, or if a case has an error.
+    """
     course = current_course()
+    suites = []
     for number in numbers:
-        if course.suite_path(number).is_file() and not course.has_provided_suite(number):
-            try:
-                yield from _check_suite(number)
-            except (UsageError, OSError, SyntaxError) as error:
-                yield f"the suite of lecture {number} could not be tested: {error}"
+        if not course.suite_path(number).is_file() or course.has_provided_suite(number):
+            continue
+        solution = course.solution_path(number)
+        if not solution.is_file():
+            reason = f"there is no solution, tests/solutions/{solution.name}"
+            suites.append(SolvedSuite(number, [_describe_untested_suite(number, reason)]))
+            continue
+        cases = load_cases(number)
+        prepare_data(number)
+        warnings, faulty_cases = check_solution(number, cases, refuses_failure=True)
+        suites.append(SolvedSuite(number, warnings, cases, faulty_cases))
+    return suites
 
 
-def _check_suite(number: int) -> Iterator[str]:
-    solution = current_course().solution_path(number)
-    if not solution.is_file():
-        raise UsageError(f"there is no solution, tests/solutions/{solution.name}")
-    cases = load_cases(number)
-    prepare_data(number)
-    yield from _find_dedented_asserts(current_course().suite_path(number))
-    warnings, faulty_cases = check_solution(number, cases)
-    yield from warnings
-    yield from _check_mutants(number, cases, faulty_cases)
+def find_weak_cases(suites: Iterable[SolvedSuite]) -> Iterator[str]:
+    """Yield warnings about the cases of some suites, such as those that miss their mutants."""
+    for number, warnings, cases, faulty_cases in suites:
+        yield from warnings
+        if cases is None:
+            continue
+        try:
+            yield from _find_dedented_asserts(current_course().suite_path(number))
+            yield from _check_mutants(number, cases, faulty_cases)
+        except (UsageError, OSError, SyntaxError) as error:
+            yield _describe_untested_suite(number, str(error))
+
+
+def _describe_untested_suite(number: int, reason: str) -> str:
+    return f"the suite of lecture {number} could not be tested: {reason}"
 
 
 def check_solution(
-    number: int, cases: list[Case], seeds: int | None = None
+    number: int, cases: list[Case], seeds: int | None = None, refuses_failure: bool = False
 ) -> tuple[list[str], list[str]]:
     """Grade a lecture's solution. Return warnings, and the names of the cases it does not pass.
 
-    `seeds` is how many seeds each case tries, or None for its default.
+    `seeds` is how many seeds each case tries, or None for its default. With `refuses_failure`,
+    raise `UsageError` unless such a case is merely unwritten or untested.
     """
     folder = current_course().solution_path(number).parent
     grader = Grader(cases, Submission(number, folder, seeds=seeds, evidence=False, sound_cases=()))
@@ -73,7 +102,10 @@ def check_solution(
             problem = f"{verdict.outcome.label}: {verdict.happened}"
             if verdict.shortcut:
                 problem += f"; {verdict.hint}"
-            warnings.append(f"{_format_case(case)} does not pass with the solution; {problem}")
+            warning = f"{_format_case(case)} does not pass with the solution; {problem}"
+            if refuses_failure and verdict.outcome in (Outcome.FAILED, Outcome.SUITE_ERROR):
+                raise UsageError(warning)
+            warnings.append(warning)
         faulty_cases.append(case.name)
     return warnings, faulty_cases
 

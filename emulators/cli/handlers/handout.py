@@ -25,7 +25,7 @@ from emulators.handout.folder import (
 )
 from emulators.handout.missing_files import find_missing_files
 from emulators.handout.student_files import collect_student_files
-from emulators.handout.suite_checks import check_own_suites
+from emulators.handout.suite_checks import check_own_solutions, find_weak_cases
 from emulators.handout.template_points import check_templates_are_unsolved
 from emulators.options.values import path
 
@@ -49,6 +49,7 @@ def main(arguments: list[str]) -> int:
         changes = plan_changes(folder, files)
         check_templates_are_unsolved(files)
         warnings.extend(find_missing_files(numbers, files))
+        suites = check_own_solutions(numbers)
         write_handout(folder, files, changes)
     except OSError as error:
         raise UsageError(f"cannot write {error.filename or folder}: {error.strerror}") from None
@@ -65,7 +66,7 @@ def main(arguments: list[str]) -> int:
     for warning in warnings:
         warn(warning)
     # This is slow, so it comes last: Ctrl-C then leaves a complete handout.
-    for warning in check_own_suites(numbers):
+    for warning in find_weak_cases(suites):
         warn(warning)
     return 0
 

@@ -34,6 +34,7 @@ from emulators.handout.site_edition import (
 )
 from emulators.handout.site_python import build_python_files
 from emulators.handout.student_files import collect_student_files
+from emulators.handout.suite_checks import check_own_solutions
 from emulators.handout.template_points import check_templates_are_unsolved
 from emulators.options.values import path
 
@@ -91,6 +92,7 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
         student_files, warnings = collect_student_files(numbers)
     check_templates_are_unsolved(student_files)
     warnings.extend(find_missing_files(numbers, student_files))
+    check_own_solutions(numbers)
     course, content_files = collect_site_content(numbers, student_files)
     python_files = build_python_files(student_files)
     page_files = select_page_files(student_files)

@@ -12,7 +12,7 @@ from emulators.course.declaration import NO_LECTURE
 from emulators.course.used_files import changed_paths, path_fingerprint
 from emulators.runs.config import RunConfig
 from emulators.workers.file_bundle import BundleSender, FileBundle
-from tests.framework.command_line import ROOT, command, process
+from tests.framework.command_line import ROOT, command, process, refusal
 from tests.framework.handout.courses import SUITE, append, hand_out, own_course
 
 OBSERVED = """
@@ -80,7 +80,7 @@ def test_a_kept_grade_ends_when_a_file_changes_that_a_case_has_read(tmp_path, mo
 
 
 @pytest.mark.slow
-def test_a_handout_names_what_a_visible_case_reads_and_students_lack(tmp_path):
+def test_a_handout_is_refused_if_students_lack_what_a_visible_case_reads(tmp_path):
     course = own_course(tmp_path / "course")
     write(course, {"data/open.txt": "", "data/hidden.txt": ""})
     for name in ("open", "hidden"):
@@ -88,8 +88,11 @@ def test_a_handout_names_what_a_visible_case_reads_and_students_lack(tmp_path):
         case = f'@case("Largest", hidden={name == "hidden"}, needs=[test_all_learn_the_largest])'
         function = f'def test_{name}(submission):\n "A."\n {body}'
         append(course / SUITE, f"from pathlib import Path\n{case}\n{function}\n")
-    (warning,) = hand_out(tmp_path / "out", "--course", course, "--lectures", 42).splitlines()
-    assert "data/open.txt, which is not handed out" in warning
+    told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
+    assert "data/open.txt, which is not handed out" in told
+    assert not (tmp_path / "out").exists()
+    append(course / "lectures/lecture42.py", 'LECTURE = LECTURE._replace(data=("data/open.txt",))')
+    assert hand_out(tmp_path / "out", "--course", course, "--lectures", 42) == ""
 
 
 @pytest.mark.slow

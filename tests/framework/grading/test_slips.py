@@ -6,7 +6,7 @@ import pytest
 
 from emulators.course.catalog import using_course
 from emulators.grading.outcome import Outcome
-from emulators.handout.suite_checks import check_own_suites
+from emulators.handout.suite_checks import check_own_solutions, find_weak_cases
 from tests.framework.command_line import command
 
 LOOP = "for run in runs(submission): "
@@ -174,7 +174,7 @@ def test_a_case_with_another_parameter_is_a_suite_error(example):
 def test_a_handout_warns_of_a_likely_slip(example, body, warning):
     example.write_case(body)
     with using_course(example.folder):
-        assert warning in next(check_own_suites([42]))
+        assert warning in next(find_weak_cases(check_own_solutions([42])))
 
 
 @pytest.mark.sampled(every=4)

@@ -74,7 +74,7 @@ def append(file, text):
 
 def hand_out(folder, *options):
     """Write a handout, without the slow test of its suites; return the warnings."""
-    with mock.patch("emulators.cli.handlers.handout.check_own_suites", return_value=()):
+    with mock.patch("emulators.cli.handlers.handout.check_own_solutions", return_value=()):
         status, _, warnings = command("handout", folder, *options)
     assert status == 0, warnings
     return warnings

@@ -224,3 +224,62 @@ def test_only_a_grader_gets_the_data_beside_the_suites(course):
             collect_student_files([42], with_hidden).contents for with_hidden in (False, True)
         ]
     assert ["tests/lectures/secret.json" in files for files in copies] == [False, True]
+
+
+READ_EXAM = '(Path(__file__).parents[2] / "data/exam.txt").read_text()'
+
+
+def add_data(course, hidden_body, lecture=42, top=""):
+    """Give lecture 42 two data files, and some lecture a hidden case."""
+    append(course / "data/exam.txt", "7")
+    append(course / "data/unused.txt", "3")
+    append(course / "lectures/lecture42.py", 'LECTURE = LECTURE._replace(data=("data/*.txt",))\n')
+    algorithm = "Largest" if lecture == 42 else "Greeter"
+    hidden = f'@case("{algorithm}", hidden=True)\ndef test_exam(submission):\n    "Exam."\n'
+    suite = course / f"tests/lectures/test_lecture{lecture}.py"
+    append(suite, f"from pathlib import Path\n{top}\n{hidden}    {hidden_body}\n")
+
+
+def read_in_solution(course, condition):
+    append(
+        course / "tests/solutions/exercise42.py",
+        f"""
+class Largest(Largest):
+    def run(self):
+        if {condition}:
+            open("data/exam.txt").close()
+        super().run()
+""",
+    )
+
+
+@slow
+@pytest.mark.parametrize(
+    ("body", "lecture", "top"),
+    [(READ_EXAM, 42, ""), (READ_EXAM, 43, ""), ("assert EXAM", 42, f"EXAM = {READ_EXAM}")],
+    ids=["case", "later lecture", "constant"],
+)
+def test_data_that_only_they_read_is_refused(body, lecture, top, course, tmp_path):
+    add_data(course, body, lecture, top)
+    told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
+    assert "data/exam.txt, which only hidden cases read" in told
+    assert not (tmp_path / "out").exists()
+
+
+@slow
+def test_data_that_a_program_reads_only_in_them_is_refused(course, tmp_path):
+    add_data(course, "submission.runs(devices=(7,), seeds=1).first_run()")
+    read_in_solution(course, "self.number_of_devices == 7")
+    told = refusal("handout", tmp_path / "out", "--course", course, "--lectures", 42)
+    assert "data/exam.txt, which only hidden cases read" in told
+
+
+@slow
+@pytest.mark.parametrize("has_visible_cases", [True, False])
+def test_data_that_every_run_reads_is_handed_out(has_visible_cases, course):
+    if not has_visible_cases:
+        (course / SUITE).write_text("from emulators.api.suites import case\n")
+    add_data(course, "submission.runs(devices=(7,), seeds=1).first_run()")
+    read_in_solution(course, "True")
+    with using_course(course):
+        assert {"data/exam.txt", "data/unused.txt"} <= collect_student_files([42]).contents.keys()

@@ -4,10 +4,11 @@ import json
 
 import pytest
 
+from emulators.base.errors import UsageError
 from emulators.course.catalog import using_course
 from emulators.grading.mutants import load_mutants
 from emulators.handout import suite_checks
-from tests.framework.command_line import ROOT, command
+from tests.framework.command_line import ROOT, command, refusal
 from tests.framework.handout.courses import append, own_course
 
 pytestmark = pytest.mark.slow
@@ -39,7 +40,11 @@ def course(tmp_path):
 def check(course, body="runs.satisfy(tight)", options="", lecture=43):
     (course / SUITE).write_text(CASE.format(body=body, options=options))
     with using_course(course):
-        return "\n".join(suite_checks.check_own_suites([lecture]))
+        try:
+            suites = suite_checks.check_own_solutions([lecture])
+        except UsageError as error:
+            return str(error)
+        return "\n".join(suite_checks.find_weak_cases(suites))
 
 
 def add_mutant(course, line="self.medium.send(Greeting(self.index, 0, ''))", **keys):
@@ -71,6 +76,27 @@ def test_a_missing_solution_gets_one_line_and_the_handout_is_written(course, tmp
     (warning,) = warnings.splitlines()
     assert status == 0
     assert warning.endswith(f"there is no solution, {SOLUTION}")
+
+
+@pytest.mark.parametrize(
+    ("handler", "body"),
+    [
+        ("handout", "runs.satisfy(lambda run: 'no good')"),
+        ("handout", "runs.satisfy('typo')"),
+        ("site", "runs.satisfy(lambda run: 'no good')"),
+    ],
+)
+def test_a_suite_that_fails_its_solution_is_not_published(course, tmp_path, handler, body):
+    (course / SUITE).write_text(CASE.format(body=body, options=""))
+    told = refusal(handler, tmp_path / "out", "--course", course, "--lectures", 43)
+    assert "does not pass with the solution" in told
+    assert not (tmp_path / "out").exists()
+
+
+def test_an_unwritten_solution_is_only_named(course, tmp_path):
+    (course / SOLUTION).write_bytes((course / "exercises/exercise43.py").read_bytes())
+    status, _, warnings = command("handout", tmp_path / "out", "--course", course, "--lectures", 43)
+    assert (status, "not implemented yet" in warnings) == (0, True)
 
 
 @pytest.mark.parametrize(
