@@ -97,7 +97,7 @@ def _passes_on_to_base(call: ast.Call, method: ast.FunctionDef, owner: ast.Class
 
 
 def _has_patch(file: str) -> bool:
-    """Return whether a student's file changes other code, as in ``Bully.run = run``."""
+    """Return whether a student's file changes other code, as in ``Provided.run = run``."""
     if _is_lecture_module(file):
         return False
     parts = split_into_parts(read_source(file), "")
