@@ -39,6 +39,7 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.course.catalog import current_course
 from emulators.course.declared_names import check_declared_names
 from emulators.grading.cases.case import Case
+from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.cases.suites import load_cases
 
 
@@ -59,6 +60,12 @@ class ClassInput:
         self._request = options
         self._tell = tell
         self._suite = load_cases(options.lecture, warns=True)
+        hidden = read_hidden_cases(options.lecture)
+        if hidden.cases:
+            raise UsageError(
+                f"a handout for students cannot grade a class, since {hidden}: use your course, "
+                "or a handout that was written with --with-hidden-cases"
+            )
         check_declared_names(options.lecture, is_instructor=True)  # also without a solution
         self.paths = choose_paths(options.lecture, self._suite, options.gradebook, options.results)
         self.decisions_file: Path = options.decisions or self.paths.decisions

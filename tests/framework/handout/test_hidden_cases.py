@@ -131,6 +131,15 @@ def test_a_student_is_told_how_many_there_are(course, tmp_path):
 
 
 @slow
+def test_a_handout_without_them_refuses_to_grade_a_class(course, tmp_path):
+    hand_out(tmp_path / "out", "--course", course, "--lectures", 42)
+    append(tmp_path / "class/ada/exercise42.py", "")
+    files = ("--submissions", tmp_path / "class", "--gradebook", tmp_path / "grades.csv")
+    assert "4 points is hidden" in refusal(*GRADE, "--course", tmp_path / "out", *files)
+    assert not (tmp_path / "grades.csv").exists()
+
+
+@slow
 def test_a_suite_may_have_hidden_cases_only(course, tmp_path):
     suite = course / "tests/lectures/test_lecture43.py"
     suite.write_text(suite.read_text("utf-8").replace('"Greeter"', '"Greeter", hidden=True'))
