@@ -35,7 +35,7 @@ _compile_suite = lru_cache(maxsize=64)(compile_with_assertions)
 def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False) -> list[Case]:
     """Return the cases of a lecture, from its suite in `folder`, or else from the course's suite.
 
-    With `warns`, check the names in the declaration, and warn of each test that is not graded.
+    With `warns`, check the names in the declaration, and warn of each case that is skipped.
     Raises `UsageError` if there is no suite, if it has no cases, or if it does not load.
     """
     course = current_course()
@@ -52,7 +52,7 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
     cases = collect_cases(suite, None if folder else lecture)
     if warns:
         warn_of_outdated_copy(lecture)
-        _warn_of_ungraded_tests(suite)
+        _warn_of_skipped_cases(suite)
         for warning in check_declared_names(lecture):
             warn(warning)
     if cases:
@@ -65,20 +65,16 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
     raise UsageError(format_course_error("suite", str(path), line=1, what=problem))
 
 
-def _warn_of_ungraded_tests(suite: ModuleType) -> None:
+def _warn_of_skipped_cases(suite: ModuleType) -> None:
     for function in _list_case_functions(suite):
         if mark := describe_skip_mark(function, suite):
             warn(f"{function.__name__} is not graded and has no points, because of {mark}")
-    for name, value in vars(suite).items():
-        is_test = name.startswith("test_") and inspect.isfunction(value)
-        if is_test and not get_cases(value) and "submission" in inspect.signature(value).parameters:
-            warn(describe_missing_decorator(value))
 
 
 def describe_missing_decorator(function: CaseFunction) -> str:
     """Return the message for a test that takes a submission, but is not a case."""
     code = function.__code__
-    problem = f"{function.__name__} has no @case, so it is not graded"
+    problem = f"{function.__name__} has no @case, so it would not be graded"
     return format_course_error("suite", code.co_filename, code.co_firstlineno, problem)
 
 
@@ -106,6 +102,10 @@ def load_suite(path: Path, source: str | bytes | None = None) -> ModuleType:
     if lost_cases:
         line, problem = min(lost_cases)
         raise UsageError(format_course_error("suite", str(path), line, problem))
+    for name, value in vars(suite).items():
+        is_test = name.startswith("test_") and inspect.isfunction(value)
+        if is_test and not get_cases(value) and "submission" in inspect.signature(value).parameters:
+            raise UsageError(describe_missing_decorator(value))
     return suite
 
 

@@ -146,12 +146,12 @@ def test_a_search_treats_missing_work_as_runs_do(example, options, program, outc
     assert example.grade(program).outcome is outcome
 
 
-def test_a_test_without_the_decorator_gets_a_warning(example):
+def test_a_test_without_the_decorator_is_refused(example):
     example.write_case(SOUND, above="def test_other(submission): pass")
     answer = command(
         "grade", "--course", example.folder, "--lecture", 42, "--out", example.folder / "out"
     )
-    assert "test_other has no @case" in answer.err
+    assert (answer.status, "test_other has no @case" in answer.err) == (2, True)
 
 
 def test_a_case_with_another_parameter_is_a_suite_error(example):
