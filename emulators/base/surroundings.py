@@ -22,7 +22,9 @@ _MAX_NAME_LENGTH = 100
 _SYSTEM_MODULES = frozenset({"curses", "getpass", "locale", "os", "signal", "termios", "tkinter"})
 """Whether these work depends on the account, the terminal, the display or the thread."""
 _BASIC_TYPE_MODULES = ("builtins", "collections")
-"""A method that a list or a deque lacks is a mistake in any version of Python."""
+"""A method that a list or a deque lacks is a mistake, unless it is one of the `_NEWER_METHODS`."""
+_NEWER_METHODS = ("add_note", "from_number", "is_integer", "resize", "take_bytes")
+"""What the built-in types have gained from Python 3.11 to 3.15."""
 
 missing_module_names = bytearray()
 """The names in UTF-8, separated by spaces."""
@@ -45,8 +47,10 @@ def remember_error(error: BaseException) -> None:
 def _find_doubt(error: BaseException) -> str | None:
     if _missing_variable is not None:
         return f"it reads the environment variable {_missing_variable!r}, which is not set here"
-    if isinstance(error, AttributeError) and error.name and _is_from_library(error.obj):
-        return f"a newer Python or library may have {error.name[:_MAX_NAME_LENGTH]!r}"
+    if isinstance(error, AttributeError) and (name := error.name):
+        is_newer_method = name in _NEWER_METHODS and error.obj is not None
+        if is_newer_method or _is_from_library(error.obj):
+            return f"a newer Python or library may have {name[:_MAX_NAME_LENGTH]!r}"
 
     is_from_system = isinstance(error, OSError) and error.errno is not None
     modules = [type(error).__module__]

@@ -258,14 +258,14 @@ def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
 
 @pytest.fixture
 def short_books(tmp_path, monkeypatch):
-    """The first lines of each book, where the original template looks for the books."""
+    """The first lines of each book, which each working folder gets in place of the whole."""
     books = tmp_path / "ex9data" / "books"
     books.mkdir(parents=True)
     books.with_name("results").mkdir()
     for book in ensure_books().glob("*.txt"):
         (books / book.name).write_bytes(book.read_bytes()[:3000].rpartition(b"\n")[0])
     monkeypatch.setattr("ex9data.files.PROJECT", tmp_path)
-    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("ex9data.unpack.ensure_books", lambda folder=books: ensure_books(folder))
 
 
 @pytest.mark.usefixtures("short_books")
