@@ -7,6 +7,7 @@ it anywhere.
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import NoReturn
 
 import pytest
@@ -39,16 +40,20 @@ def register(plugins: pytest.PytestPluginManager) -> None:
 
 
 def _refuse_submission_as_path(plugins: pytest.PytestPluginManager) -> None:
-    """Refuse ``--exercises DIR`` without an equals sign, before pytest looks into that folder.
+    """Refuse ``--exercises DIR`` without an equals sign, if that folder has a `conftest.py`.
 
     pytest does not know the option yet, so it takes DIR for a folder of tests. It would go on to
-    run a student's `conftest.py`, outside the sandbox.
+    run that file of a student's, outside the sandbox.
     """
     config = plugins.get_plugin("pytestconfig")
-    if config is not None and "--exercises" in config.invocation_params.args:
-        raise pytest.UsageError(
-            "write --exercises=DIR with the equals sign, or pytest would run files in that folder"
-        )
+    arguments = () if config is None else config.invocation_params.args
+    for index, folder in enumerate(arguments[1:]):
+        if arguments[index] != "--exercises":
+            continue
+        if Path(folder, "conftest.py").exists() or any(Path(folder).glob("test*/conftest.py")):
+            raise pytest.UsageError(
+                "write --exercises=DIR with the equals sign, or pytest would run its conftest.py"
+            )
 
 
 def _restart_or_advise(

@@ -88,9 +88,9 @@ def wrong(handout):
 
 @pytest.mark.slow
 def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
-    options = ("--lecture", 7, "--exercises=tests/solutions", "-p", "no:cacheprovider")
+    options = ("--lecture", 7, "--exercises", "tests/solutions", "-p", "no:cacheprovider")
     status, lines = typed(ROOT, *options, "--grading-seeds=1")
-    graded = command("grade", *options[:3], "--seeds", 1).out.splitlines()[-1]
+    graded = command("grade", *options[:4], "--seeds", 1).out.splitlines()[-1]
     assert (status, f"Lecture 7: {graded}" in lines) == (0, True)
     assert lines[-2].startswith("This graded the exercises; `python")
     assert f" {graded.partition(': ')[2]}, {graded.partition(':')[0]} in " in lines[-1]
