@@ -53,7 +53,7 @@ class SourceLocation:
     @property
     def source(self) -> str:
         """The text of the line, or an empty string if the file cannot be read."""
-        return linecache.getline(_absolute(self.file), self.line).strip()
+        return linecache.getline(absolute_path(self.file), self.line).strip()
 
     def __str__(self) -> str:
         return f"{self.file}, line {self.line}, in {self.function}"
@@ -64,7 +64,7 @@ def display_path(file: str) -> str:
 
     A temporary copy of a script's classes is shown under the name of the script.
     """
-    absolute = _absolute(SCRIPT_BY_TEMP_FILE.get(file, file))
+    absolute = absolute_path(SCRIPT_BY_TEMP_FILE.get(file, file))
     try:
         relative = os.path.relpath(absolute, users_folder())
     except ValueError:  # it is on another drive, on Windows
@@ -73,8 +73,8 @@ def display_path(file: str) -> str:
     return path.replace(os.sep, "/")
 
 
-def _absolute(file: str) -> str:
-    """Undo `display_path`."""
+def absolute_path(file: str) -> str:
+    """Undo `display_path`, wherever the working folder is now."""
     if not os.path.isabs(file):
         file = os.path.join(users_folder(), file)
     return os.path.abspath(file)
@@ -89,7 +89,7 @@ def is_per_run_file(file: str) -> bool:
     Such a module is part of the program that imports it (see `stand_ins.per_run_modules`). So it
     counts neither as the framework's nor, in an installed package, as a library's.
     """
-    path = _absolute(file)
+    path = absolute_path(file)
     return path.startswith(declaration_folders()) and _has_per_run_line(path)
 
 
@@ -107,7 +107,7 @@ def _has_per_run_line(path: str) -> bool:
 @cached_while_files_unchanged
 def is_framework_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, or to a lecture's declaration."""
-    path = _absolute(file)
+    path = absolute_path(file)
     if path.startswith(declaration_folders()):
         return not _has_per_run_line(path)
     return path.startswith(_FRAMEWORK_PREFIX)
@@ -118,12 +118,12 @@ def is_engine_file(file: str) -> bool:
     if not is_framework_file(file):
         return False
     course_prefixes = (BUNDLED_COURSE_DIR + os.sep, *declaration_folders())
-    return not _absolute(file).startswith(course_prefixes)
+    return not absolute_path(file).startswith(course_prefixes)
 
 
 def is_device_runner_file(file: str) -> bool:
     """Return whether a file belongs to the code that runs devices, where their call stacks end."""
-    return _absolute(file).startswith(_DEVICE_RUNNER_PREFIXES)
+    return absolute_path(file).startswith(_DEVICE_RUNNER_PREFIXES)
 
 
 def is_library_file(file: str) -> bool:

@@ -6,7 +6,7 @@ import os
 from traceback import walk_tb
 
 from emulators.base.errors import describe
-from emulators.base.source_locations import display_path
+from emulators.base.source_locations import absolute_path, display_path
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
 _KIND_BY_FOLDER = {SUITES_FOLDER: "suite", LECTURES_FOLDER: "declaration"}
@@ -51,7 +51,7 @@ def format_course_error(part: str, file: str, line: int, what: str) -> str:
 
 def course_file_kind(file: str) -> str:
     """Return "suite" or "declaration" for a file in that folder of a course, or an empty string."""
-    path = os.path.realpath(file)
+    path = os.path.realpath(absolute_path(file))
     for root in course_roots():
         for folder, kind in _KIND_BY_FOLDER.items():
             prefix = os.path.join(os.path.realpath(root), folder, "")  # ends with a separator

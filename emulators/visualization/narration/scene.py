@@ -13,6 +13,7 @@ from types import FrameType
 
 from msgspec.structs import replace
 
+from emulators.base.source_locations import absolute_path
 from emulators.course.layout import LectureLayout
 from emulators.simulation.port import Port
 from emulators.simulation.read_only import beside_run
@@ -158,7 +159,8 @@ class Scene:
         if not failures or not failures[0].place:
             return snapshot
         location = failures[0].place
-        return snapshot._replace(place=self._inspector.make_place(location.file, location.line))
+        place = self._inspector.make_place(absolute_path(location.file), location.line)
+        return snapshot._replace(place=place)
 
     def _rebuild_views(
         self, updated_devices: set[int], devices_to_clear: set[int]

@@ -216,6 +216,8 @@ def draw_first_step(rng: Random, kind: str, program: Program, devices: int) -> S
         options += draw_some(rng, "--log out/logs", "--quiet")
     if kind == "stress" and rng.random() < 0.5:
         options.append(f"--faults {','.join(rng.sample(STRESS_FAULTS, 2))}")
+    elif kind == "stress" and program.lecture == 6:  # A few devices tolerate no Byzantine one.
+        options.append("--faults crash")
     if kind == "explore" and not in_rounds:
         options += draw_some(rng, *SEARCH_OPTIONS)
     return Step(kind, draw_subject(rng, kind, program, devices, options), tuple(options))

@@ -102,7 +102,8 @@ def test_an_option_changes_the_run_or_is_refused(observe, mode, common, change):
     assert notes_without
     if answer.status == 2:
         flag, _ = change.split()
-        assert f"{flag} is for a single run" in answer.err
+        reason = "counts whole rounds" if change == "--latency 0:0.05" else "is for a single run"
+        assert f"{flag} {reason}" in answer.err
     else:
         assert notes != notes_without
     if mode == "stepping":

@@ -37,8 +37,9 @@ class Started:
     """A run that goes on while the test does something to it."""
 
     def __init__(self, *options: str) -> None:
+        folder = () if "--exercises" in options else ("--exercises", str(TALKERS))
         self.process = subprocess.Popen(
-            [sys.executable, "exercise_runner.py", "--exercises", str(TALKERS), *options],
+            [sys.executable, "exercise_runner.py", *folder, *options],
             cwd=ROOT,
             env={**os.environ, "NO_COLOR": "1", "PYTHONUNBUFFERED": "1"},
             stdin=subprocess.DEVNULL,

@@ -361,7 +361,7 @@ def test_a_message_reaches_neighbors_only(program, schedule, network):
 
 @always(PROGRAMS, SCHEDULES, NETWORKS)
 def test_a_fifo_channel_keeps_the_order_of_its_messages(program, schedule, network):
-    ordered = Network.parse({**network.plain(), "fifo": True, "link": []})
+    ordered = Network.restore({**network.plain(), "fifo": True, "link": []})
     usual = played(program, replace(schedule, fifo=True))[0]
     for ran in (usual, play(program, schedule, ordered)):
         latest: dict[Any, int] = {}
@@ -373,7 +373,7 @@ def test_a_fifo_channel_keeps_the_order_of_its_messages(program, schedule, netwo
 
 @always(NETWORKS)
 def test_a_network_written_as_plain_values_is_read_back(network):
-    assert Network.parse(network.plain()) == network
+    assert Network.restore(network.plain()) == network
 
 
 @always(PROGRAMS, SCHEDULES)

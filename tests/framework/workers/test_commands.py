@@ -30,7 +30,7 @@ from emulators.MessageStub import MessageStub
 class Waits(Device):
     def run(self):
         while not os.path.exists({go!r}):
-            os.kill(os.getpid(), signal.{signal})
+            signal.raise_signal(signal.{signal})
         self.medium.send(MessageStub(self.index, 1 - self.index))
 """
 SUITE = """

@@ -25,6 +25,8 @@ from emulators.grading.verdicts.report import Report
 from emulators.grading.verdicts.verdict import Verdict
 from emulators.visualization.packing import pack_description
 from tests.framework.command_line import ROOT, command
+from tests.framework.grading.small_submissions import CASES as SMALL_CASES
+from tests.framework.grading.small_submissions import handed_in, verdicts
 
 FIRST = Case("first", "The first holds.", print, "Gossip", points=2, hint="who begins?")
 SECOND = Case("second", "The second holds.", print, "Gossip", needs=("first",))
@@ -166,6 +168,12 @@ def test_the_commands_show_the_failure_with_an_own_class_in_an_own_file(tmp_path
         answer = command(*shlex.split(line.replace(" --gui", ""))[2:])
         assert (answer.status, "KeyError: 7" in answer.out + answer.err) == (1, True)
     assert len(commands_in(page)) == 2
+
+
+def test_a_played_run_has_the_failing_line_of_a_file_in_the_users_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    [verdict] = verdicts(handed_in(tmp_path, "{}['no such key']"), SMALL_CASES[:1])
+    assert "failed at line" in str(verdict.evidence.played)
 
 
 # -- the page of a class
