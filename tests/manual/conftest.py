@@ -8,7 +8,6 @@ import shutil
 
 import pytest
 
-from emulators.handout.folder import plan_changes, write_handout
 from tests.framework.command_line import ROOT
 from tests.required_tools import require_tools
 from tests.untouched import skip_changed
@@ -37,6 +36,7 @@ def project(tmp_path_factory):
 @pytest.fixture(scope="session")
 def handout(tmp_path_factory):
     """A handout of the lectures that the manual uses. Tests must not change it."""
+    from emulators.handout.folder import plan_changes, write_handout
     from emulators.handout.student_files import collect_student_files
     from tests.manual.reader import Reader
 

@@ -126,7 +126,7 @@ def test_a_download_is_graded_with_the_decisions_of_the_page(instructor):
         download.writestr("Nia Ulm_748_assignsubmission_file/exercise1.py", "")
         download.write(SOLUTION, "Sam Young_752_assignsubmission_file/exercise1_final.py")
     header = "Identifier,Full name,Grade,Maximum Grade,Feedback comments"
-    rows = ("Participant 748,Nia Ulm,,11,", "Participant 752,Sam Young,,11,")
+    rows = ("Participant 748,Nia Ulm,,10,", "Participant 752,Sam Young,,10,")
     instructor.write("worksheet.csv", "\n".join([header, *rows, ""]))
     instructor.follow("docs/how-to/grade-a-class.md")  # saves the decisions
     instructor.follow("docs/how-to/grade-a-class.md", provided="download")
