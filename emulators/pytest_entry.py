@@ -7,7 +7,6 @@ it anywhere.
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import NoReturn
 
 import pytest
@@ -40,20 +39,26 @@ def register(plugins: pytest.PytestPluginManager) -> None:
 
 
 def _refuse_submission_as_path(plugins: pytest.PytestPluginManager) -> None:
-    """Refuse ``--exercises DIR`` without an equals sign, if that folder has a `conftest.py`.
+    """Refuse ``--exercises DIR`` without an equals sign, if that would run a `conftest.py`.
 
     pytest does not know the option yet, so it takes DIR for a folder of tests. It would go on to
-    run that file of a student's, outside the sandbox.
+    run a student's file in or above that folder, outside the sandbox.
     """
     config = plugins.get_plugin("pytestconfig")
-    arguments = () if config is None else config.invocation_params.args
-    for index, folder in enumerate(arguments[1:]):
+    if config is None:
+        return
+    arguments = config.invocation_params.args
+    start = config.invocation_params.dir.resolve()
+    for index, argument in enumerate(arguments[1:]):
         if arguments[index] != "--exercises":
             continue
-        if Path(folder, "conftest.py").exists() or any(Path(folder).glob("test*/conftest.py")):
-            raise pytest.UsageError(
-                "write --exercises=DIR with the equals sign, or pytest would run its conftest.py"
-            )
+        folder = (start / argument).resolve()
+        for path in (*folder.glob("test*"), folder, *folder.parents):
+            if (path / "conftest.py").exists() and not start.is_relative_to(path):
+                raise pytest.UsageError(
+                    f"write --exercises=DIR with the equals sign, or pytest would run "
+                    f"{path / 'conftest.py'}"
+                )
 
 
 def _restart_or_advise(

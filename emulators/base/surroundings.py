@@ -23,7 +23,14 @@ _SYSTEM_MODULES = frozenset({"curses", "getpass", "locale", "os", "signal", "ter
 """Whether these work depends on the account, the terminal, the display or the thread."""
 _BASIC_TYPE_MODULES = ("builtins", "collections")
 """A method that a list or a deque lacks is a mistake, unless it is one of the `_NEWER_METHODS`."""
-_NEWER_METHODS = ("add_note", "from_number", "is_integer", "resize", "take_bytes")
+_NEWER_METHODS: dict[type, tuple[str, ...]] = {
+    BaseException: ("add_note",),
+    bytearray: ("resize", "take_bytes"),
+    complex: ("from_number",),
+    float: ("from_number",),
+    int: ("is_integer",),
+    memoryview: ("count", "index"),
+}
 """What the built-in types have gained from Python 3.11 to 3.15."""
 
 missing_module_names = bytearray()
@@ -48,7 +55,8 @@ def _find_doubt(error: BaseException) -> str | None:
     if _missing_variable is not None:
         return f"it reads the environment variable {_missing_variable!r}, which is not set here"
     if isinstance(error, AttributeError) and (name := error.name):
-        is_newer_method = name in _NEWER_METHODS and error.obj is not None
+        owner = error.obj if isinstance(error.obj, type) else type(error.obj)
+        is_newer_method = any(name in _NEWER_METHODS.get(base, ()) for base in owner.__mro__)
         if is_newer_method or _is_from_library(error.obj):
             return f"a newer Python or library may have {name[:_MAX_NAME_LENGTH]!r}"
 

@@ -127,6 +127,14 @@ def test_a_suite_that_writes_a_file_is_tested_by_the_command_itself(tmp_path, fo
 
 @pytest.mark.slow
 @on_linux
+def test_a_program_that_writes_a_file_stays_in_its_worker(tmp_path):
+    write_and_die = "open('log', 'w').close(); import signal; signal.raise_signal(signal.SIGKILL)"
+    done = process(*grade(tmp_path, then=write_and_die))
+    assert "its process was killed" in " ".join(done.stdout.split())
+
+
+@pytest.mark.slow
+@on_linux
 def test_what_a_suite_prints_is_shown_once(tmp_path):
     assert process(*grade(tmp_path, last="print('a note')")).stdout.count("a note") == 1
 

@@ -296,10 +296,12 @@ def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, un
         ("--exercises=week 1/ben", 0),
         ("--lecture=1,--exercises=week 1/ben", 0),
         ("--lecture=1,--exercises,week 1/ben", 4),
+        ("--lecture=1,--exercises,week 1/ben/exercises", 4),
     ],
 )
 def test_pytest_runs_no_conftest_or_test_of_a_submission(handout, options, status):
     submission = shutil.copytree(handout / "exercises", handout / "week 1/ben")
+    shutil.copytree(handout / "exercises", submission / "exercises")
     for name in ("conftest.py", "test_mine.py"):
         append(submission / name, "open('has_run', 'w').close()\n")
     answer = typed(handout, "--collect-only", *filter(None, options.split(",")))

@@ -56,7 +56,11 @@ def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line()
         ((6, "PAXOS", "sync", 5), ["crash 4"], "○ 7 properties hold; device 4 is exempt"),
         ((10, "BlockchainNetwork", "sync", 4), ["partition 0 1"], "○ "),
         ((10, "BlockchainNetwork", "sync", 6), ["partition 0 1"], "○ "),
-        ((10, "BlockchainNetwork", "sync", 4), ["crash 0"], "○ 3 properties hold; the run has failed"),
+        (
+            (10, "BlockchainNetwork", "sync", 4),
+            ["crash 0"],
+            "○ 3 properties hold; the run has failed",
+        ),
     ],
 )
 def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, text):

@@ -16,7 +16,7 @@ from tests.framework.classroom.batch.cheating_submissions import entry, judged, 
         "import signal; signal.signal(signal.SIGINT, print)",
         "open(__file__ + '.settings')",
         "import itertools; itertools.from_the_future([])",
-        "b''.take_bytes()",
+        "bytearray().take_bytes(); open('?')",  # Python 3.15 gets as far as the missing file.
         "import time; time.from_the_future()",
         "import pathlib; pathlib.Path().from_the_future()",
     ],
@@ -27,7 +27,7 @@ def test_error_of_the_surroundings_needs_a_look(line, place):
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
-    "line", ["[].push(1)", "self.nothing", "self.medium.nothing()", "{}[1]", "raise TimeoutError"]
+    "line", ["[].resize(1)", "self.nothing", "self.medium.nothing()", "{}[1]", "raise TimeoutError"]
 )
 def test_own_error_is_final(line):
     record = judged(entry(in_run=line))
