@@ -66,7 +66,7 @@ def test_a_run_that_uses_up_its_messages_says_so(tmp_path, devices, receive, not
     with prepared(config, quiet=True) as run:
         verdict = verdict_of(run.go_in_series())
     assert note in str(verdict)
-    assert verdict.tone == "open"
+    assert verdict.tone == "bad"
 
 
 @pytest.mark.parametrize("limit", [{"max_messages": 150}, {"max_rounds": 2}])
