@@ -64,7 +64,7 @@ MEMBERS = {
     "DriftingClock": "offset drift at",
     "Lecture": """__init__ title promises properties survives assumes devices limits reads
         algorithms needs_clocks measures picture workload network data prepare script commands
-        solutions file harness editable gave_up messages_per_device number""",
+        solutions file harness editable template_points gave_up messages_per_device number""",
     "ClientRequest": """__init__ do values to words refuses unavailable only_live begins_run
         before_run also_offered_at""",
     "Workload": """__init__ requests clients idle stop constants from_start finish quiet_after
