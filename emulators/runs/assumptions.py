@@ -153,6 +153,8 @@ def _broken_fault_bounds(
 
     if model.most_losses is not None and _count_losses(actions, trace) > model.most_losses:
         yield f"at most {model.most_losses} of the messages can be lost"
+    elif "loss" in fault_names and _has_endless_loss(model.config) and not run.is_live:
+        yield "a message that is sent again and again eventually arrives"
 
     longest_outage = max(_outage_durations(trace, run.scheduler.now), default=0)
     counts = Counter(event.kind for event in trace.of("partition", "heal"))
@@ -205,6 +207,16 @@ def _count_losses(actions: list[Action], trace: Trace) -> int:
     if any(action.kind == "lose" for action in actions):
         return len(list(trace.of("lose")))
     return sum(1 for action in actions if action.kind == "drop")
+
+
+def _has_endless_loss(config: RunConfig) -> bool:
+    """Return whether a rule of the user's loses messages until the run ends."""
+    for action in reversed(config.actions):
+        if action.kind == "heal":
+            return False
+        if action.kind == "lose" and action.seconds is None:
+            return True
+    return False
 
 
 def _time_of_last_action(actions: list[Action], trace: Trace) -> int:

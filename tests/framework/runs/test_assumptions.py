@@ -45,6 +45,11 @@ def test_failure_names_what_the_checks_assume(config, lines, assumption):
     assert f"; the checks of this exercise assume {assumption}" in str(verdict)
 
 
+def test_endless_loss_is_beyond_checks_that_allow_losses():
+    config = RunConfig(15, "LeaderNetwork", "sync", 7, 1, SOLUTIONS, max_rounds=300)
+    assert "sent again and again eventually arrives" in verdict_after(config, "lose to 0").excuse
+
+
 def test_failure_within_the_bounds_has_no_note_on_assumptions():
     verdict = verdict_after(replace(PAXOS, max_rounds=2), "crash 0")
     assert (verdict.tone, verdict.excuse) == ("bad", "")
