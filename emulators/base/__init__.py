@@ -16,6 +16,5 @@ Start reading at `errors`.
 - `device_names`: putting the names of devices into text.
 - `time_units`: the units of virtual time, and the limits of a run.
 - `clock`: the clock for limits on real time, which leaves out pauses.
-- `surroundings`: the errors of programs that may be due to the grader's computer.
 - `old_rules`: the rules of earlier releases, under which their recordings replay.
 """

@@ -17,6 +17,7 @@ executes it. So the rest of the framework inspects programs through this package
 - Classes that are defined in a script or notebook: `script_extraction`, `copy_differences` and
   `referenced_classes`.
 - Other styles of writing a program: `call_spelling` and `generated_messages`.
+- The errors of programs that may be due to the grader's computer: `surroundings`.
 
 To port `value_stack` to a new version of Python, add an entry to `_LOCALS_OFFSETS`, and run the
 tests in tests/framework/explore with "python" or "suspended" in their names. If they fail, compare

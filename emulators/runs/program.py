@@ -17,7 +17,6 @@ from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError
-from emulators.base.surroundings import remember_error
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables
@@ -25,6 +24,7 @@ from emulators.Device import Device
 from emulators.events.former_labels import accept_former_labels
 from emulators.inspection.attributes import LABEL_BY_CLASS, Label
 from emulators.inspection.device_classes import find_algorithms
+from emulators.inspection.surroundings import remember_error
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.MessageStub import MessageStub

@@ -25,12 +25,12 @@ from emulators.base.source_locations import (
     location_of_frame,
     location_of_function,
 )
-from emulators.base.surroundings import remember_error
 from emulators.base.time_units import ticks
 from emulators.Device import explain_missing_init
 from emulators.events.envelopes import SENDER, open_envelope
 from emulators.events.error_text import format_error
 from emulators.events.model import INTERNAL_ERROR
+from emulators.inspection.surroundings import remember_error
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.hints.error_hints import hint_for_error
 from emulators.simulation.observers import Observers

@@ -35,9 +35,9 @@ from typing import Any, NamedTuple, Protocol
 
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.source_locations import is_library_file
-from emulators.base.surroundings import remember_error
 from emulators.bootstrap import file_locations
 from emulators.bootstrap.course_folders import course_roots
+from emulators.inspection.surroundings import remember_error
 from emulators.stand_ins import (
     UNAVAILABLE_MODULES,
     StandInModules,

@@ -29,7 +29,6 @@ import msgspec
 from emulators.base import clock
 from emulators.base.clock import wait_up_to
 from emulators.base.source_locations import SourceLocation
-from emulators.base.surroundings import latest_doubt, missing_module_names, watch_environment
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import declaration_folders
 from emulators.classroom.batch import diagnosis, suite_time_file, tamper_detection
@@ -49,6 +48,7 @@ from emulators.grading.verdicts.error_verdicts import build_error_verdict
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
 from emulators.grading.verdicts.single_case import grade_confined_case
 from emulators.grading.verdicts.verdict import Verdict
+from emulators.inspection.surroundings import latest_doubt, missing_module_names, watch_environment
 from emulators.simulation import watchdog
 from emulators.stand_ins.recursion import cap_recursion_limit
 

@@ -21,7 +21,6 @@ from emulators.base.blame import FrameworkFault
 from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Unresponsive, describe, location_of_error
 from emulators.base.source_locations import display_path, is_engine_file, is_library_file
-from emulators.base.surroundings import remember_error
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import SUITES_FOLDER, course_roots
 from emulators.bootstrap.file_locations import PACKAGE_DIR
@@ -38,6 +37,7 @@ from emulators.grading.cases.case import Case
 from emulators.grading.outcome import FailureKind, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.verdict import Verdict
+from emulators.inspection.surroundings import remember_error
 from emulators.inspection.tolerant_readers import missing_attribute_error
 from emulators.MessageStub import MessageStub
 from emulators.properties.assertions import is_failed_check

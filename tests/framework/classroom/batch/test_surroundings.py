@@ -17,6 +17,8 @@ from tests.framework.classroom.batch.cheating_submissions import entry, judged, 
         "open(__file__ + '.settings')",
         "import itertools; itertools.from_the_future([])",
         "bytearray().take_bytes(); open('?')",  # Python 3.15 gets as far as the missing file.
+        "import itertools; itertools.accumulate([], from_the_future=True)",
+        "from pathlib import Path; path = Path(); path.exists(from_the_future=True)",
         "import time; time.from_the_future()",
         "import pathlib; pathlib.Path().from_the_future()",
     ],
@@ -27,7 +29,16 @@ def test_error_of_the_surroundings_needs_a_look(line, place):
 
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
-    "line", ["[].resize(1)", "self.nothing", "self.medium.nothing()", "{}[1]", "raise TimeoutError"]
+    "line",
+    [
+        "[].resize(1)",
+        "self.nothing",
+        "self.medium.nothing()",
+        "self.run(twice=True)",
+        "sorted(None, reverse=True)",
+        "{}[1]",
+        "raise TimeoutError",
+    ],
 )
 def test_own_error_is_final(line):
     record = judged(entry(in_run=line))

@@ -3,17 +3,20 @@
 On the student's computer, the module, the file or the terminal may well exist. So the points that
 such an error costs in a class are not final.
 
-The sandbox reads the two buffers outside of a case, so they must not be able to hold a student's
-objects.
+The sandbox reads the buffers outside of a case, so they must not be able to hold a student's
+objects. It also takes a new value of a global variable for tampering.
 """
 
 from __future__ import annotations
 
+import ast
+import inspect
 import io
 import os
 import sys
+from contextlib import suppress
 from traceback import walk_stack, walk_tb
-from types import ModuleType
+from types import FrameType, ModuleType
 from typing import Any
 
 from emulators.base.source_locations import is_library_file, is_program_file
@@ -37,7 +40,7 @@ missing_module_names = bytearray()
 """The names in UTF-8, separated by spaces."""
 latest_doubt = bytearray()
 """Why the latest other error may not be the program's fault, in UTF-8."""
-_missing_variable: str | None = None
+_missing_variable = bytearray()
 
 
 def remember_error(error: BaseException) -> None:
@@ -52,8 +55,8 @@ def remember_error(error: BaseException) -> None:
 
 
 def _find_doubt(error: BaseException) -> str | None:
-    if _missing_variable is not None:
-        return f"it reads the environment variable {_missing_variable!r}, which is not set here"
+    if variable := _missing_variable.decode():
+        return f"it reads the environment variable {variable!r}, which is not set here"
     if isinstance(error, AttributeError) and (name := error.name):
         owner = error.obj if isinstance(error.obj, type) else type(error.obj)
         is_newer_method = any(name in _NEWER_METHODS.get(base, ()) for base in owner.__mro__)
@@ -62,13 +65,43 @@ def _find_doubt(error: BaseException) -> str | None:
 
     is_from_system = isinstance(error, OSError) and error.errno is not None
     modules = [type(error).__module__]
-    for frame, _ in list(walk_tb(error.__traceback__))[-1:]:
+    for frame, line in list(walk_tb(error.__traceback__))[-1:]:
+        if isinstance(error, TypeError) and (keyword := _find_unknown_keyword(frame, line)):
+            return f"a newer Python or library may have the argument {keyword[:_MAX_NAME_LENGTH]!r}"
         if is_library_file(frame.f_code.co_filename):
             modules.append(frame.f_globals.get("__name__", ""))
     is_from_system |= any(str(name).lstrip("_") in _SYSTEM_MODULES for name in modules)
     if is_from_system or isinstance(error, (EOFError, io.UnsupportedOperation)):
         return "it uses a file, a terminal or another part of the system that differs here"
     return None
+
+
+def _find_unknown_keyword(frame: FrameType, line: int) -> str | None:
+    """Return a keyword that a line passes to a library's function which has no such parameter."""
+    if not is_program_file(frame.f_code.co_filename):
+        return None
+    # Imported here, because most runs never get this far, and start faster without them.
+    from emulators.inspection.safe_evaluation import EvaluationScope
+    from emulators.inspection.syntax_trees import find_nodes, parse_file
+
+    scope = EvaluationScope.from_frame(frame)
+    for call in find_nodes(ast.Call, parse_file(frame.f_code.co_filename).tree):
+        if not call.lineno <= line <= (call.end_lineno or call.lineno):
+            continue
+        function = scope.evaluate(call.func)
+        with suppress(AttributeError, KeyError, TypeError, ValueError):  # Nothing is known of it.
+            if not _is_from_library(sys.modules[function.__module__]):
+                continue
+            signature = inspect.signature(function)
+            for keyword in call.keywords:
+                if keyword.arg and not _accepts_keyword(signature, keyword.arg):
+                    return keyword.arg
+    return None
+
+
+def _accepts_keyword(signature: inspect.Signature, name: str) -> bool:
+    kinds = [parameter.kind for parameter in signature.parameters.values()]
+    return name in signature.parameters or inspect.Parameter.VAR_KEYWORD in kinds
 
 
 def _is_from_library(value: object) -> bool:
@@ -97,10 +130,10 @@ def watch_environment() -> None:
 
 class _WatchedVariables(dict[Any, Any]):
     def __missing__(self, name: str | bytes) -> Any:
-        global _missing_variable
         for frame, _ in walk_stack(sys._getframe(1)):
             if frame.f_globals.get("__name__") not in ("os", "collections.abc"):
                 if is_program_file(frame.f_code.co_filename):
-                    _missing_variable = str.__str__(os.fsdecode(name))[:_MAX_NAME_LENGTH]
+                    variable = str.__str__(os.fsdecode(name))[:_MAX_NAME_LENGTH]
+                    _missing_variable[:] = variable.encode(errors="replace")
                 break
         raise KeyError(name)
