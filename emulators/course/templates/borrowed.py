@@ -1,16 +1,18 @@
-"""Recognizes a class that is only an import, an alias or an empty subclass of provided code.
+"""Recognizes a class that is only an import, a copy or an empty subclass of provided code.
 
-One lecture may provide a class that solves the task of another. Naming it is no solution. Extending
-it is one, and so is reusing one's own work on an earlier exercise. When in doubt, a class counts as
-the student's work.
+One lecture may provide a class that solves the task of another. Naming or pasting it is no
+solution. Extending it is one, and so is reusing one's own work on an earlier exercise. When in
+doubt, a class counts as the student's work.
 """
 
 from __future__ import annotations
 
 import ast
 import os
+from functools import cache
 from pathlib import Path
 
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.source_locations import is_per_run_file
 from emulators.bootstrap.course_folders import declaration_folders
 from emulators.course.catalog import current_course
@@ -18,12 +20,13 @@ from emulators.course.templates.provided_code import DISPLAY_METHODS
 from emulators.course.templates.unedited import provided_template_path, provided_template_text
 from emulators.inspection.device_classes import candidate_files_of_module
 from emulators.inspection.file_parts import FileParts, names_read, split_into_parts
-from emulators.inspection.fingerprints import is_noop_or_print
+from emulators.inspection.fingerprints import is_noop_or_print, structural_fingerprint
 from emulators.inspection.lineage import Ancestor, trace_lineage
 from emulators.inspection.slicing import Slice
 from emulators.inspection.source import read_source
 
 
+@cached_while_files_unchanged
 def find_borrowed_class(lecture: int, file: Path, name: str, algorithm: str) -> Ancestor | None:
     """Return the provided class in another file to which the class `name` adds nothing, or None.
 
@@ -38,7 +41,12 @@ def find_borrowed_class(lecture: int, file: Path, name: str, algorithm: str) -> 
             empty_names.add(base.definition.name)
         else:
             return None
-        if os.path.samefile(base.file, file) or not _is_provided(base, file):
+        if os.path.samefile(base.file, file):
+            original = _find_pasted_original(base.definition, lecture, file)
+            if original is None:
+                return None
+            base = original
+        if not _is_provided(base, file):
             return None
         if _belongs_to_lecture(base, lecture, file, algorithm):
             return None
@@ -105,6 +113,36 @@ def _has_patch(file: str) -> bool:
 
 
 # -- who has written the base
+
+
+def _find_pasted_original(definition: ast.ClassDef, lecture: int, file: Path) -> Ancestor | None:
+    """Return the class in another lecture's template of which a class is a copy, or None."""
+    course = current_course()
+    if lecture not in course:
+        return None
+
+    def find_twin(template: Path) -> Ancestor | None:
+        for ancestor in trace_lineage(template, definition.name).classes[:1]:
+            if _fingerprint(ancestor.definition) == _fingerprint(definition):
+                return ancestor
+        return None
+
+    own_name = course.template_path(lecture).name
+    for template in _list_templates_with(definition.name, course.roots):
+        if template.name != own_name and (original := find_twin(template)):
+            is_provided_here_too = find_twin(provided_template_path(lecture, file)) is not None
+            return None if is_provided_here_too else original
+    return None
+
+
+def _fingerprint(definition: ast.ClassDef) -> str:
+    return structural_fingerprint(definition, made=definition)
+
+
+@cache
+def _list_templates_with(word: str, roots: tuple[str, ...]) -> list[Path]:
+    templates = [path for root in roots for path in sorted(Path(root, "exercises").glob("*.py"))]
+    return [template for template in templates if word.encode() in template.read_bytes()]
 
 
 def _is_lecture_module(file: str) -> bool:

@@ -7,13 +7,16 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE, using_course
 from emulators.course.templates.borrowed import find_borrowed_class
 from emulators.grading.cases.suites import load_cases
-from tests.framework.command_line import command
+from tests.framework.command_line import ROOT, command
 
 IMPORT = "from exercises.exercise4 import Bully as Given\n"
 SUBCLASS = f"{IMPORT}class Bully(Given):\n    "
 TEMPLATE_4 = BUILTIN_COURSE.template_path(4).read_text("utf-8")
 TEMPLATE_7 = BUILTIN_COURSE.template_path(7).read_text("utf-8")
+ELECTION = (ROOT / "lectures/lecture04_mutual_exclusion/leader_election.py").read_text("utf-8")
 BORROWED = {
+    "pasted": ELECTION,
+    "pasted after the template": TEMPLATE_7 + ELECTION,
     "import": "from exercises.exercise4 import Bully",
     "after the template": f"{TEMPLATE_7}from exercises.exercise4 import Bully",
     "star": "from exercises.exercise4 import *",
@@ -31,6 +34,7 @@ BORROWED = {
     "two subclasses": f"{IMPORT}class Between(Given): pass\nclass Bully(Between): pass",
 }
 OWN_WORK = {
+    "pasted and changed": ELECTION.replace("Bully(Device):", "Bully(Device):\n    x = 3"),
     "method": f"{SUBCLASS}def run(self): self.start_election()",
     "other arguments": f"{SUBCLASS}def __init__(self, i, n, m): super().__init__(i, n - 1, m)",
     "call of another class": f"{SUBCLASS}def run(self): Mine.run(self)",
