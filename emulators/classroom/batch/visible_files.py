@@ -57,7 +57,7 @@ def list_course_paths(course: Course) -> list[Path]:
     """Return the paths that grading may need of the framework and a course. Some do not exist."""
     paths = [Path(PACKAGE_DIR)]
     paths += [Path(root, part) for root in course.roots for part in _COURSE_PARTS]
-    for path in list_data_paths(course):
+    for path in list_data_paths(course, course.valid_lectures()):
         paths.append(path)
         if not path.exists():  # Its name may be a pattern.
             paths += path.parent.glob(path.name)

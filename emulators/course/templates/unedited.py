@@ -11,6 +11,7 @@ from contextlib import ExitStack, suppress
 from functools import cache, lru_cache
 from pathlib import Path
 
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.files import temporary_folder, write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
@@ -28,6 +29,7 @@ TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
 """Stores the templates in a checkout of the project, which lacks the manifest of a handout."""
 
 
+@cached_while_files_unchanged
 def provided_template_path(lecture: int, file: Path) -> Path:
     """Return the path of a lecture's template, or of a temporary copy if `file` has replaced it."""
     course = current_course()
@@ -45,6 +47,18 @@ def template_text(course: Course, lecture: int) -> bytes:
     template = course.template_path(lecture)
     text = provided_template_text(template.name, template, course.roots_of(lecture))
     return text or template.read_bytes()
+
+
+def list_edited_templates(course: Course) -> list[Path]:
+    """Return the templates that differ from their manifest, as when they were solved in place."""
+    edited_templates = []
+    for root in course.roots:
+        for template in Path(root, "exercises").glob("*.py"):
+            text = provided_template_text(template.name, template, (root,))
+            with suppress(OSError):
+                if text and normalize_text(text) != normalize_text(template.read_bytes()):
+                    edited_templates.append(template)
+    return edited_templates
 
 
 def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) -> bytes | None:
@@ -69,6 +83,7 @@ def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) ->
     return None
 
 
+@cached_while_files_unchanged
 def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:
     try:
         entries = _decode_entries(manifest_path.read_bytes())

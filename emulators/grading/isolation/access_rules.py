@@ -25,7 +25,9 @@ from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, find_installed_spec
 from emulators.course.catalog import Course
 from emulators.course.course_errors import SOLUTION_FOLDERS
+from emulators.course.declaration import Lecture
 from emulators.course.manifest import MANIFEST_NAME
+from emulators.course.templates.unedited import list_edited_templates
 from emulators.stand_ins.threads import Thread
 
 NULL_DEVICE = os.path.realpath(os.devnull)
@@ -175,24 +177,24 @@ class FileRules:
 
     def __init__(self, course: Course, student_folders: Iterable[str]) -> None:
         roots = [Path(root) for root in course.roots]
-        data_paths = list_data_paths(course)
+        data_paths = list_data_paths(course, course.valid_lectures())
         suite_folders = [root / SUITES_FOLDER for root in roots]
 
         # Whose code is trusted
         lecture_folders = [root / LECTURES_FOLDER for root in roots]
         python_folders = _list_python_folders(student_folders)
         code_folders = [*python_folders, Path(PACKAGE_DIR), *lecture_folders, *data_paths]
-        self.trusted_prefixes = _make_prefixes([*code_folders, sys.prefix, *suite_folders])
+        self.trusted_prefixes = make_prefixes([*code_folders, sys.prefix, *suite_folders])
         """Code in a file whose path has one of these prefixes is not the student's."""
 
         # What is secret, even inside a readable folder
-        suite_prefixes = _make_prefixes(suite_folders)
-        solution_prefixes = _make_prefixes(list_spoiler_paths(course))
+        suite_prefixes = make_prefixes(suite_folders)
+        solution_prefixes = make_prefixes(list_spoiler_paths(course))
         self._secret_prefixes = suite_prefixes + solution_prefixes
         # A lecture's data stays readable even if it is stored among the suites.
         self._suite_data_prefixes = tuple(
             prefix
-            for prefix in _make_prefixes(data_paths)
+            for prefix in make_prefixes(data_paths)
             if prefix.startswith(suite_prefixes) and prefix not in suite_prefixes
         )
 
@@ -201,8 +203,10 @@ class FileRules:
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
         folders = [*code_folders, *template_folders, *_SYSTEM_FOLDERS]
         files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
-        self._readable_prefixes = _make_prefixes(folders) + tuple(map(resolve_path, files))
-        self._import_path_prefixes = _make_prefixes(sys.path)
+        self._readable_prefixes = make_prefixes(folders) + tuple(map(resolve_path, files))
+        self._edited_templates = frozenset(map(resolve_path, list_edited_templates(course)))
+        """The grader may have solved these, so only a program in their folder may read them."""
+        self._import_path_prefixes = make_prefixes(sys.path)
 
     def find_offence(
         self, event: str, arguments: tuple[Any, ...], own_folders: tuple[str, ...]
@@ -237,6 +241,8 @@ class FileRules:
         for folder in own_folders:
             if with_separator.startswith(f"{folder}{os.sep}"):
                 return True
+        if real_path in self._edited_templates:
+            return False
         is_readable_folder = with_separator in self._readable_prefixes
         return is_readable_folder or real_path.startswith(self._readable_prefixes)
 
@@ -318,10 +324,10 @@ def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
     return folders
 
 
-def list_data_paths(course: Course) -> list[Path]:
-    """Return the files and folders that hold the `data` of a course's lectures."""
+def list_data_paths(course: Course, lectures: Iterable[Lecture]) -> list[Path]:
+    """Return the files and folders that hold the `data` of some of a course's lectures."""
     paths = []
-    for lecture in course.valid_lectures():
+    for lecture in lectures:
         for pattern in lecture.data:
             base = _strip_wildcards(pattern)
             paths += [Path(root, base) for root in course.roots]
@@ -339,7 +345,7 @@ def _strip_wildcards(pattern: str) -> str:
     return "/".join(literal_parts) or pattern
 
 
-def _make_prefixes(folders: Iterable[Path | str]) -> tuple[str, ...]:
+def make_prefixes(folders: Iterable[Path | str]) -> tuple[str, ...]:
     """Return the strings with which the paths inside some folders begin, for `str.startswith`.
 
     Each folder is included both as it is written and with its symbolic links resolved.

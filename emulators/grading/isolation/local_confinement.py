@@ -27,6 +27,7 @@ from emulators.base.usage_error import UsageError
 from emulators.base.user_paths import keeping_users_folder
 from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
+from emulators.course.declaration import Lecture
 from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.isolation import access_rules, audit_hook
 from emulators.grading.isolation.working_folder import (
@@ -38,6 +39,7 @@ from emulators.grading.outcome import CouldNotRun
 from emulators.stand_ins import loader
 from emulators.stand_ins.threads import Thread
 
+_MODULES_THAT_CALL_FOR_PROGRAMS = (__name__, Thread.__module__, "threading")
 _active: Workspace | None = None
 
 
@@ -129,11 +131,17 @@ class Workspace:
                 access_rules.create_parent_folders(paths)
             return None
         # The rules have to load every lecture, so the usual cases are settled without them.
-        real_paths = [Path(access_rules.resolve_path(path)) for path in paths]
-        is_own = all(any(map(path.is_relative_to, own_folders)) for path in real_paths)
-        if may_read_all or is_own:
+        real_paths = [os.path.join(access_rules.resolve_path(path), "") for path in paths]
+        if may_read_all or all(path.startswith(self._usual_prefixes) for path in real_paths):
             return None
         return self._rules.find_offence(event, arguments, own_folders)
+
+    @cached_property
+    def _usual_prefixes(self) -> tuple[str, ...]:
+        course = current_course()
+        lecture = course.get(self._lecture, Lecture())
+        data_paths = access_rules.list_data_paths(course, [lecture])
+        return access_rules.make_prefixes([self.working_folder, self._program_folder, *data_paths])
 
     @cached_property
     def _rules(self) -> access_rules.FileRules:
@@ -155,15 +163,20 @@ def _audit(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> N
     # Python itself stops the tracing when a `LoopProof` ends an endless loop.
     if not access_rules.has_rule(event) or event == "sys.settrace":
         return
-    calls = _list_calls_by_program(frame)
+    if not _may_be_behind_program(frame):
+        return
+
+    # Within a program, the engine may read anything, and start the watchdog.
+    is_forbidden = access_rules.is_forbidden(event)
+    trusts_engine = is_forbidden or access_rules.is_reading(event, arguments)
+    calls = _list_calls_by_program(frame, trusts_engine)
     if calls is None or access_rules.is_harmless(event, by_library=bool(calls)):
         return
 
-    # Within a program, the engine may start the watchdog, and a debugger may talk to its editor.
-    is_by_engine = any(is_engine_file(call.co_filename) for call in calls)
-    is_trusted = is_by_engine or (bool(calls) and is_traced())
-    if is_trusted and access_rules.is_forbidden(event):
+    is_debugger = bool(calls) and is_traced()  # It may talk to its editor.
+    if is_debugger and is_forbidden:
         return
+    is_by_engine = any(is_engine_file(call.co_filename) for call in calls)
     if is_by_engine and not access_rules.find_outside_effect(
         event, arguments, [str(folder_for_copies())]
     ):
@@ -172,7 +185,7 @@ def _audit(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> N
     if _active is None:
         offence = access_rules.find_outside_effect(event, arguments, [])
     else:
-        offence = _active.find_offence(event, arguments, may_read_all=is_trusted)
+        offence = _active.find_offence(event, arguments, may_read_all=is_debugger)
     if offence is None:
         return
     if _active is not None and (location := location_of_frame(frame)):
@@ -180,16 +193,36 @@ def _audit(event: str, arguments: tuple[Any, ...], frame: FrameType | None) -> N
     raise access_rules.Forbidden(offence)
 
 
-def _list_calls_by_program(frame: FrameType | None) -> list[CodeType] | None:
+def _may_be_behind_program(frame: FrameType | None) -> bool:
+    """Rule out most events quickly: unlike `f_code`, these attributes raise no audit event."""
+    while frame is not None:
+        if loader.GRADED_MARKER in frame.f_builtins:
+            return True
+        module_name = frame.f_globals.get("__name__")
+        if module_name in _MODULES_THAT_CALL_FOR_PROGRAMS and _calls_for_program(frame.f_code):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def _calls_for_program(code: CodeType) -> bool:
+    """Return whether code calls a function that a program has chosen, such as a thread's target."""
+    is_thread = _active is not None and access_rules.runs_thread(code)
+    return is_thread or code is _call_for_program.__code__
+
+
+def _list_calls_by_program(
+    frame: FrameType | None, trusts_engine: bool = False
+) -> list[CodeType] | None:
     """Return the calls that lead from a graded program to a frame, innermost first.
 
     Return None if no such program is behind the frame. That includes our own checks, and the import
-    of a library.
+    of a library. With `trusts_engine`, it includes all that the engine does for a program.
     """
     calls: list[CodeType] = []
     while frame is not None:
         code = frame.f_code
-        if code is _call_for_program.__code__ or (_active and access_rules.runs_thread(code)):
+        if _calls_for_program(code):
             return calls
         if loader.GRADED_MARKER in frame.f_builtins and is_program_file(code.co_filename):
             return calls
@@ -200,6 +233,8 @@ def _list_calls_by_program(frame: FrameType | None) -> list[CodeType] | None:
             return None
         is_wrapper = code.co_filename == _audit.__code__.co_filename
         if not (is_wrapper or audit_hook.is_forwarding(code) or code is Thread.start.__code__):
+            if trusts_engine and is_engine_file(code.co_filename):
+                return None
             calls.append(code)
         frame = frame.f_back
     return None
@@ -265,9 +300,15 @@ def _confine_finalizer(initialize: _Function) -> _Function:
 
 
 def _call_for_program(function: _Function, /, *arguments: Any, **keywords: Any) -> Any:
-    with suppress(access_rules.Forbidden):  # Python would print it, long after the report.
+    """Call a finalizer. Python would print its refusal or its abortion, as it cannot raise them."""
+    try:
         return function(*arguments, **keywords)
-    return None
+    except access_rules.Forbidden:
+        return None
+    except KeyboardInterrupt:
+        if _active is None or not _active.needs_copy:
+            raise
+        return None
 
 
 def _move_home(get_variable: _Function) -> _Function:
@@ -275,8 +316,8 @@ def _move_home(get_variable: _Function) -> _Function:
 
     def wrapper(environment: object, name: object) -> Any:
         if _active is not None and name in FOLDER_VARIABLES:
-            calls = _list_calls_by_program(sys._getframe())
-            if calls is not None and not any(is_engine_file(call.co_filename) for call in calls):
+            calls = _list_calls_by_program(sys._getframe(), trusts_engine=True)
+            if calls is not None:
                 return str(_active.working_folder)
         return get_variable(environment, name)
 
