@@ -23,8 +23,8 @@ export function buildSolution(lecture: number): string {
   const template = readProjectFile(`exercises/exercise${lecture}.py`);
   // The solution imports from the template, which is now in the same file.
   const solution = readProjectFile(`tests/solutions/exercise${lecture}.py`)
-    .replace(/^import exercises\.\w+ as given$/m, "")
-    .replace(/^from exercises\.\w+ import (\([^)]*\)|.*)$/gm, (_, names) => assignAliases(names));
+    .replace(/^import exercises\.\w+ as (\w+)$/m, "$1 = given")
+    .replace(/^from exercises\.\w+ import (\([^]*?^\)|.*)$/gm, (_, names) => assignAliases(names));
   return `${template}\nimport types\ngiven = types.SimpleNamespace(**globals())\n${solution}`;
 }
 
