@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import copy
 import copyreg
+from collections import Counter
 from enum import Enum
 from functools import lru_cache
 from typing import Any
@@ -74,7 +75,9 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
 
     # The copy shares the keys, so they must be immutable. `all_immutable` is a fast test for
     # scalar keys, and `is_deeply_immutable` also accepts tuples.
-    if cls is dict and (all_immutable(map(type, value)) or all(map(is_deeply_immutable, value))):
+    if (cls is dict or cls is Counter) and (
+        all_immutable(map(type, value)) or all(map(is_deeply_immutable, value))
+    ):
         copied = value.copy()
         memo[id(value)] = copied
         for key, item in value.items():

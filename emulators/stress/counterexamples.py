@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from math import ceil
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.outcomes import BAD
 from emulators.base.usage_error import UsageError
@@ -36,7 +36,6 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 from emulators.stress.model import models_of, resolve_check_names
 from emulators.stress.moves import cue_calls_of
-from emulators.stress.narrative import RunNarrative, narrate_run
 from emulators.stress.series import FoundFailure, Series, StressTally
 from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.shrink import (
@@ -49,6 +48,9 @@ from emulators.stress.shrink import (
 )
 from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
 from emulators.stress.trial import EFFORT_PROPERTY, MAX_CPU_SECONDS, NO_FAILURE_PROPERTY
+
+if TYPE_CHECKING:
+    from emulators.stress.narrative import RunNarrative
 
 _SHORT_ENOUGH = 25
 """A run with at most this many messages and faults is not worth much further searching."""
@@ -96,6 +98,8 @@ class StressCounterexample(NamedTuple):
 
     def narrate(self) -> RunNarrative | None:
         """Repeat the run and describe it, or return None if the program does something else."""
+        from emulators.stress.narrative import narrate_run  # `grade` starts faster without it.
+
         config = replace(self.run.config, checks=self.checks)
         narrative = narrate_run(config)
         defect = self.run.defect

@@ -22,6 +22,7 @@ from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from pathlib import Path
 
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.course.templates.provided_code import per_run_sources
@@ -51,6 +52,7 @@ def has_original_template(lecture: int) -> bool:
     return _traits_file(lecture) is not None
 
 
+@cached_while_files_unchanged
 def detect_template(lecture: int, file: Path) -> str:
     """Return `ORIGINAL` if a file is based on the original template, or else `CURRENT_TEMPLATE`."""
     traits_file = _traits_file(lecture)

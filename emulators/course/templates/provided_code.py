@@ -153,13 +153,15 @@ class ProvidedCode:
         if is_class_member:
             # A class that extends the template's class inherits the member.
             return owner in file.classes and owner not in file.classes_extending_template
-        # A top-level name is missed only if the file still uses it, and cannot get it by import. A
-        # name in the harness is also missed if the file has put something else in its place.
+        if file.imports_template:
+            return False
+        # A top-level name is missed only if the file still uses it. A name in the harness is also
+        # missed if the file has put something else in its place.
         needed = _names_read_by(file, file.bindings)
         if part in self.declared_harness:
             bypasses = [other for other in file.bindings if self._bypasses_harness(other, file)]
             needed |= _names_read_by(self.template, bypasses)
-        return not file.imports_template and part in needed
+        return part in needed
 
     def _attribute_names(self, name: str) -> set[str]:
         """Return the names that a class of the template defines or inherits."""
@@ -347,7 +349,7 @@ class ProvidedCode:
         if part in self.template.bindings:  # The template has this override itself.
             return False
         definitions = file.definitions(part)
-        catchers: list[ast.stmt] = [*find_nodes(ast.With, *definitions)]
+        catchers: list[ast.stmt] = list(find_nodes(ast.With, *definitions))
         catchers += [block for block in find_nodes(ast.Try, *definitions) if block.handlers]
         if any(_calls_base(block, member) for block in catchers):
             return True  # It may swallow a failed check of the harness.

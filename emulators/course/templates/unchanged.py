@@ -23,6 +23,7 @@ from functools import lru_cache
 from pathlib import Path
 from types import CodeType
 
+from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.source_locations import is_per_run_file
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import EarlierTemplates, earlier_templates_for_file
@@ -171,6 +172,7 @@ def has_provided_mistake(file: Path, name: str) -> bool:
     return False
 
 
+@cached_while_files_unchanged
 def find_duplicated_class(file: Path, name: str, template: Path) -> str:
     """Return the provided class that a student's class merely duplicates, or an empty string.
 
