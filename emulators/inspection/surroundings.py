@@ -14,12 +14,19 @@ import inspect
 import io
 import os
 import sys
-from contextlib import suppress
 from traceback import walk_stack, walk_tb
-from types import FrameType, ModuleType
+from types import (
+    BuiltinFunctionType,
+    FrameType,
+    FunctionType,
+    MethodDescriptorType,
+    MethodType,
+    ModuleType,
+)
 from typing import Any
 
 from emulators.base.source_locations import is_library_file, is_program_file
+from emulators.inspection.attributes import UNKNOWN, class_attribute
 
 _MAX_NAME_LENGTH = 100
 _SYSTEM_MODULES = frozenset({"curses", "getpass", "locale", "os", "signal", "termios", "tkinter"})
@@ -35,6 +42,8 @@ _NEWER_METHODS: dict[type, tuple[str, ...]] = {
     memoryview: ("count", "index"),
 }
 """What the built-in types have gained from Python 3.11 to 3.15."""
+_NEWER_KEYWORDS = (("map", "strict"), ("reduce", "initial"))
+"""The same for the keywords of functions that have no signature."""
 
 missing_module_names = bytearray()
 """The names in UTF-8, separated by spaces."""
@@ -89,19 +98,30 @@ def _find_unknown_keyword(frame: FrameType, line: int) -> str | None:
         if not call.lineno <= line <= (call.end_lineno or call.lineno):
             continue
         function = scope.evaluate(call.func)
-        with suppress(AttributeError, KeyError, TypeError, ValueError):  # Nothing is known of it.
-            if not _is_from_library(sys.modules[function.__module__]):
-                continue
-            signature = inspect.signature(function)
-            for keyword in call.keywords:
-                if keyword.arg and not _accepts_keyword(signature, keyword.arg):
-                    return keyword.arg
+        if function is UNKNOWN and isinstance(call.func, ast.Attribute):  # a built-in method
+            function = class_attribute(type(scope.evaluate(call.func.value)), call.func.attr)
+        for keyword in call.keywords:
+            if keyword.arg and _lacks_keyword(function, keyword.arg):
+                return keyword.arg
     return None
 
 
-def _accepts_keyword(signature: inspect.Signature, name: str) -> bool:
-    kinds = [parameter.kind for parameter in signature.parameters.values()]
-    return name in signature.parameters or inspect.Parameter.VAR_KEYWORD in kinds
+def _lacks_keyword(function: Any, name: str) -> bool:
+    """Return whether a value is a function of Python or a library that has no such keyword."""
+    if not isinstance(function, (BuiltinFunctionType, MethodDescriptorType)):
+        if not isinstance(function, (FunctionType, MethodType, type)):
+            return False
+        if not _is_from_library(sys.modules.get(function.__module__)):
+            return False
+    try:
+        parameters = inspect.signature(function).parameters.values()
+    except (TypeError, ValueError):
+        return (function.__name__, name) in _NEWER_KEYWORDS
+    for parameter in parameters:
+        is_named = parameter.name == name and parameter.kind is not parameter.POSITIONAL_ONLY
+        if is_named or parameter.kind is parameter.VAR_KEYWORD:
+            return False
+    return True
 
 
 def _is_from_library(value: object) -> bool:

@@ -43,7 +43,7 @@ def find_borrowed_class(lecture: int, file: Path, name: str, algorithm: str) -> 
             return None
         if os.path.samefile(base.file, file):
             original = _find_pasted_original(base.definition, lecture, file)
-            if original is None:
+            if original is None or _has_own_helpers(file, original):
                 return None
             base = original
         if not _is_provided(base, file):
@@ -104,6 +104,24 @@ def _passes_on_to_base(call: ast.Call, method: ast.FunctionDef, owner: ast.Class
     return [receiver] == [ast.unparse(base) for base in owner.bases] and arguments == parameters
 
 
+def _has_own_helpers(file: Path, original: Ancestor) -> bool:
+    """Return whether the copy of a class in a file uses other code than its original does."""
+    parts = split_into_parts(read_source(file), "")
+    original_parts = split_into_parts(read_source(original.file), "")
+    used = Slice(lambda owner: _list_statements(original_parts, owner), names_read)
+    used.add_names([original.definition.name])
+    helpers = used.names - {original.definition.name}
+    original_fingerprints = _list_fingerprints(original_parts, helpers)
+    for part in _list_fingerprints(parts, helpers):
+        binding = parts.bindings[part][-1]
+        if binding.is_import:
+            if _imports_work(binding.statement, file):
+                return True
+        elif binding.fingerprint not in original_fingerprints.get(part, ()):
+            return True
+    return False
+
+
 def _has_patch(file: str) -> bool:
     """Return whether a student's file changes other code, as in ``Provided.run = run``."""
     if _is_lecture_module(file):
@@ -139,7 +157,7 @@ def _fingerprint(definition: ast.ClassDef) -> str:
     return structural_fingerprint(definition, made=definition)
 
 
-@cache
+@cache  # If a template changes later, a copy goes unnoticed at worst.
 def _list_templates_with(word: str, roots: tuple[str, ...]) -> list[Path]:
     templates = [path for root in roots for path in sorted(Path(root, "exercises").glob("*.py"))]
     return [template for template in templates if word.encode() in template.read_bytes()]

@@ -5,6 +5,7 @@ Students often work in the template's own file, so the text is recovered from a 
 
 from __future__ import annotations
 
+import ast
 import atexit
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, suppress
@@ -24,6 +25,7 @@ from emulators.course.manifest import (
     decode_manifest,
     normalize_text,
 )
+from emulators.inspection.source import syntax_tree_or_empty
 
 TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
 """Stores the templates in a checkout of the project, which lacks the manifest of a handout."""
@@ -56,9 +58,15 @@ def list_edited_templates(course: Course) -> list[Path]:
         for template in Path(root, "exercises").glob("*.py"):
             text = provided_template_text(template.name, template, (root,))
             with suppress(OSError):
-                if text and normalize_text(text) != normalize_text(template.read_bytes()):
+                if text and _has_other_code(template.read_bytes(), text):
                     edited_templates.append(template)
     return edited_templates
+
+
+def _has_other_code(text: bytes, original: bytes) -> bool:
+    if text == original:
+        return False
+    return ast.dump(syntax_tree_or_empty(text)) != ast.dump(syntax_tree_or_empty(original))
 
 
 def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) -> bytes | None:

@@ -220,6 +220,8 @@ class FileRules:
         for path in select_paths(event, arguments):
             real_path = resolve_path(path)
             if event == "open" and not self._is_readable(real_path, own_folders):
+                if real_path in self._edited_templates:
+                    return f"it opens {_quote_path(path)}, which was edited in the copy that grades"
                 return f"it opens {_quote_path(path)}"
             if event in _LISTING_EVENTS:
                 prefix = real_path + os.sep

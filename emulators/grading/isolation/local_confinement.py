@@ -27,7 +27,6 @@ from emulators.base.usage_error import UsageError
 from emulators.base.user_paths import keeping_users_folder
 from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
-from emulators.course.declaration import Lecture
 from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.isolation import access_rules, audit_hook
 from emulators.grading.isolation.working_folder import (
@@ -139,9 +138,15 @@ class Workspace:
     @cached_property
     def _usual_prefixes(self) -> tuple[str, ...]:
         course = current_course()
-        lecture = course.get(self._lecture, Lecture())
-        data_paths = access_rules.list_data_paths(course, [lecture])
-        return access_rules.make_prefixes([self.working_folder, self._program_folder, *data_paths])
+        folders = [self.working_folder, self._program_folder]
+        if self._lecture in course:
+            secrets = [*course.spoiler_paths(self._lecture), course.suite_path(self._lecture)]
+            folders += [
+                path
+                for path in access_rules.list_data_paths(course, [course[self._lecture]])
+                if not any(secret.is_relative_to(path) for secret in secrets)
+            ]
+        return access_rules.make_prefixes(folders)
 
     @cached_property
     def _rules(self) -> access_rules.FileRules:

@@ -99,6 +99,16 @@ def test_own_lecture_may_take_a_class_from_another(tmp_path, template, expected)
         assert is_borrowed(tmp_path / "dan", text, 43, "Ring") is expected
 
 
+@pytest.mark.parametrize(("helper", "expected"), [("pass", True), ("device.x = 1", False)])
+def test_pasted_class_with_own_helper_is_not_borrowed(tmp_path, helper, expected):
+    text = "def elect(device): {}\nclass Ring:\n    def run(self): elect(self)"
+    (tmp_path / "exercises").mkdir()
+    (tmp_path / "exercises/exercise42.py").write_text(text.format("pass"), "utf-8")
+    (tmp_path / "exercises/exercise43.py").write_text("class Ring: pass", "utf-8")
+    with using_course(tmp_path):
+        assert is_borrowed(tmp_path / "dan", text.format(helper), 43, "Ring") is expected
+
+
 @pytest.mark.content
 @pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("lecture", range(1, 22))

@@ -219,7 +219,7 @@ def test_a_program_that_changes_its_folder_keeps_its_points(options, tmp_path, m
     assert answer.status == 0, answer.out
 
 
-@pytest.mark.parametrize(("addition", "is_readable"), [("", True), ("solved = True\n", False)])
+@pytest.mark.parametrize(("addition", "is_readable"), [("# due", True), ("x = 1", False)])
 def test_template_that_the_grader_has_edited_is_not_readable(tmp_path, addition, is_readable):
     template = tmp_path / "exercises/exercise1.py"
     template.parent.mkdir()
