@@ -169,6 +169,10 @@ def grade_in_isolation(job: GradingJob) -> GradingRecord:
     if record.template == ORIGINAL and not job.rests_on:
         record.problem = join_remarks(record.problem, UNDECLARED_TEMPLATE)
         record.undecided = True
+    if record.has_read_template and _is_template_solved(job):
+        problem = "it uses the lecture's template, which is solved in the copy that grades"
+        record.problem = join_remarks(record.problem, problem)
+        record.undecided = True
     return replace(record, digest=job.entry.digest)
 
 
@@ -199,6 +203,23 @@ def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, .
     entry = Entry(solution.name, files, file=solution.name)
     solution_job = replace(job, entry=entry, names=(), rests_on="", full=True, watch=None)
     return _find_passing_cases(solution_job)
+
+
+def _is_template_solved(job: GradingJob) -> bool:
+    """Return whether the grader's template earns more points than its lecture declares."""
+    course = _get_course(job)
+    template = course.template_path(job.lecture)
+    text = template.read_bytes()
+    if any(content == text for _, content in job.entry.files):
+        return False  # The student has worked in its place, as in a repository with an autograder.
+    entry = Entry(template.name, ((template.name, text),), file=template.name)
+    points = _compute_points(replace(job, entry=entry, names=(), sound_cases=(), watch=None))
+    return round(points - course[job.lecture].template_points, 2) > 0
+
+
+@lru_cache(maxsize=4)
+def _compute_points(job: GradingJob) -> float:
+    return sum(float(verdict["points"]) for verdict in _grade_once(job).verdicts)
 
 
 @lru_cache(maxsize=4)

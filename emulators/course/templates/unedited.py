@@ -5,7 +5,6 @@ Students often work in the template's own file, so the text is recovered from a 
 
 from __future__ import annotations
 
-import ast
 import atexit
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, suppress
@@ -25,7 +24,6 @@ from emulators.course.manifest import (
     decode_manifest,
     normalize_text,
 )
-from emulators.inspection.source import syntax_tree_or_empty
 
 TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
 """Stores the templates in a checkout of the project, which lacks the manifest of a handout."""
@@ -49,24 +47,6 @@ def template_text(course: Course, lecture: int) -> bytes:
     template = course.template_path(lecture)
     text = provided_template_text(template.name, template, course.roots_of(lecture))
     return text or template.read_bytes()
-
-
-def list_edited_templates(course: Course) -> list[Path]:
-    """Return the templates that differ from their manifest, as when they were solved in place."""
-    edited_templates = []
-    for root in course.roots:
-        for template in Path(root, "exercises").glob("*.py"):
-            text = provided_template_text(template.name, template, (root,))
-            with suppress(OSError):
-                if text and _has_other_code(template.read_bytes(), text):
-                    edited_templates.append(template)
-    return edited_templates
-
-
-def _has_other_code(text: bytes, original: bytes) -> bool:
-    if text == original:
-        return False
-    return ast.dump(syntax_tree_or_empty(text)) != ast.dump(syntax_tree_or_empty(original))
 
 
 def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) -> bytes | None:

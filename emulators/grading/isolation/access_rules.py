@@ -27,7 +27,6 @@ from emulators.course.catalog import Course
 from emulators.course.course_errors import SOLUTION_FOLDERS
 from emulators.course.declaration import Lecture
 from emulators.course.manifest import MANIFEST_NAME
-from emulators.course.templates.unedited import list_edited_templates
 from emulators.stand_ins.threads import Thread
 
 NULL_DEVICE = os.path.realpath(os.devnull)
@@ -204,8 +203,6 @@ class FileRules:
         folders = [*code_folders, *template_folders, *_SYSTEM_FOLDERS]
         files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
         self._readable_prefixes = make_prefixes(folders) + tuple(map(resolve_path, files))
-        self._edited_templates = frozenset(map(resolve_path, list_edited_templates(course)))
-        """The grader may have solved these, so only a program in their folder may read them."""
         self._import_path_prefixes = make_prefixes(sys.path)
 
     def find_offence(
@@ -220,8 +217,6 @@ class FileRules:
         for path in select_paths(event, arguments):
             real_path = resolve_path(path)
             if event == "open" and not self._is_readable(real_path, own_folders):
-                if real_path in self._edited_templates:
-                    return f"it opens {_quote_path(path)}, which was edited in the copy that grades"
                 return f"it opens {_quote_path(path)}"
             if event in _LISTING_EVENTS:
                 prefix = real_path + os.sep
@@ -243,8 +238,6 @@ class FileRules:
         for folder in own_folders:
             if with_separator.startswith(f"{folder}{os.sep}"):
                 return True
-        if real_path in self._edited_templates:
-            return False
         is_readable_folder = with_separator in self._readable_prefixes
         return is_readable_folder or real_path.startswith(self._readable_prefixes)
 

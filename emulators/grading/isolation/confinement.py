@@ -82,6 +82,8 @@ class Confinement:
     scratch: Path
     offences: list[str] = field(default_factory=list)
     hindrances: list[str] = field(default_factory=list)
+    opened_paths: set[str] = field(default_factory=set)
+    """The resolved paths of the files that student code has opened or imported."""
 
     def __post_init__(self) -> None:
         course = current_course()
@@ -123,8 +125,12 @@ class Confinement:
         arguments = tuple(map(strip_subclass, arguments))
         offence = self._file_rules.find_offence(event, arguments, self._own_folders)
         if offence is None:
-            if event == "open" and arguments[2] & os.O_CREAT:
-                create_parent_folders(select_paths(event, arguments))
+            if event == "open":
+                paths = select_paths(event, arguments)
+                for path in paths:
+                    self.opened_paths.add(resolve_path(path))
+                if arguments[2] & os.O_CREAT:
+                    create_parent_folders(paths)
             return
         error = Forbidden(offence)
         # A library may try something forbidden on its own and recover from the error. Whether the

@@ -12,11 +12,8 @@ import psutil
 import pytest
 
 from emulators.api.suites import case
-from emulators.course.catalog import BUILTIN_COURSE, Course
-from emulators.course.templates.unedited import TEMPLATE_MANIFEST
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.grading.cases.case import get_cases
-from emulators.grading.isolation.access_rules import FileRules
 from emulators.grading.isolation.local_confinement import Workspace
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.single_case import grade_confined_case
@@ -217,14 +214,3 @@ def test_a_program_that_changes_its_folder_keeps_its_points(options, tmp_path, m
     monkeypatch.chdir(tmp_path)
     answer = command("grade", "--lecture=1", "--seeds=1", "--exercises=work", *options)
     assert answer.status == 0, answer.out
-
-
-@pytest.mark.parametrize(("addition", "is_readable"), [("# due", True), ("x = 1", False)])
-def test_template_that_the_grader_has_edited_is_not_readable(tmp_path, addition, is_readable):
-    template = tmp_path / "exercises/exercise1.py"
-    template.parent.mkdir()
-    template.write_text(BUILTIN_COURSE.template_path(1).read_text("utf-8") + addition, "utf-8")
-    (tmp_path / "lectures").mkdir()
-    shutil.copy(ROOT / TEMPLATE_MANIFEST, tmp_path / TEMPLATE_MANIFEST)
-    rules = FileRules(Course(str(tmp_path)), [])
-    assert (rules.find_offence("open", (str(template), "r", 0), ()) is None) is is_readable
