@@ -136,6 +136,12 @@ class Course(Mapping[int, Lecture]):
         """Return the path of a lecture's exercise file."""
         return _path(self.locate(number, "exercises", f"{self[number].file}.py"))
 
+    def exercise_files(self) -> list[Path]:
+        """Return the templates and the modules beside them, from all root folders."""
+        return [
+            path for root in self.roots for path in sorted(_path(root, "exercises").glob("*.py"))
+        ]
+
     def text_path(self, number: int) -> Path:
         """Return the path of a lecture's text."""
         return _path(self.locate(number, "docs", "lectures", f"{number:02}.md"))

@@ -19,14 +19,12 @@ from types import (
     BuiltinFunctionType,
     FrameType,
     FunctionType,
-    MethodDescriptorType,
     MethodType,
     ModuleType,
 )
 from typing import Any
 
 from emulators.base.source_locations import is_library_file, is_program_file
-from emulators.inspection.attributes import UNKNOWN, class_attribute
 
 _MAX_NAME_LENGTH = 100
 _SYSTEM_MODULES = frozenset({"curses", "getpass", "locale", "os", "signal", "termios", "tkinter"})
@@ -42,8 +40,8 @@ _NEWER_METHODS: dict[type, tuple[str, ...]] = {
     memoryview: ("count", "index"),
 }
 """What the built-in types have gained from Python 3.11 to 3.15."""
-_NEWER_KEYWORDS = (("map", "strict"), ("reduce", "initial"))
-"""The same for the keywords of functions that have no signature."""
+_NEWER_KEYWORDS = (("map", "strict"), ("reduce", "initial"), ("replace", "count"))
+"""The same for the keywords of built-in functions whose signatures cannot be looked up."""
 
 missing_module_names = bytearray()
 """The names in UTF-8, separated by spaces."""
@@ -91,32 +89,30 @@ def _find_unknown_keyword(frame: FrameType, line: int) -> str | None:
         return None
     # Imported here, because most runs never get this far, and start faster without them.
     from emulators.inspection.safe_evaluation import EvaluationScope
-    from emulators.inspection.syntax_trees import find_nodes, parse_file
+    from emulators.inspection.syntax_trees import called_name, find_nodes, parse_file
 
     scope = EvaluationScope.from_frame(frame)
     for call in find_nodes(ast.Call, parse_file(frame.f_code.co_filename).tree):
         if not call.lineno <= line <= (call.end_lineno or call.lineno):
             continue
         function = scope.evaluate(call.func)
-        if function is UNKNOWN and isinstance(call.func, ast.Attribute):  # a built-in method
-            function = class_attribute(type(scope.evaluate(call.func.value)), call.func.attr)
         for keyword in call.keywords:
-            if keyword.arg and _lacks_keyword(function, keyword.arg):
+            is_newer = (called_name(call), keyword.arg) in _NEWER_KEYWORDS
+            if is_newer or (keyword.arg and _lacks_keyword(function, keyword.arg)):
                 return keyword.arg
     return None
 
 
 def _lacks_keyword(function: Any, name: str) -> bool:
     """Return whether a value is a function of Python or a library that has no such keyword."""
-    if not isinstance(function, (BuiltinFunctionType, MethodDescriptorType)):
-        if not isinstance(function, (FunctionType, MethodType, type)):
-            return False
-        if not _is_from_library(sys.modules.get(function.__module__)):
-            return False
+    if not isinstance(function, (BuiltinFunctionType, FunctionType, MethodType, type)):
+        return False
+    if not _is_from_library(sys.modules.get(function.__module__)):
+        return False
     try:
         parameters = inspect.signature(function).parameters.values()
     except (TypeError, ValueError):
-        return (function.__name__, name) in _NEWER_KEYWORDS
+        return False
     for parameter in parameters:
         is_named = parameter.name == name and parameter.kind is not parameter.POSITIONAL_ONLY
         if is_named or parameter.kind is parameter.VAR_KEYWORD:

@@ -169,8 +169,9 @@ def grade_in_isolation(job: GradingJob) -> GradingRecord:
     if record.template == ORIGINAL and not job.rests_on:
         record.problem = join_remarks(record.problem, UNDECLARED_TEMPLATE)
         record.undecided = True
-    if record.has_read_template and _is_template_solved(job):
-        problem = "it uses the lecture's template, which is solved in the copy that grades"
+    record.solved_template = _find_solved_template(job, record.used_templates)
+    if record.solved_template:
+        problem = f"it uses the grader's exercises/{record.solved_template}, which may be solved"
         record.problem = join_remarks(record.problem, problem)
         record.undecided = True
     return replace(record, digest=job.entry.digest)
@@ -205,21 +206,31 @@ def _find_sound_cases(job: GradingJob, crashed_cases: list[str]) -> tuple[str, .
     return _find_passing_cases(solution_job)
 
 
-def _is_template_solved(job: GradingJob) -> bool:
-    """Return whether the grader's template earns more points than its lecture declares."""
+def _find_solved_template(job: GradingJob, names: list[str]) -> str | None:
+    """Return the name of an exercise file that earns more than the lecture's template should."""
+    if not names:
+        return None
     course = _get_course(job)
-    template = course.template_path(job.lecture)
-    text = template.read_bytes()
-    if any(content == text for _, content in job.entry.files):
-        return False  # The student has worked in its place, as in a repository with an autograder.
-    entry = Entry(template.name, ((template.name, text),), file=template.name)
-    points = _compute_points(replace(job, entry=entry, names=(), sound_cases=(), watch=None))
-    return round(points - course[job.lecture].template_points, 2) > 0
+    lecture_file = course.template_path(job.lecture).name
+    for template in course.exercise_files():
+        if template.name not in names:
+            continue
+        text = template.read_bytes()
+        if any(content == text for _, content in job.entry.files):
+            continue  # The student has worked in its place, as in a repository with an autograder.
+        entry = Entry(template.name, ((lecture_file, text),), file=lecture_file)
+        points = _compute_points(replace(job, entry=entry, names=(), sound_cases=(), watch=None))
+        if points is None or round(points - course[job.lecture].template_points, 2) > 0:
+            return template.name
+    return None
 
 
-@lru_cache(maxsize=4)
-def _compute_points(job: GradingJob) -> float:
-    return sum(float(verdict["points"]) for verdict in _grade_once(job).verdicts)
+@lru_cache(maxsize=8)
+def _compute_points(job: GradingJob) -> float | None:
+    record = _grade_with_retry(job)
+    if record.trouble or record.timed_out:
+        return None
+    return sum(float(verdict["points"]) for verdict in record.verdicts)
 
 
 @lru_cache(maxsize=4)

@@ -86,8 +86,10 @@ class GradingRecord:
     """Whether a limit on real time has cost a case. On a quieter machine, it might not have."""
     missing_modules: list[str] = field(default_factory=list)
     """The modules that the program has tried to import, and that the grader lacks."""
-    has_read_template: bool = False
-    """Whether the program has imported or opened the grader's template of its lecture."""
+    used_templates: list[str] = field(default_factory=list)
+    """The names of the grader's exercise files that the program has imported or opened."""
+    solved_template: str | None = None
+    """One of these that would earn points, so that the work may not be the student's."""
 
     @property
     def harness_shortcuts(self) -> list[str]:

@@ -118,7 +118,7 @@ def _grade_and_exit(
     time_outs = clock.time_outs  # Student code could replace these globals.
     missing_modules = missing_module_names
     doubt = latest_doubt
-    template_path = os.path.realpath(current_course().template_path(submission.lecture))
+    templates = {os.path.realpath(path): path.name for path in current_course().exercise_files()}
 
     def grade_confined(case: Case, submission: Submission) -> Verdict:
         send("uses", _list_used_files(file_tracker))
@@ -150,8 +150,7 @@ def _grade_and_exit(
         send("offences", confinement.offences[sent_offence_count:])
         sent_offence_count = len(confinement.offences)
         send("missing_modules", missing_modules.decode(errors="replace"))
-        if template_path in confinement.opened_paths:
-            send("has_read_template", None)
+        send("templates", [templates[path] for path in templates.keys() & confinement.opened_paths])
         send("verdict", _build_verdict_message(verdict))
         graded_names.append(verdict.case.name)
         if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):

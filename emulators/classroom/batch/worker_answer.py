@@ -83,8 +83,8 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
             record.undecided = True  # Honest programs replace functions too, such as `print`.
         case "timed_out":
             record.timed_out = True
-        case "has_read_template":
-            record.has_read_template = True
+        case "templates":
+            record.used_templates = sorted(value)
         case "hindered":
             # A person has to decide, because the program may be right outside the sandbox.
             if not record.problem:

@@ -15,7 +15,7 @@ from pathlib import Path
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.source_locations import is_per_run_file
 from emulators.bootstrap.course_folders import declaration_folders
-from emulators.course.catalog import current_course
+from emulators.course.catalog import Course, current_course
 from emulators.course.templates.provided_code import DISPLAY_METHODS
 from emulators.course.templates.unedited import provided_template_path, provided_template_text
 from emulators.inspection.device_classes import candidate_files_of_module
@@ -105,7 +105,10 @@ def _passes_on_to_base(call: ast.Call, method: ast.FunctionDef, owner: ast.Class
 
 
 def _has_own_helpers(file: Path, original: Ancestor) -> bool:
-    """Return whether the copy of a class in a file uses other code than its original does."""
+    """Return whether the copy of a class in a file calls other code than its original does.
+
+    Another value for a constant is no work, and the template may have set it.
+    """
     parts = split_into_parts(read_source(file), "")
     original_parts = split_into_parts(read_source(original.file), "")
     used = Slice(lambda owner: _list_statements(original_parts, owner), names_read)
@@ -117,7 +120,9 @@ def _has_own_helpers(file: Path, original: Ancestor) -> bool:
         if binding.is_import:
             if _imports_work(binding.statement, file):
                 return True
-        elif binding.fingerprint not in original_fingerprints.get(part, ()):
+            continue
+        is_code = isinstance(binding.statement, (ast.FunctionDef, ast.ClassDef))
+        if is_code and binding.fingerprint not in original_fingerprints.get(part, ()):
             return True
     return False
 
@@ -147,7 +152,9 @@ def _find_pasted_original(definition: ast.ClassDef, lecture: int, file: Path) ->
 
     own_name = course.template_path(lecture).name
     for template in _list_templates_with(definition.name, course.roots):
-        if template.name != own_name and (original := find_twin(template)):
+        original = find_twin(template) if template.name != own_name else None
+        # Another file beside the templates may be the instructor's solution, and is not handed out.
+        if original and any(other.file == template.stem for other in course.valid_lectures()):
             is_provided_here_too = find_twin(provided_template_path(lecture, file)) is not None
             return None if is_provided_here_too else original
     return None
@@ -159,7 +166,7 @@ def _fingerprint(definition: ast.ClassDef) -> str:
 
 @cache  # If a template changes later, a copy goes unnoticed at worst.
 def _list_templates_with(word: str, roots: tuple[str, ...]) -> list[Path]:
-    templates = [path for root in roots for path in sorted(Path(root, "exercises").glob("*.py"))]
+    templates = Course(*roots).exercise_files()
     return [template for template in templates if word.encode() in template.read_bytes()]
 
 

@@ -16,6 +16,7 @@ TEMPLATE_7 = BUILTIN_COURSE.template_path(7).read_text("utf-8")
 ELECTION = (ROOT / "lectures/lecture04_mutual_exclusion/leader_election.py").read_text("utf-8")
 BORROWED = {
     "pasted": ELECTION,
+    "pasted with another constant": f"{ELECTION}\nANSWER_ROUNDS = 26",
     "pasted after the template": TEMPLATE_7 + ELECTION,
     "import": "from exercises.exercise4 import Bully",
     "after the template": f"{TEMPLATE_7}from exercises.exercise4 import Bully",
