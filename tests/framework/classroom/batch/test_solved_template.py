@@ -7,6 +7,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.classroom.batch.cheating_submissions import RIGHT, entry
 
 IMPORT = "from exercises.exercise1 import *"
+SUBCLASS = f"{IMPORT}\nclass Gossip(Gossip):\n    author = 'me'"
 TEMPLATE = BUILTIN_COURSE.template_path(1).read_text("utf-8")
 
 
@@ -14,9 +15,9 @@ TEMPLATE = BUILTIN_COURSE.template_path(1).read_text("utf-8")
 @pytest.mark.parametrize(
     ("template", "source", "needs_a_look"),
     [
-        (RIGHT, IMPORT, True),
+        (RIGHT, SUBCLASS, True),
         (RIGHT, f"{RIGHT}\n# mine", False),
-        (f"{TEMPLATE}\nDUE = 'Friday'", IMPORT, False),
+        (f"{TEMPLATE}\nDUE = 'Friday'", SUBCLASS, False),
     ],
     ids=["imported", "not imported", "only edited"],
 )
