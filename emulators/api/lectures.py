@@ -53,7 +53,7 @@ if TYPE_CHECKING:
     from emulators.scenarios.corners import Corner
     from emulators.scenarios.network import Network
     from emulators.scenarios.workload import ClientRequest, Workload
-    from emulators.simulation.provided_code_api import draw, observe
+    from emulators.simulation.provided_code_api import choosing, draw, observe
     from emulators.simulation.run_view import RunView
 else:
     __getattr__, __dir__ = lazy_exports()
@@ -103,6 +103,7 @@ __all__ = [
     "happened_before",
     # Provided code and liars
     "StudentError",
+    "choosing",
     "draw",
     "observe",
     "index_for",

@@ -16,13 +16,14 @@ ONLY_1_0 = "second_release"
 UNTIL_1_1 = "third_release"
 UNTIL_1_3 = "fifth_release"
 UNTIL_1_4 = "unseeded_numpy"
+UNTIL_1_5 = "shifted_operations"
 MUST_END = "must_end"
-OLD_RULE_KEYS = (UNTIL_0, ONLY_1_0, UNTIL_1_1, UNTIL_1_3, UNTIL_1_4, MUST_END)
+OLD_RULE_KEYS = (UNTIL_0, ONLY_1_0, UNTIL_1_1, UNTIL_1_3, UNTIL_1_4, UNTIL_1_5, MUST_END)
 
 FIRST_BYZANTINE_MODULE = "emulators.check.lying"
 """Where the recordings of the first release have the classes of `emulators.network.byzantine`."""
 
-_IMPLIED_BY = {UNTIL_1_1: (UNTIL_0, ONLY_1_0), UNTIL_1_3: (UNTIL_1_1,)}
+_IMPLIED_BY = {UNTIL_1_1: (UNTIL_0, ONLY_1_0), UNTIL_1_3: (UNTIL_1_1,), UNTIL_1_5: (UNTIL_1_4,)}
 _KEYS_BY_RELEASE = {
     "0": (UNTIL_0, UNTIL_1_4),
     "1.0": (ONLY_1_0, UNTIL_1_4),
@@ -31,7 +32,7 @@ _KEYS_BY_RELEASE = {
     "1.3": (UNTIL_1_3, UNTIL_1_4),
     "1.4": (UNTIL_1_4,),
     "": (UNTIL_1_4,),  # Those above wrote no `release`, so `runs.release_rules` tells them apart.
-    "1.5": (),
+    "1.5": (UNTIL_1_5,),
     "2.0": (),
 }
 
@@ -109,6 +110,9 @@ class OldRules:
     every_pause_ends_with_resume = _rule(UNTIL_1_4)
     """That event comes even if another pause still holds the device."""
     invariants_are_unchecked = _rule(UNTIL_1_4)
+
+    faults_shift_operations = _rule(UNTIL_1_5)
+    """Clients choose them with the same sequence of random numbers that the network uses."""
 
 
 NO_OLD_RULES = OldRules()

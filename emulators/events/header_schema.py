@@ -102,6 +102,7 @@ class _Options(msgspec.Struct):
     third_release: bool = False
     fifth_release: bool = False
     unseeded_numpy: bool = False
+    shifted_operations: bool = False
     must_end: bool = False
     stands_for: str = ""
     operation_steps: bool = False

@@ -11,6 +11,7 @@ import os
 import random
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextvars import ContextVar
 from functools import partial
 from math import trunc
 from typing import Any, Protocol, TypeVar, cast
@@ -44,17 +45,49 @@ def draw_seed() -> int:
     return random.Random(fixed_text).getrandbits(32)
 
 
+class NamedDraws:
+    """Random numbers that follow from a seed and a name, whatever else the run has drawn."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self._count = 0
+
+    def next_generator(self, seed: int) -> random.Random:
+        """Return the generator for the next of these numbers."""
+        self._count += 1
+        return random.Random(f"{seed} {self._name} {self._count}")
+
+
+named_draws: ContextVar[NamedDraws | None] = ContextVar("named_draws", default=None)
+"""Set in a task while it chooses a client's operation. Only `Seeded` reads it."""
+
+
 class Seeded:
-    """Draws decisions at random. The same seed gives the same decisions."""
+    """Draws decisions at random. The same seed gives the same decisions.
+
+    They come from one sequence, so a fault that takes a number shifts all later ones. `named_draws`
+    replace the numbers that they take, and so neither shift nor are shifted.
+    """
 
     def __init__(self, seed: int) -> None:
-        generator = random.Random(seed)
-        self.random: Callable[[], float] = generator.random
-        self.bits: Callable[[int], int] = generator.getrandbits
+        self._seed = seed
+        self._generator = random.Random(seed)
+
+    def random(self) -> float:
+        """Return a random number from 0.0 up to, not including, 1.0."""
+        number = self._generator.random()
+        named = named_draws.get()
+        return number if named is None else named.next_generator(self._seed).random()
+
+    def bits(self, count: int) -> int:
+        """Return an integer made of `count` random bits."""
+        number = self._generator.getrandbits(count)
+        named = named_draws.get()
+        return number if named is None else named.next_generator(self._seed).getrandbits(count)
 
     def between(self, low: int, high: int) -> Callable[[], int]:
         """Return a function that draws a duration in ticks from `low` to below `high`."""
-        draw_fraction = self.random
+        draw_fraction = self._generator.random
         span = float(max(0, high - low))
         # This is the hot path, and trunc() is faster than int().
         return lambda: low + trunc(draw_fraction() * span)

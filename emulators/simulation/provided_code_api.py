@@ -1,6 +1,11 @@
 """What the provided code of a lecture may ask of a device's run, beyond what its medium offers."""
 
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 from emulators.Device import Device
+from emulators.kernel.decisions import NamedDraws, named_draws
+from emulators.kernel.thread_state import active_old_rules
 from emulators.simulation.simulation import Simulation
 
 
@@ -11,6 +16,21 @@ def draw(device: Device, count: int) -> int:
     if count < 1:  # No schedule or recording could say what was chosen.
         raise ValueError(f"cannot draw one of {count} values")
     return device._medium._emulator.draw(count)
+
+
+@contextmanager
+def choosing(client: int, operation: int | str) -> Iterator[None]:
+    """Context manager in which a client chooses an operation, so that no fault changes its choice.
+
+    Inside it, what `random`, `draw` and `mix` return follows from the seed, the client's index and
+    the number or name of the operation. A search still tries other values.
+    """
+    is_old_run = active_old_rules().faults_shift_operations
+    token = named_draws.set(None if is_old_run else NamedDraws(f"{client} {operation}"))
+    try:
+        yield
+    finally:
+        named_draws.reset(token)
 
 
 def observe(device: Device, observer: object) -> None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import random
 
-from emulators.api.lectures import StudentError
+from emulators.api.lectures import StudentError, choosing
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 from lectures.lecture21_shards.messages import (
     Configuration,
@@ -182,8 +182,9 @@ class RestlessController(Controller):
 
     def run(self) -> None:
         """Plan the changes, and then act like any controller."""
-        for _ in range(CHANGES):
-            self.medium.set_timer(random.uniform(0.05, max(2, CHANGES / 2)), self._change)
+        with choosing(self.index, "times"):
+            for _ in range(CHANGES):
+                self.medium.set_timer(random.uniform(0.05, max(2, CHANGES / 2)), self._change)
         super().run()
 
     def _change(self) -> None:
@@ -192,7 +193,8 @@ class RestlessController(Controller):
             return
         if len(self.groups) == 1:  # The last group cannot leave.
             candidates = tuple(group for group in candidates if group not in self.groups)
-        group = random.choice(candidates)
+        with choosing(self.index, len(self.configurations)):
+            group = random.choice(candidates)
         if group in self.groups:
             self.leave(group)
         else:
@@ -216,7 +218,9 @@ class Client(Member):
     def run(self) -> None:
         """Perform random operations."""
         for _ in range(OPERATIONS):
-            self.perform(self.choose_operation())
+            with choosing(self.index, self.count):
+                text = self.choose_operation()
+            self.perform(text)
         if not OPERATIONS:
             self.medium.wait_for_message_from([self.index])  # forever
 

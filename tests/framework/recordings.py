@@ -100,5 +100,5 @@ def record(config: RunConfig, file: Path) -> bytes:
 
 def as_old_recording(content: bytes) -> bytes:
     """Return a recording without the keys that name its release and its rules."""
-    rules = rb',"(\w+_release|must_end|unseeded_numpy)":true(?=[,}])'
+    rules = rb',"(\w+_release|must_end|unseeded_numpy|shifted_operations)":true(?=[,}])'
     return re.sub(rb',"release":"[^"]*"|' + rules, b"", content)

@@ -3,6 +3,7 @@
 import json
 import re
 from functools import cached_property
+from itertools import pairwise
 
 import pytest
 
@@ -46,9 +47,9 @@ def test_old_rules_have_a_row_for_every_release():
 
 
 def test_old_rules_shrink_from_release_to_release():
-    releases = ["0", "1.1", "1.3", "1.4"]
-    first, third, fifth, sixth = (in_force(OldRules.of_recording(name, {})) for name in releases)
-    assert first > third > fifth > sixth > set()
+    releases = ["0", "1.1", "1.3", "1.4", "1.5"]
+    rules = [in_force(OldRules.of_recording(name, {})) for name in releases]
+    assert all(earlier > later for earlier, later in pairwise([*rules, set()]))
 
 
 @pytest.mark.parametrize(
@@ -60,6 +61,8 @@ def test_old_rules_shrink_from_release_to_release():
         ("third_release", "user_crash_loses_no_messages"),
         ("fifth_release", "swap_converts_nothing"),
         ("unseeded_numpy", "numpy_ignores_seed"),
+        ("unseeded_numpy", "faults_shift_operations"),
+        ("shifted_operations", "faults_shift_operations"),
         ("must_end", "devices_must_end"),
     ],
 )
