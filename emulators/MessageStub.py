@@ -79,7 +79,8 @@ class MessageStub(_Addressed):
             prepare_for_generated_init(cls, MessageStub)
         elif cls.__init__ is MessageStub.__init__:
             # Copy the inherited constructor into the class, so a dataclass without fields keeps it.
-            cls.__init__ = MessageStub.__init__  # type: ignore[method-assign]
+            # If this were an assignment, editors would show its arguments for every subclass.
+            setattr(cls, "__init__", MessageStub.__init__)  # noqa: B010
 
     def __init__(self, sender: int | None, destination: int | None) -> None:
         self._source = sender

@@ -5,6 +5,9 @@ import sys
 import textwrap
 from pathlib import Path
 
+import jedi
+import pytest
+
 from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 from tests.framework.device_runs import both, loaded, run
@@ -48,3 +51,18 @@ def test_the_example_that_explains_a_device_works(emulator, capsys):
     exec(example, names)
     run(emulator, names["Greeter"], 3).simulation.print_result()
     assert capsys.readouterr().out.splitlines()[0] == "Device 0 got 2 greetings"
+
+
+@pytest.mark.parametrize(
+    "definition",
+    [
+        "class Vote(MessageStub):\n    def __init__(self, source, destination, term): ...",
+        "@dataclass\nclass Vote(MessageStub):\n    term: int",
+    ],
+    ids=["constructor", "dataclass"],
+)
+def test_message_shows_its_arguments_in_an_editor(definition):
+    imports = "from dataclasses import dataclass\nfrom emulators.api.students import MessageStub"
+    project = jedi.Project(Path(__file__).resolve().parents[2])
+    [signature] = jedi.Script(f"{imports}\n{definition}\nVote(", project=project).get_signatures()
+    assert [parameter.name for parameter in signature.params] == ["source", "destination", "term"]
