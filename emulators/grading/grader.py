@@ -299,8 +299,11 @@ class Grader:
         cases = list(self.cases.values())
         has_fit_function = any(case.fits is not None for case in cases)
         if has_fit_function or self.submission.names:
-            # The suite or the user decides, so every class gets a share of 0 without being tried.
-            self.submission = assign_stand_ins(self.submission, cases, lambda _, __: 0.0)
+            # The suite or the user decides, so no class is tried for another one's algorithm.
+            def try_own_class(algorithm: str, class_name: str) -> float:
+                return self._try_as_stand_in(algorithm, algorithm) if class_name == algorithm else 0
+
+            self.submission = assign_stand_ins(self.submission, cases, try_own_class)
         else:
             self.submission = assign_stand_ins(self.submission, cases, self._try_as_stand_in)
 

@@ -16,9 +16,9 @@ from emulators.course.declaration import Lecture
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.templates.borrowed import find_borrowed_class
 from emulators.course.templates.choice import choose_template
+from emulators.course.templates.stubs import may_be_abandoned
 from emulators.course.templates.unchanged import (
     find_duplicated_class,
-    has_unfinished_parts,
     is_unchanged_class,
 )
 from emulators.grading.execution.unfinished_parts import build_missing_class_error, find_template
@@ -132,14 +132,14 @@ class StudentProgram:
         ]
 
     def list_missing_algorithms(self, published: Iterable[str]) -> list[str]:
-        """Return the `published` algorithms that have no finished class and no entry in `names`."""
+        """Return the `published` algorithms that may have no finished class, except in `names`."""
         classes = self.list_classes()
         assigned_algorithms = dict(self.names)
         missing = []
         for algorithm in published:
             if algorithm in assigned_algorithms:
                 continue
-            if algorithm not in classes or has_unfinished_parts(self.file, algorithm):
+            if algorithm not in classes or may_be_abandoned(self.file, algorithm):
                 missing.append(algorithm)
         return missing
 
@@ -186,8 +186,8 @@ class StudentProgram:
         """Return a copy in which the best-rated class stands in for each missing algorithm.
 
         `tried` takes the name of a class, runs it, and rates it for each of the `published`
-        algorithms. A class needs a rating above zero, and in a tie an existing stand-in stays.
-        Nothing changes if the user has assigned names.
+        algorithms. A class needs a rating above zero. In a tie the algorithm's own class wins, or
+        else an existing stand-in. Nothing changes if the user has assigned names.
         """
         try:
             missing = self.list_missing_algorithms(published)
@@ -195,9 +195,8 @@ class StudentProgram:
             return self
         if not missing or self.names:
             return self
-        finished_classes = [
-            name for name in self.list_classes() if not has_unfinished_parts(self.file, name)
-        ]
+        classes = self.list_classes()
+        finished_classes = [name for name in classes if not may_be_abandoned(self.file, name)]
         ratings = {name: tried(name) for name in finished_classes}
         stand_ins = dict(self.stand_ins)
         candidates = [*self.ungraded_classes, *stand_ins.values()]
@@ -205,7 +204,12 @@ class StudentProgram:
             scores = {name: ratings[name].get(algorithm, 0) for name in ratings}
             best_score = max(scores.values(), default=0)
             best_classes = [name for name, score in scores.items() if score == best_score]
-            if best_score and stand_ins.get(algorithm) not in best_classes:
+            has_rival = best_score > 0 or algorithm in stand_ins
+            has_own_class = has_rival and algorithm in classes
+            own_score = tried(algorithm).get(algorithm, 0) if has_own_class else 0
+            if own_score and own_score >= best_score:
+                stand_ins.pop(algorithm, None)
+            elif best_score and stand_ins.get(algorithm) not in best_classes:
                 stand_ins[algorithm] = best_classes[0]
 
         ungraded = [name for name in candidates if name not in stand_ins.values()]

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from emulators.base.errors import UsageError
 from emulators.course.property_registry import promised
 from emulators.course.roles import MissingVictims
-from emulators.course.templates.unchanged import UNTOUCHED, has_unfinished_parts, open_parts
+from emulators.course.templates.stubs import Stub, find_stubs, has_template_todo
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.dropped_results import UNUSED_ANSWER, UNUSED_COPY, UNUSED_RUNS, require_use
 from emulators.grading.execution.graded_run import GradedRun, Judgement
@@ -614,11 +614,10 @@ class Submission(StudentProgram):
         return constant_of(config, name)
 
     def is_unfinished(self) -> bool:
-        """Return whether the class of the case has a method that is empty or calls `todo`."""
-        class_name = self.name_of(self.algorithm)
-        if has_unfinished_parts(self.file, class_name):
-            return True
-        return bool(open_parts(self.file, class_name, self.template))
+        """Return whether the class of the case uses an unwritten method of the template."""
+        return bool(self._find_stubs()) or has_template_todo(
+            self.file, self.name_of(self.algorithm), self.template
+        )
 
     def require_work(self, untouched: int = 0) -> None:
         """End the case as *not implemented yet* if the student has done too little.
@@ -626,10 +625,12 @@ class Submission(StudentProgram):
         This happens if more than `untouched` of the methods that the student has to write are still
         as in the template. Use it in a case that the template itself would pass.
         """
-        parts = open_parts(self.file, self.name_of(self.algorithm))
-        untouched_parts = [part for part in parts if UNTOUCHED in part]
-        if len(untouched_parts) > untouched:
-            raise NotYetImplemented("; ".join(parts))
+        stubs = self._find_stubs()
+        if len(stubs) > untouched:
+            raise NotYetImplemented("; ".join(map(str, stubs)))
+
+    def _find_stubs(self) -> list[Stub]:
+        return find_stubs(self.lecture, self.file, self.name_of(self.algorithm), self.rests_on)
 
     def needs_devices(self, usual: int, few: int) -> bool:
         """Return whether the program has a number of devices built in.
@@ -664,7 +665,7 @@ class Submission(StudentProgram):
             is_missing = bool(self.list_missing_algorithms([self.algorithm]))
             if not is_missing or self.algorithm in dict(self.stand_ins):
                 return self
-            if not self.has(given) or self.is_as_given(given):
+            if not self.has(given) or self.is_as_given(given) or self._has_working_class(options):
                 return self
             stand_in = (self.algorithm, self.name_of(given))
             candidate = replace(self, stand_ins=(*self.stand_ins, stand_in))
@@ -673,6 +674,16 @@ class Submission(StudentProgram):
         except NotPassed:
             return self
         return candidate
+
+    def _has_working_class(self, options: Mapping[str, Any]) -> bool:
+        """Return whether the student has changed the case's class, and it runs and sends."""
+        if not self.has(self.algorithm) or self.is_as_given(self.algorithm):
+            return False
+        try:
+            run = self.aside().quietly().with_seeds(1).runs(**options).first_run()
+        except NotPassed:
+            return False
+        return run.statistics.sent > 0
 
     @contextmanager
     def trying_improved(self, given: str) -> Iterator[Submission]:

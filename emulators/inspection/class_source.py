@@ -85,15 +85,6 @@ def _only_defines(statement: ast.stmt, names: frozenset[str]) -> bool:
     return False
 
 
-def methods_by_qualified_name(classes: dict[str, ast.ClassDef]) -> dict[str, FunctionNode]:
-    """Return the methods of some classes, with keys such as ``Class.method``."""
-    methods = {}
-    for class_name, definition in classes.items():
-        for method in methods_of(definition):
-            methods[f"{class_name}.{method.name}"] = method
-    return methods
-
-
 def methods_of(made: ast.ClassDef) -> list[FunctionNode]:
     """Return the methods in the body of the class definition `made`."""
     return [node for node in made.body if isinstance(node, FunctionNode)]

@@ -35,7 +35,7 @@ from emulators.base.outcomes import (
 )
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.course.declaration import NO_LECTURE
-from emulators.course.templates.unchanged import UNTOUCHED, open_parts
+from emulators.course.templates.stubs import find_stubs
 from emulators.events.model import as_event
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultLog, FaultSummary
@@ -663,10 +663,11 @@ def untouched_parts(config: RunConfig) -> list[str]:
     This finds the unfinished parts of templates that do not mark them with a call of `todo`.
     """
     try:
-        parts = open_parts(exercise_file(config), config.algorithm)
-        return [description for description in parts if UNTOUCHED in description]
+        file = exercise_file(config)
     except UsageError:  # a class defined in a notebook has no file
         return []
+    stubs = find_stubs(config.lecture, file, config.algorithm, config.template)
+    return [str(stub) for stub in stubs]
 
 
 def _describe_outcome(result: Result) -> str:

@@ -1,14 +1,13 @@
 """Finds the code that is still as the student got it.
 
-Each of three questions tolerates other edits:
+Each of two questions tolerates other edits:
 
 - Is a *function* provided code, so that reports should not point at it? Only comments, docstrings
   and type hints may differ (`UnchangedCode`).
 - Is a *class* unchanged, or a mere copy, so that it is not the student's work? It may also have
   other variable names, more output and unused members (`is_unchanged_class`).
-- Is a *task* unfinished? It is still a stub, or it only prints (`open_parts`).
 
-Classes and stubs are also compared with the fingerprints in the lecture's `EarlierTemplates`.
+Classes are also compared with the fingerprints in the lecture's `EarlierTemplates`.
 """
 
 from __future__ import annotations
@@ -18,7 +17,6 @@ import os
 import re
 import sys
 from collections import deque
-from collections.abc import Container
 from functools import lru_cache
 from pathlib import Path
 from types import CodeType
@@ -29,20 +27,16 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import EarlierTemplates, earlier_templates_for_file
 from emulators.Device import WorkerDevice
 from emulators.inspection.class_source import (
-    FunctionNode,
     classes_in,
     classes_without_unused_members,
     defines_class,
-    methods_by_qualified_name,
     methods_of,
-    reachable_definitions,
     used_classes,
 )
 from emulators.inspection.device_classes import per_run_files
 from emulators.inspection.fingerprints import (
     exact_fingerprint,
     is_noop_or_print,
-    loose_fingerprint,
     structural_fingerprint,
 )
 from emulators.inspection.source import (
@@ -53,9 +47,6 @@ from emulators.inspection.source import (
     syntax_tree_or_empty,
 )
 from emulators.inspection.syntax_trees import first_line
-
-UNTOUCHED = "still as in the template"
-
 
 # -- Is a function provided code?
 
@@ -261,107 +252,3 @@ def _matches_provided_class(
 def _fingerprint_class(definition: ast.ClassDef, name: str = "") -> str:
     """Return the structural fingerprint of a whole class, under another `name` if one is given."""
     return structural_fingerprint(part=definition, made=definition, name=name)
-
-
-# -- Is a task unfinished?
-
-
-def open_parts(
-    file: Path, algorithm: str, template: Path | None = None, reached: Container[int] | None = None
-) -> list[str]:
-    """Describe the unimplemented methods of a class, and of the classes that it uses.
-
-    These are the `unfinished_parts_with_lines`, each with its location.
-    """
-    parts = unfinished_parts_with_lines(file, algorithm, template, reached)
-    return [format_with_location(description, file, line) for description, line in parts]
-
-
-def format_with_location(words: str, file: Path, line: int) -> str:
-    """Append the file name and the line number to a description."""
-    return f"{words} ({file.name}, line {line})"
-
-
-def unfinished_parts_with_lines(
-    file: Path, algorithm: str, template: Path | None = None, reached: Container[int] | None = None
-) -> list[tuple[str, int]]:
-    """Return a description and a line number for each unimplemented class or method.
-
-    A method is unimplemented if it is empty where the template has a `todo`, if it is an empty
-    `run`, or if it is still the stub of an earlier template.
-
-    This covers the class named `algorithm` and the classes that it uses. If `reached` is given,
-    only the methods that start on one of those lines count, since a failing run is "not implemented
-    yet" only if it called one. The result is empty if a file cannot be read or parsed.
-    """
-    try:
-        methods = {} if template is None else methods_by_qualified_name(classes_in(template))
-        todo_methods = {name for name, method in methods.items() if _calls_todo(method)}
-        definitions = list(reachable_definitions(classes_in(file), algorithm))
-        earlier = earlier_templates_for_file(template or file)
-        parts = []
-        for name, definition in definitions:
-            is_method = "." in name
-            if is_method and reached is not None and first_line(definition) not in reached:
-                continue
-            if state := _describe_if_unfinished(name, definition, todo_methods, earlier):
-                parts.append((f"{name} is {state}", definition.lineno))
-    except (OSError, SyntaxError, ValueError):
-        return []
-    return parts
-
-
-def has_unfinished_parts(file: Path, algorithm: str) -> bool:
-    """Return whether any part of a class calls `todo`, or is still an empty or untouched stub."""
-    try:
-        definitions = dict(reachable_definitions(classes_in(file), algorithm))
-    except (OSError, SyntaxError, ValueError):
-        return False
-    earlier = earlier_templates_for_file(file)
-    for name, definition in definitions.items():
-        if isinstance(definition, FunctionNode) and _calls_todo(definition):
-            return True
-        if _describe_if_unfinished(name, definition, todo_methods=set(), earlier=earlier):
-            return True
-    return False
-
-
-def is_left_to_student(function: FunctionNode) -> bool:
-    """Return whether a template's function is for students to write: empty, or with a `todo`."""
-    return _calls_todo(function) or _is_empty_function(function)
-
-
-def _describe_if_unfinished(
-    name: str, definition: ast.AST, todo_methods: set[str], earlier: EarlierTemplates
-) -> str | None:
-    """Say in what way a class or method is unfinished, or return None if it is not.
-
-    `todo_methods` names the methods that call `todo` in the current template.
-    """
-    # `earlier.left_open` has the space-separated fingerprints of the stubs of earlier templates.
-    if stubs := earlier.left_open.get(name, "").split():
-        if isinstance(definition, ast.ClassDef):
-            fingerprint = _fingerprint_class(definition)
-        else:
-            fingerprint = loose_fingerprint(definition)
-        if fingerprint in stubs:
-            return f"empty, {UNTOUCHED}" if _is_empty_function(definition) else UNTOUCHED
-
-    is_task_for_student = name in todo_methods or name in earlier.left_open
-    needs_code = is_task_for_student or name.endswith(".run")
-    return "empty" if needs_code and _is_empty_function(definition) else None
-
-
-@lru_cache(maxsize=1024)
-def _calls_todo(function: ast.AST) -> bool:
-    return any(
-        isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "todo"
-        for node in ast.walk(function)
-    )
-
-
-def _is_empty_function(node: ast.AST) -> bool:
-    """Return whether a node is a function that does nothing except perhaps print."""
-    if not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
-        return False
-    return all(is_noop_or_print(statement) for statement in node.body)

@@ -47,8 +47,15 @@ def assign_stand_ins(
     student_classes = [name for name in submission.list_student_classes() if name not in algorithms]
     runnable = [name for name in student_classes if is_runnable_class(submission.file, name)]
     shares = {}
+    working_algorithms = set()
     for algorithm in missing_algorithms:
-        shares[algorithm] = {name: trial(algorithm, name) for name in runnable[:_MAX_TRIED_CLASSES]}
+        # A class may look unfinished and work all the same. Only a better one replaces it.
+        has_own_class = bool(student_classes) and submission.has(algorithm)
+        own_share = trial(algorithm, algorithm) if has_own_class else 0
+        if own_share:
+            working_algorithms.add(algorithm)
+        tried = {name: trial(algorithm, name) for name in runnable[:_MAX_TRIED_CLASSES]}
+        shares[algorithm] = {name: share for name, share in tried.items() if share > own_share}
     stand_ins = _find_best_assignment(missing_algorithms, shares).class_by_algorithm
 
     # A class is spare if it is not a stand-in, and no other class extends or uses it.
@@ -57,7 +64,7 @@ def assign_stand_ins(
         classes_in_use |= used_classes(submission.file, device_class)
     spare_classes = [name for name in student_classes if name not in classes_in_use]
 
-    unmatched_algorithms = set(missing_algorithms) - stand_ins.keys()
+    unmatched_algorithms = set(missing_algorithms) - working_algorithms - stand_ins.keys()
     first_task = next((case.algorithm for case in task_cases if not case.bonus), "")
     if first_task in unmatched_algorithms and len(spare_classes) == 1:
         stand_ins[first_task] = spare_classes.pop()

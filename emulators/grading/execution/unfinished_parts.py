@@ -1,6 +1,6 @@
 """Tells work that is not done yet from work that is wrong.
 
-A case that meets a missing class, a `todo` or an empty method ends as *not implemented yet*.
+A case that meets a missing class, a `todo` or a template's stub ends as *not implemented yet*.
 `raise_if_unfinished` looks for unfinished methods after a run, and `build_missing_class_error`
 reports a class that is not there at all.
 """
@@ -16,11 +16,7 @@ from typing import NamedTuple
 from emulators.base.errors import Failure
 from emulators.base.source_locations import SourceLocation, display_path
 from emulators.course.catalog import current_course
-from emulators.course.templates.unchanged import (
-    UNTOUCHED,
-    format_with_location,
-    unfinished_parts_with_lines,
-)
+from emulators.course.templates.stubs import find_stubs
 from emulators.course.templates.unedited import provided_template_path
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.graded_run import GradedRun
@@ -40,7 +36,7 @@ class _UnfinishedPart(NamedTuple):
 
     @classmethod
     def from_line(cls, gist: str, file: str | Path, line: int) -> _UnfinishedPart:
-        text = format_with_location(gist, Path(file), line)
+        text = f"{gist} ({Path(file).name}, line {line})"
         location = SourceLocation(display_path(str(file)), line, function="the file")
         return cls(text, gist, location)
 
@@ -51,15 +47,15 @@ def raise_if_unfinished(
     """Raise `NotYetImplemented` if a run has needed a part of the exercise that is not written yet.
 
     Such a part is a call of `todo`, a `NotImplementedError` among the `failures` of the devices, or
-    an empty method that a failed run has called. Finding empty methods repeats the run, which needs
-    the same `repair` function as the original run.
+    an earlier template's stub that a failed run has called. Finding that out repeats the run, which
+    needs the same `repair` function as the original run.
     """
     parts = _list_todos(run, case)
     if not parts:
         parts = _list_not_implemented_errors(failures)
-    is_provided_class = case is not None and case.given  # Its methods may be empty on purpose.
+    is_provided_class = case is not None and case.given
     if not parts and run.violations and not is_provided_class:
-        parts = _find_empty_methods_to_blame(run, case, repair)
+        parts = _find_stubs_to_blame(run.config, repair)
     if parts:
         text = "; ".join(part.text for part in parts)
         raise NotYetImplemented(text, gist=parts[0].gist, place=parts[0].location)
@@ -96,42 +92,23 @@ def _list_not_implemented_errors(failures: Sequence[Failure]) -> list[_Unfinishe
     return list(dict.fromkeys(parts))
 
 
-# -- empty methods
+# -- stubs of earlier templates
 
 
-def _find_empty_methods_to_blame(
-    run: GradedRun, case: CurrentCase | None, repair: Repair | None
-) -> list[_UnfinishedPart]:
-    """Return all unwritten methods that a case is about, if its failed run has called any of them.
+def _find_stubs_to_blame(config: RunConfig, repair: Repair | None) -> list[_UnfinishedPart]:
+    """Return all stubs of a class, if its failed run has called any of them.
 
-    An empty method that was never called cannot explain the failure, so the result is then empty.
+    A stub that was never called cannot explain the failure, so the result is then empty.
     """
-    empty_methods = _list_empty_methods(run.config, case)
-    if not empty_methods:
+    stubs = find_stubs(config.lecture, exercise_file(config), config.algorithm, config.template)
+    if not stubs:
         return []
-    called_functions = trace_called_functions(run.config, repair)  # This repeats the run.
-    if not _list_empty_methods(run.config, case, called_functions):
+    called_functions = _trace_called_functions(config, repair)
+    if not any(stub.is_among(called_functions) for stub in stubs):
         return []
-    return empty_methods
-
-
-def _list_empty_methods(
-    config: RunConfig, case: CurrentCase | None, first_lines: set[int] | None = None
-) -> list[_UnfinishedPart]:
-    """Return the methods that the student still has to write, as far as they concern a case.
-
-    With `first_lines`, only the methods that begin in one of these lines are considered.
-    """
-    file = exercise_file(config)
-    template = find_template(config.lecture, file)
-    methods_of_case = case.parts if case else ()
-    parts = []
-    for text, line in unfinished_parts_with_lines(file, config.algorithm, template, first_lines):
-        method = text.split()[0]
-        is_of_case = not methods_of_case or any(name in method for name in methods_of_case)
-        if is_of_case or UNTOUCHED in text:
-            parts.append(_UnfinishedPart.from_line(text, file, line))
-    return parts
+    return [
+        _UnfinishedPart.from_line(stub.gist, stub.file, stub.definition.lineno) for stub in stubs
+    ]
 
 
 def find_template(lecture: int, file: Path) -> Path:
@@ -142,7 +119,7 @@ def find_template(lecture: int, file: Path) -> Path:
     return course.exercises_folder / file.name
 
 
-def trace_called_functions(config: RunConfig, repair: Repair | None = None) -> set[int]:
+def _trace_called_functions(config: RunConfig, repair: Repair | None) -> set[int]:
     """Repeat a run, and return the first line of each function that it calls in the exercise file.
 
     `repair` is passed on to the run.

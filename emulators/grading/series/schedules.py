@@ -16,7 +16,7 @@ from typing import Any
 from emulators.base import outcomes
 from emulators.base.errors import UsageError
 from emulators.base.phrases import plural
-from emulators.course.templates.unchanged import has_unfinished_parts
+from emulators.course.templates.stubs import may_be_abandoned
 from emulators.Device import Device
 from emulators.explore.answer import BOUNDED, HOLDS, STATE_LIMITS, Counterexample, ExploreAnswer
 from emulators.explore.byzantine_values import with_byzantine_devices
@@ -246,9 +246,7 @@ class Schedules:
         example = answer.counterexample
         if example is not None:
             is_unwritten = "NotImplementedError" in example.violation.reason
-            if is_unwritten or has_unfinished_parts(
-                exercise_file(self.config), self.config.algorithm
-            ):
+            if is_unwritten or may_be_abandoned(exercise_file(self.config), self.config.algorithm):
                 # This raises `NotYetImplemented` if the failing run needs the missing part.
                 self._build_ordinary_runs().run_without_adversary(example.config, ())
             raise _build_failure(example, options, ending)

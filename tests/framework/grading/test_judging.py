@@ -78,7 +78,6 @@ def test_who_waits_before_anybody_has_sent_is_told_so(tmp_path):
 @pytest.mark.parametrize(
     ("source", "outcome", "words"),
     [
-        (f"{PINGPONG}def run(self): pass\n{PRINTS}", "not yet implemented", "run is empty"),
         (
             "class Pong(Device):\n    pass\n\n\nclass Pang(Device):\n    pass\n",
             "not yet implemented",
@@ -94,7 +93,7 @@ def test_who_waits_before_anybody_has_sent_is_told_so(tmp_path):
         (f"raise SystemExit\n{PINGPONG}pass\n", "could not run", "SystemExit"),
         (None, "could not run", "there is no file"),
     ],
-    ids=["empty", "others", "star import", "syntax", "import", "exit", "no file"],
+    ids=["others", "star import", "syntax", "import", "exit", "no file"],
 )
 def test_a_file_without_a_class_that_can_be_judged(source, outcome, words, tmp_path):
     submission = handed_in(tmp_path, source=source)
@@ -103,6 +102,12 @@ def test_a_file_without_a_class_that_can_be_judged(source, outcome, words, tmp_p
     for verdict in verdicts(submission):
         assert str(verdict.outcome) == outcome
         assert words in verdict.happened
+
+
+def test_empty_run_fails_like_any_silent_program(tmp_path):
+    verdict = verdicts(handed_in(tmp_path, source=f"{PINGPONG}def run(self): pass\n{PRINTS}"))[0]
+    assert str(verdict.outcome) == "failed"
+    assert verdict.evidence is not None
 
 
 @pytest.mark.parametrize("encoding", ["cp1252", "utf-16"])

@@ -156,9 +156,8 @@ def test_a_total_order_that_is_given_gets_no_points(tmp_path):
         made.grade,
         (made.cases[f"the_{suffix}"] for suffix in ("order_is_total", "total_order_is_fifo")),
     )
-    assert total.outcome is Outcome.NOT_YET_IMPLEMENTED
-    assert "like the given TOSEQMulticast, and that is not FIFO order: device " in total.happened
-    assert fifo.outcome is Outcome.FAILED
+    assert total.outcome is fifo.outcome is Outcome.FAILED
+    assert total.expected == fifo.expected
 
 
 # -- right solutions of others, in their own style: each folder has one file for a lecture

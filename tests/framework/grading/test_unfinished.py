@@ -1,53 +1,58 @@
-"""What a template leaves open and a submission still has empty."""
+"""Tells what a student has not written yet from what is written, and right or wrong."""
 
 import pytest
 
-from emulators.course.templates.unchanged import (
-    find_duplicated_class,
-    is_unchanged_class,
-    open_parts,
-)
+from emulators.course.templates.stubs import find_stubs
+from emulators.course.templates.unchanged import find_duplicated_class, is_unchanged_class
 from emulators.inspection.class_source import used_classes
 from emulators.runs.run import EXERCISES
-from tests.framework.grading.small_submissions import GREETER, handed_in, verdicts
 from tests.framework.grading.suites import Outcome, judging
 
-TEMPLATE = """
-class King:
-    def run(self):
-        todo("vote")
+SOLUTIONS = EXERCISES.parent / "tests/solutions"
+EMPTY_HOOK = """
+class FifoTOSEQMulticast(TOSEQMulticast):
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.numbered = Counter()
 
-    def decide(self):
+    def give_order(self, message_id):
         pass
 
-    def __str__(self):
-        return "king"
+    def try_deliver(self):
+        for sender in range(self.number_of_devices if self.index == 0 else 0):
+            while (due := (sender, self.numbered[sender] + {step})) in self._received:
+                self.numbered[sender] += 1
+                super().give_order(due)
+        super().try_deliver()
 """
-VOTES = "class King:\n    def run(self):\n        '''Vote.'''\n    def decide(self): return None\n"
 
 
-@pytest.mark.parametrize(
-    ("source", "found"),
-    [
-        (VOTES, ["King.run is empty, still as in the template (mine.py, line 2)"]),
-        ("class King:\n    def helper(self): pass\n", []),
-        ("class King:\n    def run(self): self.vote()\n", []),
-        ("class King(:", []),
-        (
-            "class Queen:\n    def run(self): pass\nclass King(Queen):\n    def run(self): 1 / 0\n",
-            [],
-        ),
-        (
-            "class Court:\n    def run(self): pass\nclass King:\n    def run(self): Court()\n",
-            ["Court.run is empty (mine.py, line 2)"],
-        ),
-    ],
-    ids=["left open", "of one's own", "done", "does not parse", "replaced", "used by it"],
-)
-def test_an_empty_method_is_open_if_the_template_leaves_it_open(source, found, tmp_path):
-    for name, text in (("template.py", TEMPLATE), ("mine.py", source)):
-        (tmp_path / name).write_text(text, encoding="utf-8")
-    assert open_parts(tmp_path / "mine.py", "King", tmp_path / "template.py") == found
+@pytest.mark.parametrize(("step", "outcome"), [(1, Outcome.PASSED), (2, Outcome.FAILED)])
+def test_empty_method_leaves_the_outcome_to_the_runs(tmp_path, step, outcome):
+    template = (EXERCISES / "exercise5.py").read_text("utf-8")
+    (tmp_path / "exercise5.py").write_text(template + EMPTY_HOOK.format(step=step), "utf-8")
+    grader = judging(5, tmp_path, seeds=1, evidence=False)
+    assert grader.grade(grader.cases["everything_is_delivered_once"]).outcome is outcome
+
+
+@pytest.mark.parametrize(("template", "count"), [("original", 1), ("ours", 0)])
+def test_empty_method_is_a_stub_only_if_the_template_had_it_so(tmp_path, template, count):
+    file = tmp_path / "exercise6.py"
+    file.write_text("class King:\n    def run(self): pass\n", "utf-8")
+    assert len(find_stubs(6, file, "King", template)) == count
+
+
+@pytest.mark.parametrize(("lecture", "algorithm"), [(1, "Gossip"), (6, "King")])
+def test_unreached_todo_does_not_let_another_class_stand_in(tmp_path, lecture, algorithm):
+    source = (SOLUTIONS / f"exercise{lecture}.py").read_text("utf-8")
+    source = source.replace(f"class {algorithm}(", "class Finished(")
+    source = source.replace(f"({algorithm}):", "(Finished):") + (
+        f"class {algorithm}(Finished):\n    def unused(self): todo('later')\n"
+        "from emulators.api.students import Device, todo\n"
+        "class Sketch(Device):\n    def run(self): self.medium.receive()\n"
+    )
+    (tmp_path / f"exercise{lecture}.py").write_text(source, "utf-8")
+    assert judging(lecture, tmp_path).submission.name_of(algorithm) == algorithm
 
 
 @pytest.mark.parametrize("index", ["self.index", "self.index()"])
@@ -63,7 +68,8 @@ class RipCommunication(Device):
         self.start({index})
 """
     (tmp_path / "exercise2.py").write_text(source, encoding="utf-8")
-    assert open_parts(tmp_path / "exercise2.py", "RipCommunication") == [
+    stubs = find_stubs(2, tmp_path / "exercise2.py", "RipCommunication")
+    assert list(map(str, stubs)) == [
         "RipCommunication.__init__ is still as in the template (exercise2.py, line 3)"
     ]
 
@@ -132,16 +138,6 @@ def test_a_class_that_overrides_a_todo_of_its_base_is_judged_itself(argument, tm
     (tmp_path / "exercise1.py").write_text(base + OVERRIDES.format(argument), encoding="utf-8")
     made = judging(1, tmp_path, seeds=1, evidence=False)
     assert "ValueError" in made.grade(made.cases["everybody_knows_everything"]).happened
-
-
-@pytest.mark.parametrize(
-    ("call", "outcome"), [("self.run_on()", Outcome.NOT_YET_IMPLEMENTED), ("", Outcome.FAILED)]
-)
-def test_an_empty_method_explains_a_failure_only_if_it_was_called(call, outcome, tmp_path):
-    helper = "class Helper:\n    def run(self): pass\n"
-    source = GREETER.format(then=call or "pass", says="self.index")
-    source += f"    def run_on(self): Helper().run()\n{helper}"
-    assert verdicts(handed_in(tmp_path, source=source))[0].outcome is outcome
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 from contextlib import contextmanager
 
 from emulators.api.lectures import Limits, multicast, textbook
-from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented
+from emulators.api.suites import CouldNotRun, Failed
 from tests.lectures.lecture05.checks import (
     AgreementInProvidedGroups,
     AllHaveAVote,
@@ -170,7 +170,7 @@ def delivers_swapped_pairs(submission):
 
 
 def require_attempt_at_fifo(submission):
-    """Raise `NotYetImplemented` if the class still behaves like the provided sequencer.
+    """Fail the case if the class still behaves like the provided sequencer.
 
     That sequencer delivers payloads in their order of arrival, and thereby breaks FIFO order. Any
     other problem is ignored here, because the case itself reports it.
@@ -183,11 +183,7 @@ def require_attempt_at_fifo(submission):
         return
     except Failed as failure:
         if failure.expected == textbook.Fifo.sentence:
-            raise NotYetImplemented(
-                f"{submission.name_of('FifoTOSEQMulticast')} numbers payloads in the order they "
-                "arrive, like the given TOSEQMulticast, and that is not FIFO order: "
-                f"{failure.happened}"
-            ) from None
+            raise
 
 
 def choose_group_agreement(submission):
