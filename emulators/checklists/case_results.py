@@ -10,6 +10,7 @@ from emulators.checklists.wording import to_sentence, to_sentences
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdicts.leftover_todos import LEFTOVER_HINT
+from emulators.grading.verdicts.provided_changes import runs_only_provided_code
 from emulators.grading.verdicts.verdict import Verdict
 
 COURSE_BUG_HINT = "This is a bug in the course, not in your program. Tell your instructor."
@@ -35,7 +36,9 @@ def _build_result_without_notes(verdict: Verdict, grader: Grader) -> CaseResult:
     if verdict.blocker:
         return _build_blocked_result(verdict, grader)
     if verdict.outcome is Outcome.FAILED:
-        return _build_failed_result(verdict, summary)
+        result = _build_failed_result(verdict, summary)
+        result.can_locate = not runs_only_provided_code(grader.submission, verdict.case)
+        return result
 
     place = to_student_place(verdict.place)
     if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:

@@ -56,6 +56,8 @@ class CaseResult(Struct, rename="camel"):
     run: Run | None = None
     chain: str = ""
     """The steps that led to the failure, as text, for a result that has no `run`."""
+    can_locate: bool = True
+    """Whether a search for the faulty line can help, if the case has failed."""
 
 
 class Located(Struct, tag_field="kind", tag="located"):

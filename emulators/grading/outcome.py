@@ -176,6 +176,7 @@ class Failed(NotPassed):
     """Raise this to end a case as *failed*: the submission does something wrong.
 
     If a run shows the mistake, raise `Runs.blame` instead, so that the student gets to see it.
+    Without a run, the report shows the last one of the case, if a story has directed that.
     """
 
 

@@ -10,7 +10,7 @@ from typing import Protocol
 
 from emulators.base.errors import Failure
 from emulators.grading.execution.graded_run import GradedRun
-from emulators.grading.outcome import Failed
+from emulators.grading.outcome import Evidence, Failed
 from emulators.properties.assertions import build_violation, get_assertion, is_failed_check
 from emulators.properties.violation import Violation
 from emulators.simulation.hints.uncalled_methods import find_stored_methods
@@ -22,6 +22,8 @@ class _Series(Protocol):
     def blame_assertion(self, run: GradedRun, violation: Violation) -> Failed: ...
 
     def blame_silence(self, run: GradedRun) -> Failed: ...
+
+    def show_failure_of_case(self, run: GradedRun, violation: Violation) -> Evidence | None: ...
 
 
 @dataclass
@@ -60,6 +62,8 @@ class CaseActivity:
         """The error for a `satisfy` that had neither."""
         self.undecided_search: Exception | None = None
         """What ends the case if it has checked nothing but a search that could not tell."""
+        self.latest_story: tuple[GradedRun, _Series] | None = None
+        """The latest run of a series, and that series, provided that a story has directed it."""
         self._seen_runs: list[SeenRun] = []
         self._latest_run: GradedRun | None = None
 

@@ -1,10 +1,12 @@
 """The note that tells students and instructors which provided code a submission has changed.
 
-The note is based on the source text, and never costs points. `retests` decides about those.
+The note is based on the source text, and never costs points. `retests` decides about those. Nor
+does `runs_only_provided_code`, which tells a report where not to offer ``--locate``.
 """
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Collection, Iterable
 
 from emulators.course.catalog import Course, current_course
@@ -14,7 +16,10 @@ from emulators.course.templates.provided_code import ProvidedCode, load_provided
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
+from emulators.inspection.file_parts import names_read
+from emulators.inspection.slicing import Slice
 from emulators.inspection.source import read_source
+from emulators.inspection.syntax_trees import find_nodes
 
 _MAX_LISTED_PARTS = 8
 
@@ -49,6 +54,40 @@ def list_solution_edits(course: Course, lecture: int) -> list[str]:
         return provided.changed_parts(provided.parse_parts(solution))
     except (OSError, SyntaxError):
         return []
+
+
+def runs_only_provided_code(submission: Submission, case: Case) -> bool:
+    """Return whether the class of a case, and all that it refers to, is as the template has it.
+
+    No line of the student's can then be at fault. Such a case may check data, such as a list of
+    steps that breaks a provided algorithm. When in doubt, the answer is False.
+    """
+    try:
+        provided = load_provided_code(submission.lecture, submission.file)
+        if provided is None:
+            return False
+        file = provided.parse_parts(read_source(submission.file))
+    except (NotPassed, OSError, SyntaxError, RecursionError):
+        return False
+
+    def find_statements(name: str) -> list[ast.stmt]:
+        parts = [name, *file.members(name)]
+        return [binding.statement for part in parts for binding in file.bindings.get(part, ())]
+
+    def find_reads(statement: ast.stmt) -> set[str]:
+        return names_read(statement) | {node.attr for node in find_nodes(ast.Attribute, statement)}
+
+    class_name = submission.name_of(case.algorithm)
+    code = Slice(find_statements, find_reads)
+    code.add_names([class_name])
+    for part in file.bindings:
+        owner, _, member = part.partition(".")
+        changes = provided.student_bindings(part, file) if owner in code.names else []
+        # A value that nothing mentions does no harm, such as a new member of an enumeration.
+        is_used = not member or member in code.names
+        if any(is_used or not isinstance(change.statement, ast.Assign) for change in changes):
+            return False
+    return class_name in file.bindings
 
 
 def _list_forbidden_changes(

@@ -55,6 +55,7 @@ from emulators.grading.verdicts.retests import (
     retest_with_separate_memory,
 )
 from emulators.grading.verdicts.verdict import Verdict
+from emulators.properties.violation import Violation
 from emulators.runs.many_runs import optimized_for_many_runs
 from emulators.runs.shared_memory.detection import watch_shared_variables
 from emulators.simulation.watchdog import SuiteWatchdog
@@ -207,7 +208,7 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
             consequence = _describe_consequence(broken_rule, error, submission)
             return replace(verdict, details=(*verdict.details, consequence))
         if error.shown_instead is None:
-            return _build_verdict(case, error)
+            return _add_latest_story(_build_verdict(case, error), error, submission)
         verdict = _build_verdict(case, error.shown_instead)
         return replace(verdict, details=(*verdict.details, f"Also: {error.gist or error.happened}"))
     except CannotTell as error:
@@ -261,6 +262,24 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
         place=error.place,
         failure_kind=error.failure_kind,
     )
+
+
+def _add_latest_story(verdict: Verdict, error: NotPassed, submission: Submission) -> Verdict:
+    """Give a failure that names neither a run nor a line the run of the story just before it.
+
+    No command can tell a story, so the student has no other way to see that run.
+    """
+    latest_story = submission.coverage.activity.latest_story
+    is_bare_failure = isinstance(error, Failed) and not (
+        error.evidence or error.check or error.place
+    )
+    if latest_story is None or not is_bare_failure or not submission.evidence:
+        return verdict
+    run, series = latest_story
+    if run.config.exercises != submission.folder:  # The student could not replay it.
+        return verdict
+    violation = Violation(f"test_{verdict.case.name}", verdict.expected, verdict.happened)
+    return replace(verdict, evidence=series.show_failure_of_case(run, violation))
 
 
 def _is_case_hint_relevant(error: NotPassed) -> bool:

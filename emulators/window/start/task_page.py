@@ -186,9 +186,9 @@ class TaskPage(QScrollArea):
             case = CaseSummary(work, name, self._checker, self.locator)
             is_unfolded = name == unfolded_case
             card.show_content(case.build_card_content(), self._theme, is_unfolded)
-            can_search = (
-                work.has_failed(name) and case.is_settled and current_course().allows_locate
-            )
+            result = work.get_result(name)
+            has_line_to_find = result is not None and result.state == "failed" and result.can_locate
+            can_search = has_line_to_find and case.is_settled and current_course().allows_locate
             self.locate_rows[name].setVisible(is_unfolded and can_search)
             self.locate_rows[name].show_work(work)
 

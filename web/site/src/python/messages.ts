@@ -80,6 +80,8 @@ export interface CaseResult {
   blocker: string;
   place: SourceLocation | null;
   run: Run | null;
+  /** Whether a search for the faulty line can help. A stored result may not say. */
+  canLocate?: boolean;
   /** For a failure without a run to show, the chain of its causes as text. It may be empty. */
   chain: string;
 }

@@ -302,7 +302,10 @@ export class TaskController {
   #offerLineSearch(caseName: string): void {
     const { result, files, lineSearch } = this.#gradedCases.get(caseName)!;
     const isWorthSearching =
-      result.state === "failed" && !lineSearch?.place && !this.#isOutdated(files);
+      result.state === "failed" &&
+      result.canLocate !== false &&
+      !lineSearch?.place &&
+      !this.#isOutdated(files);
     if (isWorthSearching && this.lecture.locate && !this.runs.isBusy) {
       offerFollowUp("Find the line", () => this.#searchForLine(caseName));
     }
