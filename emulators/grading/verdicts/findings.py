@@ -16,17 +16,21 @@ _NOT_FOUND = "No line was found"
 
 @dataclass(frozen=True)
 class LocatedLine:
-    """A line in which one small change makes the cases pass."""
+    """A line in which one small change makes the cases pass, and further runs too."""
 
     file: str
     line: int
     code: str
+    algorithm: str
+    """The class that has been tried in further runs."""
     scope: str = "all cases"
     """A phrase for the cases that pass with the change."""
+    survives_adversary: bool = False
+    """Whether these runs include some against the lecture's adversary, besides fresh seeds."""
     repaired_cases: frozenset[str] = frozenset()
     """The names of the cases that pass only with the change."""
     unimplemented_count: int = 0
-    """The number of cases that are not implemented yet, with or without the change."""
+    """The number of cases that are not implemented yet, even with the change."""
     adds_statement: bool = False
     """Whether the change is a new statement after the line, which itself stays as it is."""
 
@@ -34,8 +38,12 @@ class LocatedLine:
     def sentence(self) -> str:
         """The text that tells the student what the experiment has shown."""
         change = "one more statement after" if self.adds_statement else "one small change to"
+        runs = "with other seeds"
+        if self.survives_adversary:
+            runs += " and against an adversary"
         return (
-            f"With {change} line {self.line}, and nothing else, {self.scope} pass. "
+            f"With {change} line {self.line}, and nothing else, {self.scope} pass, and runs of "
+            f"{self.algorithm} {runs} find no failure. "
             "Look there first, although the mistake may be elsewhere."
         )
 
@@ -79,8 +87,9 @@ class Findings:
             return f"{_NOT_FOUND}: no failing run reaches a line of yours that can be changed."
         if self.status == "finished":
             return (
-                f"{_NOT_FOUND}: no small change to {lines} makes all cases pass ({tried_count} "
-                "tried). Code may be missing, or there may be more than one mistake."
+                f"{_NOT_FOUND}: no small change to {lines} was shown to repair the program "
+                f"({tried_count} tried). Code may be missing, or there may be more than one "
+                "mistake."
             )
 
         reason = "the time ran out" if self.status == "out of time" else "the search was stopped"

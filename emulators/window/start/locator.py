@@ -127,7 +127,7 @@ class LocateRow(QWidget):
         self._case = case
         self.find_button = create_button(
             "Find the line",
-            "Look for a line in which one small change makes all cases pass",
+            "Look for a line in which one small change makes the cases and further runs pass",
             self.search_requested.emit,
         )
         self.stop_button = create_button("Stop", "Stop looking for the line (Esc)", locator.stop)
@@ -157,7 +157,7 @@ class LocateRow(QWidget):
             self._progress_bar.show_fraction(locator.progress.share)
             self.text.setText(escape(locator.progress.text))
         elif result is None:
-            self.text.setText("Tries small changes to your lines, for about 25 seconds.")
+            self.text.setText("Tries small changes to your lines, for 25 to 50 seconds.")
         else:
             self.text.setText(self._format_result(result))
 
