@@ -76,9 +76,11 @@ LECTURE = Lecture(
         "BlockchainNetwork": Algorithm(
             roles=("BlockchainMiner", "BlockchainClient"), requires=_check_device_count
         ),
-        "SignedBlockchainNetwork": Algorithm(devices=_MANY_FORKS.devices, assumes=_MANY_FORKS),
+        "SignedBlockchainNetwork": Algorithm(
+            devices=_MANY_FORKS.devices, requires=_check_device_count, assumes=_MANY_FORKS
+        ),
         "AttackedBlockchainNetwork": Algorithm(
-            devices=(8, 10), survives=("delay",), assumes=_LONG_CHAINS
+            devices=(8, 10), requires=_check_device_count, survives=("delay",), assumes=_LONG_CHAINS
         ),
     },
     promises=(

@@ -143,6 +143,12 @@ def test_a_wrong_number_of_devices_is_refused_in_one_line(number, algorithm, dev
     assert line.endswith(str(devices))
 
 
+@pytest.mark.parametrize("algorithm", ["SignedBlockchainNetwork", "AttackedBlockchainNetwork"])
+def test_blockchain_bonus_refuses_a_miner_without_a_client(algorithm):
+    words = ("--algorithm", algorithm, "--exercises", "tests/solutions", "--devices", 9)
+    assert "an even number of devices" in refusal("--lecture", 10, *words)
+
+
 # -- a solution that is pasted into a template
 
 
