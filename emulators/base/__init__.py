@@ -10,7 +10,7 @@ Start reading at `errors`.
 - `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
 - `output_checks` and `file_copies`: which files an output may replace, and the copies kept of them.
 - `clutter`: the files that a desktop leaves in folders, and listing a folder without them.
-- `phrases` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
+- `phrases`, `wrapping` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
 - `outcomes`: the name, color and sign of each outcome.
 - `deadlock_rules`: what counts as a deadlock.
 - `device_names`: putting the names of devices into text.

@@ -9,14 +9,20 @@ The fields of these classes are the keys of `why` in JSON.
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Iterator, Mapping
 from itertools import groupby
 from typing import Any
 
 import msgspec
 
-_MAX_WIDTH = 98
+from emulators.base.wrapping import fold_row
+
+_STORED_WIDTH = 98
+"""The width of the layout in files and on pages."""
+_MIN_FOLDED_WIDTH = 40
+"""The rest of a folded line of code moves left to get this many columns."""
+_CONTINUATION = 4
+"""Otherwise it is indented by this much more than its beginning."""
 _STEP_INDENT = " " * 3
 _CODE_INDENT = " " * 9
 _CODE_REFERENCE = re.compile(
@@ -147,9 +153,12 @@ class Why(msgspec.Struct, frozen=True):
         # Explanations stored by earlier releases have no lines in their steps. The code comes last.
         return [*entries, (None, other_lines)]
 
-    def text(self) -> list[str]:
-        """Return the explanation as a list of lines, as the terminal shows it."""
-        rows = [self.sentence] if self.sentence else []
+    def text(self, width: int | None = None) -> list[str]:
+        """Return the explanation as a list of lines, as the terminal shows it.
+
+        With a `width`, all lines are wrapped to it. Otherwise, code and values stay in one piece.
+        """
+        rows = _fold(self.sentence, width, indent="") if self.sentence else []
         file_names = _name_files({line.file for line in self.lines})
         if len(file_names) == 1:
             [file_name] = file_names.values()
@@ -157,19 +166,25 @@ class Why(msgspec.Struct, frozen=True):
 
         number = 0
         for step, lines in self.timeline():
-            code_rows = _format_code(lines, file_names)
+            code_rows = _format_code(lines, file_names, width)
             if step is None:
                 rows += code_rows
                 continue
             number += 1
-            rows += _format_step(number, step)
+            rows += _format_step(number, step, width)
             rows += code_rows
-            rows += [f"{_CODE_INDENT}prints: {text}" for text in step.printed]
+            for text in step.printed:
+                rows += _fold(f"{_CODE_INDENT}prints: {text}", width, _CODE_INDENT + _STEP_INDENT)
 
-        rows += self.notes
+        for note in self.notes:
+            rows += _fold(note, width, indent="")
         if self.problem:
-            rows.append(self.problem)
+            rows += _fold(self.problem, width, indent="")
         return rows
+
+
+def _fold(row: str, width: int | None, indent: str) -> list[str]:
+    return [row] if width is None else fold_row(row, width, indent)
 
 
 def _name_files(paths: set[str]) -> dict[str, str]:
@@ -180,26 +195,24 @@ def _name_files(paths: set[str]) -> dict[str, str]:
     return {path: "/".join(path.split("/")[-2:]) for path in paths}
 
 
-def _format_step(number: int, step: WhyStep) -> list[str]:
+def _format_step(number: int, step: WhyStep, width: int | None) -> list[str]:
     """Return the rows of a numbered turn. Its effect goes beside it if it fits, or else below."""
     text = f"{number}. {step.text}"
     single_row = f"{text}  {step.effect}"
-    if step.effect and len(single_row) <= _MAX_WIDTH:
+    layout_width = width or _STORED_WIDTH
+    if step.effect and len(single_row) <= layout_width:
         return [single_row]
-    rows = textwrap.wrap(
-        text,
-        _MAX_WIDTH,
-        subsequent_indent=_STEP_INDENT,
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
+    rows = fold_row(text, layout_width, _STEP_INDENT)
     if step.effect:
-        rows.append(_STEP_INDENT + step.effect)
+        rows += _fold(_STEP_INDENT + step.effect, width, _STEP_INDENT)
     return rows
 
 
-def _format_code(lines: list[WhyLine], file_names: dict[str, str]) -> Iterator[str]:
+def _format_code(
+    lines: list[WhyLine], file_names: dict[str, str], width: int | None
+) -> Iterator[str]:
     """Yield the rows of a listing. The lines of each function lose their common indentation."""
+    layout_width = width or _STORED_WIDTH
     for _, group in groupby(lines, key=lambda line: (line.file, line.function)):
         function_lines = list(group)
         indentation = min(len(line.code) - len(line.code.lstrip()) for line in function_lines)
@@ -210,10 +223,16 @@ def _format_code(lines: list[WhyLine], file_names: dict[str, str]) -> Iterator[s
                 label = f"{file_names[line.file]}:{line.line}"
             row = f" {marker} {label}  {line.code[indentation:]}"
             comment = f"  # {line.values}" if line.values else ""
-            if not comment or len(row) + len(comment) <= _MAX_WIDTH:
+            if len(row) + len(comment) <= layout_width:
                 yield row + comment
-            else:  # It goes below its code, and further left only if it has to.
-                code_column = len(row) - len(line.code.lstrip())
-                column = max(min(code_column, _MAX_WIDTH - len(comment)), len(_CODE_INDENT))
-                yield row
-                yield " " * column + comment
+                continue
+            code_column = len(row) - len(line.code.lstrip())
+            column = _choose_column(code_column + _CONTINUATION, layout_width - _MIN_FOLDED_WIDTH)
+            yield from _fold(row, width, " " * column)
+            if comment:  # It goes below its code, and further left only if it has to.
+                indent = " " * _choose_column(code_column, layout_width - len(comment))
+                yield from _fold(indent + comment, width, f"{indent}  # ")
+
+
+def _choose_column(wanted: int, last: int) -> int:
+    return max(min(wanted, last), len(_CODE_INDENT))

@@ -13,7 +13,10 @@ from msgspec.structs import replace
 
 from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.base.source_locations import SourceLocation, is_program_file
+from emulators.base.wrapping import get_terminal_width
 from emulators.explanation.answer import Why, WhyLine, WhyStep
+
+_INDENT = "  "
 
 
 def has_chain(why: Why | None) -> bool:
@@ -63,7 +66,13 @@ def add_fallback_line(why: Why | None, location: SourceLocation | None = None) -
     return replace(why, lines=(line,))
 
 
+def format_chain(why: Why, width: int | None = None) -> list[str]:
+    """Return an explanation as part of a report, wrapped to `width` or else to the terminal."""
+    width = width or get_terminal_width()
+    return indent_chain(why.text(width - len(_INDENT) if width else None))
+
+
 def indent_chain(lines: Iterable[str]) -> list[str]:
     """Indent the text of an explanation for a report. A blank line sets off what follows it."""
-    rows = [f"  {line}".rstrip() for line in lines]
+    rows = [f"{_INDENT}{line}".rstrip() for line in lines]
     return [*rows, ""] if rows else []

@@ -109,6 +109,8 @@ class Evidence:
     """The explanation that leads from the violation back to the lines of the program."""
     trace: Callable[[], Why] | None = field(default=None, repr=False, compare=False)
     """A function that computes `why`. It is called only once the verdict is fixed."""
+    warning: str = field(default="", compare=False)
+    """The first warning of the run, with the line that it is about."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "lines", tuple(sanitize_text(line) for line in self.lines))

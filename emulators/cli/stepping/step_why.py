@@ -10,6 +10,7 @@ from emulators.base.errors import UsageError
 from emulators.cli.stepping.step_printer import CODE_IS_HIDDEN, StepPrinter, format_failure
 from emulators.cli.stepping.step_text import format_headline
 from emulators.explanation.answer import Why
+from emulators.explanation.report_helpers import format_chain
 from emulators.properties.subjects import Subject
 from emulators.runs.stepping.stepper import Checkpoint, Stepper
 from emulators.stand_ins.output_capture import suppress_output
@@ -115,5 +116,4 @@ class WhyCommand:
 def _format_with_step_numbers(why: Why) -> list[str]:
     """Return an answer as indented lines. Each step ends with its number, for ``goto``."""
     steps = tuple(replace(step, text=f"{step.text} (step {step.step})") for step in why.steps)
-    lines = replace(why, steps=steps).text()
-    return [f"  {line}".rstrip() for line in lines]
+    return format_chain(replace(why, steps=steps))[:-1]  # without the blank line at its end

@@ -6,6 +6,8 @@ and each is given only if the run shows that mistake.
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from emulators.base.errors import Failure
 from emulators.base.phrases import devices
 from emulators.course.templates.unchanged import UnchangedCode
@@ -34,7 +36,10 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
     if run.warnings:
         warning = run.warnings[0]
         location = f" ({warning.place})" if warning.place else ""
-        hints.append(f"the run also warned: {warning.problem}{location}: {warning.hint}")
+        warning_text = f"the run also warned: {warning.problem}{location}"
+        hints.append(f"{warning_text}: {warning.hint}")
+        if evidence and warning.place:
+            evidence = replace(evidence, warning=warning_text)
 
     failure = Failed(
         violation.reason,

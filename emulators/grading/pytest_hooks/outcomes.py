@@ -19,6 +19,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.base.outcomes import BAD
 from emulators.base.source_locations import SourceLocation
+from emulators.base.wrapping import get_terminal_width
 from emulators.bootstrap.hashing import needs_other_process
 from emulators.course.catalog import current_course
 from emulators.grading.cases.algorithm_option import parse_algorithm_options
@@ -32,7 +33,13 @@ from emulators.grading.parallel.parallel_grader import ParallelGrader
 from emulators.grading.pytest_hooks.collection import get_case, using_course_of
 from emulators.grading.pytest_hooks.options import get_exercises_folder, get_option, requires_all
 from emulators.grading.reports.causes import compute_mistake_key
-from emulators.grading.reports.text_report import format_locate_offer, format_verdict, get_headline
+from emulators.grading.reports.text_report import (
+    WIDTH,
+    format_locate_offer,
+    format_run_and_verdict,
+    format_verdict,
+    summarize_failure,
+)
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.report import is_nothing_tested
 from emulators.grading.verdicts.verdict import Verdict
@@ -63,12 +70,19 @@ class CaseGrade(TypedDict):
 
 GRADE_ATTRIBUTE = "grade"
 """The attribute of a test's report that holds its `CaseGrade`."""
+WIDTH_KEY = pytest.StashKey[int]()
+"""The width to which explanations are wrapped."""
 _GRADERS_KEY = pytest.StashKey[dict[Path, Grader]]()
 _POOL_KEY = pytest.StashKey[FixedHashPool]()
 _GRADE_KEY = pytest.StashKey[CaseGrade]()
 _VERDICT_KEY = pytest.StashKey[Verdict]()
 _IS_FAILURE_KEY = pytest.StashKey[bool]()
 _ERROR_OUTCOMES = (Outcome.COULD_NOT_RUN, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Measure the terminal, which cannot be done while the output of a test is captured."""
+    config.stash[WIDTH_KEY] = get_terminal_width() or WIDTH
 
 
 @pytest.hookimpl(trylast=True)  # Marks and fixtures come first.
@@ -95,7 +109,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         verdict = item.stash[_VERDICT_KEY] = _grade_or_skip(item, collected_case, grader)
         grade["outcome"] = str(verdict.outcome)
         grade["happened"] = verdict.happened_with_names
-        grade["summary"] = get_headline(verdict)
+        grade["summary"] = summarize_failure(verdict)
         grade["only_rule"] = verdict.only_rule
         grade["notes"] = list(verdict.notes)
         if verdict.outcome is Outcome.FAILED:
@@ -116,7 +130,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         pytest.fail(_explain(pyfuncitem, verdict), pytrace=False)
     if verdict.outcome.tone == BAD:
         grade = pyfuncitem.stash[_GRADE_KEY]
-        grade["bonus_failure"] = _explain(pyfuncitem, verdict)
+        grade["bonus_failure"] = _explain(pyfuncitem, verdict, is_last=True)
         pytest.xfail(f"bonus: {grade['summary']}")
     if verdict.outcome is not Outcome.PASSED:
         pytest.skip(f"{verdict.outcome.label}: {verdict.happened_with_names}")
@@ -158,16 +172,21 @@ def _is_failure(config: pytest.Config, verdict: Verdict, grader: Grader) -> bool
     return verdict.outcome is Outcome.COULD_NOT_RUN and is_nothing_tested(grader.grade_all())
 
 
-def _explain(item: pytest.Item, verdict: Verdict) -> str:
+def _explain(item: pytest.Item, verdict: Verdict, is_last: bool = False) -> str:
     """Return the explanation of a verdict's cause, and note the cause, so `score` sees a repeat.
 
-    The cause may be an earlier case, whose own test does not have to be in this session.
+    The cause may be an earlier case, whose own test does not have to be in this session. If the
+    explanation `is_last`, no summary of pytest follows it, so it ends with the verdict.
     """
     grade = item.stash[_GRADE_KEY]
     grader = item.config.stash[_GRADERS_KEY][item.path]
     cause = grader.known_verdicts[verdict.blocker] if verdict.blocker else verdict
     grade["cause"] = repr(compute_mistake_key(cause))
-    explanation = format_verdict(cause)
+    width = item.config.stash[WIDTH_KEY]
+    if is_last and cause is verdict:
+        paragraphs = filter(None, format_run_and_verdict(verdict, None, width))
+        return "\n\n".join("\n".join(paragraph) for paragraph in paragraphs)
+    explanation = format_verdict(cause, width)
     if cause is not verdict:
         explanation = f"{grade['summary']}\n\nStart with this earlier case: {explanation}"
     return explanation

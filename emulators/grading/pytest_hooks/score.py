@@ -23,7 +23,7 @@ from emulators.grading.pytest_hooks.options import (
     is_in_checkout,
     is_xdist_worker,
 )
-from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, CaseGrade
+from emulators.grading.pytest_hooks.outcomes import GRADE_ATTRIBUTE, WIDTH_KEY, CaseGrade
 from emulators.grading.reports import text_report
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.provided_changes import describe_provided_changes
@@ -141,9 +141,10 @@ class ScorePlugin:
             result = f"no total, because only {run_count} of {len(cases)} cases ran: {counts}"
         yield f"Lecture {report.submission.lecture}: {result}"
 
+        width = self._config.stash[WIDTH_KEY]
         if len(self._grades) == 1:
-            yield from text_report.format_unimplemented(report)
-        yield from text_report.format_notes(report)
+            yield from text_report.format_unimplemented(report, width)
+        yield from text_report.format_notes(report, width)
         if hidden_note := text_report.describe_hidden_cases(report):
             yield f"  {hidden_note}"
         if changes_note := describe_provided_changes(report.submission, cases):

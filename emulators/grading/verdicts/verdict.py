@@ -116,6 +116,12 @@ class Verdict:
         return add_fallback_line(self._traced_explanation, self.place)
 
     @property
+    def slip(self) -> str | None:
+        """The sentence that names a plain slip of the pen, if the failed run has met one."""
+        why = self._traced_explanation
+        return sanitize_text(why.sentence) if why and why.sentence else None
+
+    @property
     def happened_with_names(self) -> str:
         """The text of `happened`, in which the devices have the names that the run gives them."""
         return self.name_devices_in(self.happened)
