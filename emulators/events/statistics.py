@@ -14,7 +14,7 @@ from typing import Any
 
 from emulators.base.time_units import seconds
 from emulators.events.envelopes import CLASS, DESTINATION, FIELDS, SENDER
-from emulators.events.model import Observer, RawEvent
+from emulators.events.model import SWITCHED_ON, Observer, RawEvent, is_switch_off
 from emulators.inspection.attributes import variables_of
 
 _FIXED_SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(None): 1}
@@ -150,12 +150,15 @@ class Statistics(Observer):
         self.corrupted += 1
 
     def on_crash(self, event: RawEvent) -> None:
-        """Count a crash of a device."""
-        self.crashes += 1
+        """Count a crash of a device, unless it is only switched off."""
+        if not is_switch_off(event):
+            self.crashes += 1
 
     def on_restart(self, event: RawEvent) -> None:
         """Count a device that was started again after a crash."""
-        self.restarts += 1
+        _, _, _, subject = event
+        if subject != SWITCHED_ON:
+            self.restarts += 1
 
     def on_partition(self, event: RawEvent) -> None:
         """Count a partition of the network."""

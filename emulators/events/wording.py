@@ -73,6 +73,8 @@ WORDINGS = {
     "corrupt:forged": Wording("make up", "{from} makes up {message} for {to}"),
     # Faults that hit a device or the network.
     "crash": Wording("crash", "{device} crashes", note="crashes", past="crashed"),
+    "crash:off": Wording("switch off", "{device} is switched off", past="is switched off"),
+    "restart:on": Wording("switch on", "{device} is switched on"),
     "restart": Wording("restart", "{device} restarts", past="restarted"),
     "pause": Wording("pause", "{device} now runs {text}", "{device} pauses"),
     "resume": Wording("resume", "{device} resumes"),
@@ -112,9 +114,12 @@ def sentence_template(kind: str, device: int | None, text: str) -> str:
     """Return the template of the sentence for an event, with its placeholders unfilled.
 
     The template differs for a failure that has no `device`, and for an event whose `text` is empty.
+    A crash or a restart has a text only if its device is merely switched off or on.
     """
     if kind == "fail" and device is None:
         kind = "fail:run"
+    elif kind in ("crash", "restart") and f"{kind}:{text}" in WORDINGS:
+        kind = f"{kind}:{text}"
     wording = wording_of(kind)
     if not text and wording.without_text:
         return wording.without_text

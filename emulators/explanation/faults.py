@@ -19,6 +19,7 @@ from emulators.events.envelopes import (
     ForgedEnvelope,
     RawEnvelope,
 )
+from emulators.events.model import SWITCHED_ON, is_switch_off
 from emulators.events.text_output import format_fault_reason
 from emulators.events.value_text import format_message
 from emulators.explanation.slicing_criteria.criterion import SlicingCriterion
@@ -102,9 +103,14 @@ def draft_fault_steps(
 
 
 def list_faults(history: TraceHistory, clock: int) -> list[TracedEvent]:
-    """Return all faults up to `clock`."""
-    events = history.traced_events
-    return [event for event in events if event.kind in FAULT_BY_EVENT and event.clock <= clock]
+    """Return all faults up to `clock`. That a scenario switches a device off is none."""
+    return [
+        traced
+        for traced in history.traced_events
+        if traced.kind in FAULT_BY_EVENT
+        and traced.clock <= clock
+        and not is_switch_off(traced.event)
+    ]
 
 
 def list_user_faults(history: TraceHistory) -> list[TracedEvent]:
@@ -254,7 +260,7 @@ def draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
     """Return the step for a single fault."""
     if fault.kind == "lose":
         return _draft_loss_step(history, [fault])
-    _, _, device, _ = fault.event
+    _, _, device, subject = fault.event
     text = shorten_message(history.describer.sentence(fault.event), fault.event)
     if fault.kind == "switch" and fault.execution is not None:
         text += f" (line {fault.execution.statement.lines[0]})"
@@ -264,7 +270,8 @@ def draft_fault_step(history: TraceHistory, fault: TracedEvent) -> StepDraft:
         if others := [other for other in history.devices if other in finished - {device}]:
             text += f". By then, {list_devices(others, history.names)} had finished"
     draft = StepDraft(locate_event(fault), f"{text}.", device, fault.step, is_fault=True)
-    if names := history.erased_attributes.get(fault.number):
+    names = history.erased_attributes.get(fault.number)
+    if names and subject != SWITCHED_ON:
         draft.effect = f"lost in the restart: {', '.join(names)}"
     return draft
 

@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 
 from emulators.base.device_names import capitalize_first
 from emulators.events.envelopes import SENDER
+from emulators.events.model import is_switch_off
 from emulators.events.value_text import format_message
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import (
@@ -55,7 +56,10 @@ def _describe_cause(
     subject = capitalize_first(actor)
     if step.is_construction and step.device is not None:
         crashes = find_events(history, step.device, "crash")
-        has_crashed = any(locate_event(crash) < step.position for crash in crashes)
+        has_crashed = any(
+            locate_event(crash) < step.position and not is_switch_off(crash.event)
+            for crash in crashes
+        )
         return subject, "is created anew, for its restart" if has_crashed else "is created"
     if step.call is not None:
         target = "" if step.device is None else f" on {actor}"

@@ -8,7 +8,7 @@ from emulators.base.device_names import Names, device_name, list_devices
 from emulators.base.time_units import seconds
 from emulators.events.envelopes import DESTINATION
 from emulators.events.event_text import EventDescriber
-from emulators.events.model import MESSAGE_KINDS, RawEvent
+from emulators.events.model import MESSAGE_KINDS, RawEvent, is_switch_off
 from emulators.events.value_text import format_message
 from emulators.explanation.history_search import list_preceding
 from emulators.explanation.step_draft import StepDraft
@@ -58,13 +58,13 @@ def describe_sends(history: TraceHistory, sends: Sequence[TracedEvent]) -> str:
 
 
 def _find_crashed_devices(history: TraceHistory, event: TracedEvent) -> set[int]:
-    """Return the devices that are known to be down at the time of an event."""
+    """Return the devices that are known to have crashed by the time of an event."""
     devices = set()
     for other in history.traced_events:
         if other.device is None:
             continue
         is_earlier = other.number < event.number
-        if other.kind == "crash" and is_earlier:
+        if other.kind == "crash" and is_earlier and not is_switch_off(other.event):
             devices.add(other.device)
         # Of the restarts in a gap, only the last is known. It may stand for an earlier one.
         if other.kind == "restart" and (is_earlier or history.gaps):

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from emulators.base.errors import RECORDED_STALL, Failure, Unresponsive, safe_str
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import CLASS, SERIAL, RawEnvelope, open_envelope
-from emulators.events.model import MESSAGE_KINDS, RawEvent
+from emulators.events.model import MESSAGE_KINDS, SWITCHED_OFF, RawEvent
 from emulators.visualization.description import EventRow
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 
@@ -100,8 +100,10 @@ class FrozenTexts:
         for row in rows:
             if row.kind == "round":
                 yield row
-            else:
-                yield replace(row, text=next(texts))
+                continue
+            text = next(texts)
+            is_switch_off = row.kind == "end" and text == SWITCHED_OFF  # A picture shows it so.
+            yield replace(row, kind="crash" if is_switch_off else row.kind, text=text)
 
     def _get_message_text(self, envelope: RawEnvelope, has_changed: bool) -> str:
         """Return the text of a message. It is only formatted when it is new or has changed."""

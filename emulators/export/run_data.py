@@ -268,6 +268,7 @@ def _build_verdict_for_violation(violation: Violation, run_verdict: RunVerdict) 
         notes=[violation.hint] if violation.hint else [],
         judgements=[violated_property, *other_properties],
         outcome_text=run_verdict.outcome_text or "The run is over",
+        is_from_report=True,
     )
 
 

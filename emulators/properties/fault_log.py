@@ -6,7 +6,7 @@ from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import devices
-from emulators.events.model import Event, Observer
+from emulators.events.model import Event, Observer, is_switch_off
 from emulators.events.wording import WORDINGS
 
 if TYPE_CHECKING:
@@ -36,6 +36,8 @@ class FaultLog(Observer):
         self._partition_loss_count = 0
         self._last_crashes: dict[int, Event] = {}
         self._down: set[int] = set()
+        self._switched_off: set[int] = set()
+        """The devices that a scenario has kept out of the run, for good or for a while."""
         self._first_times: dict[str, int] = {}
         """For each kind of fault, the time at which it first happened."""
 
@@ -67,6 +69,9 @@ class FaultLog(Observer):
 
     def on_crash(self, event: Event) -> None:
         """Record that a device is down."""
+        if is_switch_off(event):
+            self._switched_off.add(event.device)
+            return
         self._first_times.setdefault(event.kind, event.time)
         self._last_crashes[event.device] = event
         self._down.add(event.device)
@@ -77,7 +82,10 @@ class FaultLog(Observer):
         self._down.discard(event.device)
 
     def update_exemptions(self, reasons: dict[int, str]) -> None:
-        """Reword the reason of each device that is exempt for its crash, but is up again."""
+        """Reword the reason of each device that is exempt for a crash, but is not down by one."""
+        for device in self._switched_off - self._last_crashes.keys():
+            if reasons.get(device) == "it has crashed":
+                reasons[device] = "it was switched off"
         for device in self._last_crashes.keys() - self._down:
             if reasons.get(device) == "it has crashed":
                 reasons[device] = "it was restarted"

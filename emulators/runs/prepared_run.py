@@ -16,7 +16,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from pathlib import Path
 from types import ModuleType
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
@@ -180,6 +180,15 @@ class Result:
         properties = self.properties
         # Only a `RecordedViolation` has `is_stored`, and it always comes first.
         return bool(properties) and getattr(properties[0], "is_stored", False)
+
+    @property
+    def outdated_failure(self) -> str | None:
+        """The stored violation in one line, if the program has changed and nothing can check it."""
+        if not self.has_stored_violation:
+            return None
+        stored: Any = self.properties[0]
+        is_checked = any(checker.name == stored.name for checker in self.properties[1:])
+        return stored.headline if stored.is_outdated and not is_checked else None
 
     @property
     def seed(self) -> int:

@@ -123,12 +123,19 @@ class RecordedViolation(Property):
 
         # `_stale_reason` says why the violation no longer applies, and is empty while it does.
         # `calls` names the methods whose calls this property needs to see as events.
-        if program == finding.program:
+        self.is_outdated = program != finding.program
+        if not self.is_outdated:
             self._stale_reason = ""
             self.calls = tuple(dict.fromkeys(method for method, _value in finding.calls))
         else:
             self._stale_reason = "the program has changed"
             self.calls = ()
+
+    @property
+    def headline(self) -> str:
+        """The first line of what was found."""
+        headline, _, _ = self._stored.reason.partition("\n")
+        return replace_unprintable(headline)
 
     def on_event(self, event: RawEvent) -> None:
         """Keep the event if it is one of those that show the violation."""

@@ -87,6 +87,8 @@ class RunVerdict:
     """The requested faults that never happened, which a note names."""
     is_about_todos: bool = False
     """Whether the headline lists the parts that are not implemented yet."""
+    is_from_report: bool = False
+    """Whether the first of the `judgements` is the violation that a report on the run names."""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -223,6 +225,9 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
         verdict = RunVerdict(BAD, headline, notes, judgements, outcome, flood=flood)
     elif violated:
         verdict = _violation_verdict(result, judgements)
+    elif failure := result.outdated_failure:
+        headline = f"Before the program was changed, this run failed: {failure}"
+        verdict = RunVerdict(OPEN, headline, ["grade or search again to check it"], judgements)
     else:
         verdict = _no_violation_verdict(result, judgements)
 
@@ -469,6 +474,8 @@ def judgements_of(result: Result, todos: Sequence[str]) -> list[PropertyVerdict]
         others = [judgement for judgement in others if judgement.name != recorded.name]
     else:  # In an unfinished run, both say that the property is not checked.
         others = [judgement for judgement in others if str(judgement) != str(recorded)]
+        if result.outdated_failure:  # There was something to check, so the others are not all.
+            recorded = _mark_not_judged(recorded, recorded.detail)
     return [recorded] + [adjuster.adjust(judgement) for judgement in others]
 
 

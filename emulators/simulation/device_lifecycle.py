@@ -25,6 +25,7 @@ from emulators.base.phrases import describe_type
 from emulators.base.source_locations import SourceLocation, location_of_function
 from emulators.Device import Device, serves
 from emulators.events.copies import deep_copy
+from emulators.events.model import SWITCHED_OFF, SWITCHED_ON
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.requests import LAST_REQUEST
 from emulators.simulation.critical_section import CriticalSection
@@ -92,6 +93,7 @@ class DeviceLifecycle:
         self.closed = False
         self.pending_restarts = 0
         """How many restarts are expected. The run does not end before they are over."""
+        self._switched_off: set[Port] = set()
         self._steps_at_crash: dict[Port, int] = {}  # for each device that is down
         self._stable_storage: dict[int, dict[str, Any]] = {}  # what survives a crash, by device
         self._last_seen_running: Port | None = None
@@ -334,7 +336,7 @@ class DeviceLifecycle:
         """Undo every `expect_restart`, because none of the restarts will happen."""
         self.pending_restarts = 0
 
-    def crash(self, port: Port, *, saves_storage: bool = True) -> None:
+    def crash(self, port: Port, *, saves_storage: bool = True, is_switch_off: bool = False) -> None:
         """Crash a running device: save its stable attributes, and end its tasks and timers."""
         simulation = self._simulation
         if port in self._steps_at_crash:
@@ -352,7 +354,9 @@ class DeviceLifecycle:
                 # The timer stays scheduled, but `call_later` skips the callback after a crash.
                 timer.owner = None
         simulation.critical_section.inside.discard(port.index)
-        simulation.observers.emit("crash", port.index)
+        if is_switch_off:
+            self._switched_off.add(port)
+        simulation.observers.emit("crash", port.index, SWITCHED_OFF if is_switch_off else None)
 
     def crash_and_continue(self, port: Port) -> None:
         """Crash a device, and leave its messages in transit. The run goes on if others do."""
@@ -391,6 +395,8 @@ class DeviceLifecycle:
             simulation.scheduler.on_broken_invariant("a running device does not restart")
         self.check_invariants()
         self._steps_at_crash.pop(port, None)
+        was_off = port in self._switched_off
+        self._switched_off.discard(port)
         self.before_restart(port)
         port.connect_medium()
         port.ended = False
@@ -402,7 +408,7 @@ class DeviceLifecycle:
         if stable:
             for name, value in saved_attributes.items():
                 setattr(port.device, name, value)
-        simulation.observers.emit("restart", port.index)
+        simulation.observers.emit("restart", port.index, SWITCHED_ON if was_off else None)
         self._spawn_main_task(port, port.run_main)
         simulation.timing.join_round(port)
 

@@ -24,6 +24,7 @@ from emulators.grading.stories.story_runner import STORY, StoryRunner
 from emulators.inspection.check_code import returns_only_truth_values
 from emulators.properties.assertions import build_violation, is_failed_check
 from emulators.properties.factories import reject_misspelled_handlers
+from emulators.properties.fault_log import FaultLog
 from emulators.properties.mistakes import errors_as_mistakes, mistake_at_definition
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
@@ -271,6 +272,7 @@ def _check_finished_run(
         idle_reason = "" if checker.violation else checker.not_judged()
         _record_check(run, checker.name, idle_reason)
         run.exempted |= checker.exempt()
+    FaultLog.for_run(result.emulator).update_exemptions(run.exempted)
     if isinstance(adversary, StoryRunner):
         _add_story(run, adversary)
         if not adversary.is_complete:

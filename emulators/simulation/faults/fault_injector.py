@@ -691,13 +691,24 @@ class FaultInjector:
         if crash.recovery is not None:
             recover = partial(self._recover_as_planned, port, crash)
             schedule_recovery = partial(self._schedule_after, crash.recovery, recover)
-        self.crash(port, back=schedule_recovery, keeps_inbox=crash.inbox == "kept")
+        self.crash(
+            port,
+            back=schedule_recovery,
+            keeps_inbox=crash.inbox == "kept",
+            is_switch_off=crash.is_switch_off,
+        )
 
     def _recover_as_planned(self, port: Port, crash: Crash) -> None:
         self.caused_faults.append(("restart", crash))
         self.recover(port, stable=crash.storage == "stable")
 
-    def crash(self, port: Port, back: Callable[[], int] | None, keeps_inbox: bool = False) -> None:
+    def crash(
+        self,
+        port: Port,
+        back: Callable[[], int] | None,
+        keeps_inbox: bool = False,
+        is_switch_off: bool = False,
+    ) -> None:
         """Crash a device. Unless `keeps_inbox`, it loses all messages that arrive before a restart.
 
         `back` is None if no restart is planned. Otherwise it is a function that returns the time
@@ -707,7 +718,7 @@ class FaultInjector:
         simulation = self.simulation
         if back is not None:
             simulation.lifecycle.expect_restart()
-        simulation.lifecycle.crash(port)
+        simulation.lifecycle.crash(port, is_switch_off=is_switch_off)
         restart_time = NEVER if back is None else back()
         if not keeps_inbox:
             self._down_until[port.index] = restart_time

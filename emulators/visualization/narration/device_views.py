@@ -18,7 +18,8 @@ FLAG_CHANGES: dict[str, tuple[tuple[str, bool], ...]] = {
     "enter": (("waiting", False), ("inside", True)),
     "leave": (("inside", False),),
     "crash": (("crashed", True), ("inside", False), ("waiting", False)),
-    "restart": (("crashed", False), ("failed", False), ("ended", False)),
+    "crash:off": (("off", True), ("ended", True), ("inside", False), ("waiting", False)),
+    "restart": (("crashed", False), ("off", False), ("failed", False), ("ended", False)),
     "fail": (("failed", True),),
     "end": (("waiting", False), ("ended", True)),
     "pause": (("paused", True),),
@@ -28,6 +29,7 @@ FLAG_CHANGES: dict[str, tuple[tuple[str, bool], ...]] = {
 
 _STATUS_BY_FLAG = {
     "crashed": "crashed",
+    "off": "switched off",
     "failed": "failed",
     "inside": "inside",
     "waiting": "waits to enter",

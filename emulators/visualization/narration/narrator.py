@@ -19,7 +19,13 @@ from msgspec.structs import replace
 
 from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
-from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
+from emulators.events.model import (
+    CHANNEL_FAULT_KINDS,
+    Observer,
+    RawEvent,
+    is_step_event,
+    is_switch_off,
+)
 from emulators.explanation.tracing.printed_lines import is_printed_by_program
 from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
@@ -316,7 +322,7 @@ class Narrator(Observer, ProgramRewriter):
 
         self._controls.note_event(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
-            self.scene.note_event(kind, device)
+            self.scene.note_event("crash:off" if is_switch_off(event) else kind, device)
         elif kind == "live":  # It may bring back the devices that have finished.
             self.scene.dirty_devices.update(run.ports)
 

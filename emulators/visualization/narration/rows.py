@@ -32,7 +32,14 @@ from emulators.events.event_text import (
     subject_text,
 )
 from emulators.events.message_texts import MessageTexts
-from emulators.events.model import MESSAGE_KINDS, RawEvent, is_caused_by_user, is_step_event
+from emulators.events.model import (
+    MESSAGE_KINDS,
+    SWITCHED_ON,
+    RawEvent,
+    is_caused_by_user,
+    is_step_event,
+    is_switch_off,
+)
 from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
@@ -96,6 +103,10 @@ class EventRowBuilder:
                 line=line,
                 begins_step=is_step_event(event),
             )
+            if is_switch_off(event):  # It is drawn like a device that has ended.
+                row = replace(row, kind="end", wording=WORDINGS["crash:off"].sentence)
+            elif kind == "restart" and subject == SWITCHED_ON:
+                row = replace(row, wording=WORDINGS["restart:on"].sentence)
             self.rows.append(row)
         if is_caused_by_user(event, is_acting):
             self.rows[-1] = replace(self.rows[-1], by_person=True)

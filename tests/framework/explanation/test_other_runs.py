@@ -114,7 +114,7 @@ def test_grade_has_neither_steps_nor_a_recording_of_another_run(tmp_path):
     write_exercise(tmp_path, PROGRAM, "exercise1.py")
     options = ("--exercises", tmp_path, "--seeds", 1, "--out", tmp_path / "out")
     report = in_one_process("grade", "--lecture", 1, "--algorithm", "Gossip", *options).out
-    assert DIVERGENCE in report
+    assert DIVERGENCE in " ".join(report.split())
     assert "Turn by turn" not in report
     assert list(tmp_path.rglob("*.jsonl")) == []
 

@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 
 import pytest
+from msgspec import structs
 
 from emulators.api.suites import Submission
 from emulators.base.source_locations import SourceLocation
@@ -77,9 +78,66 @@ def test_the_last_ten_rows_have_the_rule_the_headline_the_hint_and_the_points():
     assert rows[-1].startswith("0 of 10 points")
 
 
-def test_a_long_table_stands_below_a_copy_of_its_headline():
-    verdict = replace(failed(FIRST, 5), happened="the logs differ\nlog 0\nlog 1\nlog 2")
-    assert "  the logs differ\n    log 0\n    log 1\n    log 2\n\nFAILED" in ending(verdict)
+def test_a_long_table_stands_above_the_verdict_without_its_headline():
+    text = ending(replace(failed(FIRST, 5), happened="the logs differ" + "\nlog" * 7))
+    assert "in detail:" + "\n    log" * 7 + "\n\nFAILED" in text
+    assert text.count("the logs differ") == 1
+
+
+SLIP = "In line 5 of demo.py, best is a method and was not called: write self.best()."
+
+
+def with_why(verdict, **changes):
+    why = structs.replace(verdict.evidence.why, **changes)
+    return replace(verdict, evidence=verdict.evidence.with_why(why))
+
+
+@pytest.mark.parametrize("in_full", [False, True])
+def test_a_slip_stands_once_beside_the_verdict(in_full):
+    note = f"in{SLIP.removeprefix('In').removesuffix('.')}"
+    passed = replace(PASSED, notes=(note,))
+    text = ending(passed, with_why(failed(FIRST, 5), sentence=SLIP), in_full=in_full)
+    assert f"{FIRST.sentence}\n  {FIRST.name} is wrong\n  {SLIP}\n" in text
+    assert text.count("was not called") == 1
+
+
+def test_the_summary_for_pytest_has_the_slip_or_the_warning():
+    verdict = failed(FIRST, 5)
+    assert text_report.summarize_failure(with_why(verdict, sentence=SLIP)).endswith(SLIP)
+    warned = replace(verdict, evidence=replace(verdict.evidence, warning="see line 3"))
+    assert text_report.summarize_failure(warned).endswith("is wrong; see line 3")
+
+
+def test_an_exception_in_a_later_case_stands_beside_the_verdict():
+    error = "KeyError: 3, at demo.py, line 7, in run"
+    later = Verdict(SECOND, Outcome.FAILED, error, blocker=FIRST.name)
+    assert error in ending(failed(FIRST, 5), later).partition("FAILED")[2]
+
+
+@pytest.mark.parametrize("in_full", [False, True])
+def test_a_failure_of_several_cases_is_printed_once(in_full):
+    first = failed(FIRST, 5)
+    later = Verdict(SECOND, Outcome.FAILED, first.happened, blocker=FIRST.name)
+    other_task = replace(first, case=replace(SECOND, name="third", task="2"), expected="Other.")
+    assert ending(first, later, other_task, in_full=in_full).count(first.happened) == 1
+
+
+@pytest.mark.parametrize(("columns", "width"), [("60", 60), ("80", 80), ("120", 120), ("", 80)])
+@pytest.mark.parametrize("in_full", [False, True])
+def test_a_report_is_wrapped_to_the_terminal_except_commands(monkeypatch, columns, width, in_full):
+    monkeypatch.setenv("COLUMNS", columns)
+    words = "a " * 90
+    verdict = with_why(
+        replace(failed(FIRST, 5), happened=f"{words}\n{words}", hint=words, notes=(words,)),
+        sentence=words,
+        steps=(WhyStep(words, effect=words, lines=(0,), printed=(words,)),),
+        lines=(WhyLine("demo.py", 5, "merge", words, words),),
+        notes=(words,),
+    )
+    verdict = replace(verdict, evidence=replace(verdict.evidence, replay=words))
+    rows = ending(verdict, in_full=in_full).splitlines()
+    rows.remove(f"  Step through it: {words} --gui")
+    assert max(map(len, rows)) in (width - 1, width)
 
 
 def test_a_short_continuation_of_the_headline_stays_in_the_verdict():

@@ -13,6 +13,7 @@ from emulators.grading.mutants import load_mutants
 from emulators.grading.verdicts.single_case import grade_case
 from tests.exercise_runs import SOLUTIONS
 from tests.framework.command_line import command, words_of
+from tests.framework.grading.small_submissions import handed_in, verdicts
 
 STEPS = ("--type", "stepping", "--no-gui")
 
@@ -53,6 +54,16 @@ def test_what_a_case_has_found_is_not_said_of_a_changed_program(tmp_path):
         file.write("\n# mended, perhaps\n")
     answer = json.loads(command(*words_of(verdict.evidence.replay)[2:], "--json").out)
     assert "the program has changed" in json.dumps(answer)
+
+
+def test_the_replay_of_a_changed_program_names_the_former_failure(tmp_path):
+    submission = handed_in(tmp_path, says="self.index", out=tmp_path / "out")
+    replay = words_of(verdicts(submission)[0].evidence.replay)[2:]
+    handed_in(tmp_path, says="self.index", then="print('here')")
+    status, out, _ = command(*replay)
+    assert status == 0
+    assert "here" in out
+    assert "was changed, this run failed: the devices say 0 and 1" in out.splitlines()[-1]
 
 
 @pytest.mark.slow

@@ -55,5 +55,5 @@ def plan_crash(device, seconds, seed):
 def start_last_device_late(devices, seed):
     """Return a scenario in which the last device starts after 8 to 10 s, depending on the seed."""
     start_time = 8 + 0.17 * (seed % 12)
-    outage = {"device": devices - 1, "at": "0s", "recovery": f"{start_time:.2f}s", "inbox": "lost"}
+    outage = {"device": devices - 1, "at": "0s", "recovery": f"{start_time:.2f}s", "off": True}
     return {"crash": [outage]}

@@ -13,7 +13,7 @@ from tests.lectures.lecture04.checks import has_no_coordinator
 from tests.lectures.lecture04.runs import ALL_LOST, ASYNC, LONG, SHORT
 
 DOWN_DEVICE = 2
-ONE_DEVICE_DOWN = {"crash": [{"device": DOWN_DEVICE, "at": "0r"}]}
+ONE_DEVICE_DOWN = {"crash": [{"device": DOWN_DEVICE, "at": "0r", "off": True}]}
 
 
 # -- checks that recognize an algorithm

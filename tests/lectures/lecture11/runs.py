@@ -15,8 +15,8 @@ SYNC = ("sync",)
 ASYNC = ("async",)
 
 LIMITS = Limits(messages=20_000)
-NO_JOIN = {"crash": [{"device": NEWCOMER, "at": "0r"}]}
-"""A scenario in which device 1 is down from the start, so that the ring never changes."""
+NO_JOIN = {"crash": [{"device": NEWCOMER, "at": "0r", "off": True}]}
+"""A scenario in which device 1 is off from the start, so that the ring never changes."""
 FEW_PUTS = ("short_backlog",)
 """The corner case for runs in which the data does not matter."""
 

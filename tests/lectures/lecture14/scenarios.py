@@ -2,7 +2,7 @@
 
 ONE_SLOW_LINK = {"link": [{"from": 1, "to": 2, "latency": "0s:4s"}]}
 """Device 1's requests reach device 2 out of order, and often after they have been served."""
-ONLY_ONE_WRITER = {"crash": [{"device": 2, "at": "0r"}, {"device": 4, "at": "0r"}]}
+ONLY_ONE_WRITER = {"crash": [{"device": writer, "at": "0r", "off": True} for writer in (2, 4)]}
 """Of six devices, two writers never start. If writers have priority, readers still get to meet."""
 
 
