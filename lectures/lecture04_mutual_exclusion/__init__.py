@@ -86,6 +86,9 @@ LECTURE = Lecture(
         ),
         "RicartAgrawala": _RICART_AGRAWALA,
         "SuzukiKasami": Algorithm(laws={"messages_per_entry": "at most n"}),
+        # These two do nothing unless the steps of task 7 give them work.
+        "Careful": Algorithm(only_extended=True),
+        "Hasty": Algorithm(only_extended=True, breaks=_LIVENESS_PROMISES),
         "AsyncCentralised": _THREADED_MUTEX,
         "AsyncTokenRing": _THREADED_MUTEX,
         "AsyncRicartAgrawala": _THREADED_MUTEX._replace(
@@ -120,8 +123,9 @@ LECTURE = Lecture(
         "TokenRing",
         "RicartAgrawala",
         "SuzukiKasami",
+        "STEPS",
     ),
-    reads=("leader",),
+    reads=("leader", "STEPS"),
     picture=PICTURE,
     harness=(),
 )

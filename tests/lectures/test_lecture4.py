@@ -1,13 +1,14 @@
 """Lecture 4: mutual exclusion and election.
 
-Five algorithms for mutual exclusion and two elections are provided, and must keep working. The two
-tasks with points are both a bonus: a token ring that survives failures, and work in a thread.
+Five algorithms for mutual exclusion and two elections are provided, and must keep working. The
+tasks with points are all a bonus: a token ring that survives failures, work in a thread, and steps
+that break a flawed algorithm.
 
 The checks and the runs that these cases use are in the package `lecture04` beside this file.
 """
 
 from emulators.api.lectures import textbook
-from emulators.api.suites import Bounds, case
+from emulators.api.suites import Bounds, Failed, case
 from tests.lectures.lecture04.checks import (
     all_name_the_largest,
     everyone_works,
@@ -35,6 +36,7 @@ from tests.lectures.lecture04.runs import (
     crash_last_device_later,
     start_last_device_late,
 )
+from tests.lectures.lecture04.steps import read_steps, require_starvation, with_given_algorithms
 from tests.lectures.lecture04.threads import (
     choose_threaded_class,
     require_named_algorithm,
@@ -213,3 +215,21 @@ def test_work_beside_lets_everyone_in(submission):
     submission.stress(runs=12).satisfy("deadlock", "everyone_enters")
     require_named_algorithm(submission)
     require_responsiveness(submission)
+
+
+# -- task 7 (bonus): break an algorithm
+#
+# The case is about `SuzukiKasami`, which every template has. If it named `Hasty`, the grader would
+# look for a substitute among the student's classes in a file from an earlier template.
+
+
+@case("SuzukiKasami", bonus=True, points=2, task="7")
+def test_your_steps_break_hasty(submission):
+    """With your steps, a device of Hasty never enters, while every device of Careful does."""
+    steps = read_steps(submission)
+    require_starvation(submission, steps)
+    if not with_given_algorithms(submission).passes(lambda given: require_starvation(given, steps)):
+        raise Failed(
+            "your steps work only because your file changes Hasty, Careful or the code they use",
+            hint="undo those changes: the steps have to break Hasty as you got it",
+        )

@@ -34,6 +34,11 @@ device 2 for itself. Then device 0 waits for the votes of 0 and 2, device 1 for 
 device 2 for the vote of 0.
 
 `HeartbeatTokenRing` solves task 5. The classes whose names start with `Async` solve task 6.
+
+Task 7. `Hasty` stores the number of a request without comparing it with the one that it has. A
+request that arrives after it was granted can thus erase a newer one from the same device. That
+device starves if the token then goes to the device that has forgotten it, and stays there. `STEPS`
+at the end of this file brings that about.
 """
 
 import threading
@@ -44,9 +49,11 @@ from emulators.api.students import Device, Medium, MessageStub
 from exercises.exercise4 import (
     COORDINATOR,
     Bully,  # noqa: F401 (so that it can be run from this folder)
+    Careful,  # noqa: F401 (task 7 runs it)
     Centralised,
     ChangRoberts,  # noqa: F401 (so that it can be run from this folder)
     Coordinator,
+    Hasty,  # noqa: F401 (task 7 runs it)
     Maekawa,
     NoLock,  # noqa: F401 (so that it can be run from this folder)
     Pinger,  # noqa: F401 (so that it can be run from this folder)
@@ -318,3 +325,15 @@ class AsyncSuzukiKasami(AsyncWork, SuzukiKasami):
         if self._requested and self._token is not None and not self._busy:
             self._working = True
             self.do_work()
+
+
+STEPS = [
+    ("hold", 1, 2),
+    ("ask", 1),  # Device 0 grants this request, while its copy for device 2 is held back.
+    ("ask", 0),  # The token leaves device 1, which therefore has to send a second request.
+    ("hold", 1, 0),
+    ("ask", 1),  # Only device 2 gets the second request in time.
+    ("release", 1, 2),  # The first request arrives, and a hasty device 2 forgets the second.
+    ("ask", 2),  # Device 2 gets the token, and keeps it.
+    ("release", 1, 0),  # Device 0 learns of the second request, but has no token to give.
+]

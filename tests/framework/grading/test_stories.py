@@ -6,7 +6,7 @@ from contextlib import closing
 import pytest
 
 from emulators.api.lectures import about
-from emulators.api.suites import case
+from emulators.api.suites import Failed, case
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.recording_reader import Recorded
 from emulators.grading.cases.case import get_cases
@@ -281,3 +281,73 @@ def test_a_story_is_told_on_further_seeds_until_it_reaches_its_situation(file):
     assert "not reached" not in said.looked_at
     assert len(seeds) == 3
     assert seeds[2] not in seeds[:2]
+
+
+# -- a case that reports a failure of its own, or a story that gives up
+
+
+def says_a(story):
+    story.cue(0, "say", "A")
+    story.until(heard(2, "A"), within=1, expected="A is heard")
+
+
+def raises_after_story(submission):
+    """The steps break it."""
+    submission.runs(story=says_a, devices=(3,), seeds=1).satisfy("none")
+    raise Failed("it survives")
+
+
+def asserts_after_story(submission):
+    """The steps break it."""
+    runs = submission.runs(story=says_a, devices=(3,), seeds=1)
+    assert not runs.passes("none"), "it survives"
+
+
+def raises_after_quiet_story(submission):
+    """The steps break it."""
+    if submission.quietly().runs(story=says_a, devices=(3,), seeds=1).passes("none"):
+        raise Failed("it survives")
+
+
+def raises_after_plain_run(submission):
+    """The steps break it."""
+    submission.runs(story=says_a, devices=(3,), seeds=1).satisfy("none")
+    submission.runs(devices=(3,), seeds=1).first_run()
+    raise Failed("it survives")
+
+
+def grade_with(function, file):
+    (chat_case,) = get_cases(case("Chat")(function))
+    out = file.parent.parent
+    submission = Submission(1, file.parent, out=out, pages=False, sound_cases=[chat_case.name])
+    return grade_case(chat_case, submission)
+
+
+@pytest.mark.parametrize(
+    "function", [raises_after_story, asserts_after_story, raises_after_quiet_story]
+)
+def test_failure_after_story_shows_its_run(file, function):
+    failure = grade_with(function, file)
+    assert failure.happened.startswith("it survives")
+    assert failure.evidence.recording.is_file()
+    assert "A is heard" in "\n".join(failure.evidence.lines)
+
+
+def test_failure_after_plain_run_shows_no_earlier_story(file):
+    assert grade_with(raises_after_plain_run, file).evidence is None
+
+
+@pytest.mark.parametrize(
+    "story",
+    [
+        lambda story: story.fail("step 1 is impossible", "every step is possible"),
+        lambda story: story.expect(False, "every step is possible", "step 1 is impossible"),
+    ],
+)
+def test_story_keeps_its_reason_in_a_silent_run(file, story):
+    assert verdict(file, story).happened == "step 1 is impossible"
+
+
+def test_story_that_waits_in_vain_reports_silence(file):
+    failure = verdict(file, lambda story: story.until(heard(2, "A"), 1, "A is heard"))
+    assert failure.happened == "no device sends a message"

@@ -2,5 +2,5 @@
 
 `runs` has the limits and the scenarios, and `checks` says what must hold in the runs of the
 provided algorithms. `excuses` spares a provided class that fails only because of timing. `ring` has
-the checks and steps for task 5, and `threads` those for task 6.
+the checks and steps for task 5, `threads` those for task 6, and `steps` those for task 7.
 """
