@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 from emulators.Device import Device
 from emulators.kernel.decisions import NamedDraws, named_draws
+from emulators.kernel.scheduler import active_scheduler
 from emulators.kernel.thread_state import active_old_rules
 from emulators.simulation.simulation import Simulation
 
@@ -19,14 +20,18 @@ def draw(device: Device, count: int) -> int:
 
 
 @contextmanager
-def choosing(client: int, operation: int | str) -> Iterator[None]:
+def choosing(operation: int | str) -> Iterator[None]:
     """Context manager in which a client chooses an operation, so that no fault changes its choice.
 
-    Inside it, what `random`, `draw` and `mix` return follows from the seed, the client's index and
-    the number or name of the operation. A search still tries other values.
+    Inside it, what `random`, `draw` and `mix` return follows from the seed, the running device and
+    `operation`, which numbers or names the choice. A search still tries other values.
     """
-    is_old_run = active_old_rules().faults_shift_operations
-    token = named_draws.set(None if is_old_run else NamedDraws(f"{client} {operation}"))
+    scheduler = active_scheduler()
+    client = None if scheduler is None else scheduler.current_owner()
+    if client is None or active_old_rules().faults_shift_operations:
+        yield
+        return
+    token = named_draws.set(NamedDraws(f"{client.index} {operation}"))
     try:
         yield
     finally:

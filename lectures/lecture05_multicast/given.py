@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+from emulators.api.lectures import choosing
 from emulators.api.students import Device, Medium, MessageStub
 from lectures.lecture05_multicast.messages import MulticastMessage
 
@@ -80,7 +81,8 @@ class Multicaster(MulticastListener):
             self._mid += 1
             content = f"{self._index}#{self._mid}"
             self.note("send", content)
-            self._multicast.send(content)
+            with choosing(self._mid):  # `send` may pick a group
+                self._multicast.send(content)
 
     def deliver(self, content: str) -> None:
         """Record the delivery of a payload."""

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Any
 
+from emulators.api.lectures import choosing
 from emulators.api.students import Device, Medium, MessageStub, is_byzantine
 from lectures.lecture06_consensus.messages import Propose
 
@@ -50,7 +51,8 @@ class SimpleRequester(ConsensusRequester):
     _consensus: Any = None  # the first decision
 
     def __init__(self) -> None:
-        self._proposal = random.randrange(NUMBER_OF_VALUES)
+        with choosing("value"):
+            self._proposal = random.randrange(NUMBER_OF_VALUES)
         self._decision: Any = None
         self._has_decided = False
 

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from emulators.api.lectures import choosing
 from emulators.api.students import Device, Medium, MessageStub
 
 # Each run gets its own copy of this module, so changes to its classes do not outlast the run.
@@ -154,7 +155,9 @@ class BaseChordClient(Device):
         """Store one item per round, each under a different random guid."""
         settings = self.client_settings()
         addresses = range(2**settings.address_size)
-        for guid in random.sample(addresses, min(settings.number_of_puts, len(addresses))):
+        with choosing("guid"):
+            guids = random.sample(addresses, min(settings.number_of_puts, len(addresses)))
+        for guid in guids:
             self.stored[guid] = f"data {guid}"
             self.medium.send(PutMessage(self.index, settings.entry_node, guid, self.stored[guid]))
             self.medium.wait_for_next_round()

@@ -6,6 +6,7 @@ The rules are in docs/lectures/12.md.
 import random
 from dataclasses import dataclass
 
+from emulators.api.lectures import choosing
 from emulators.api.students import Device, MessageStub
 
 # TopologyCreator caches its network in a class variable, and each run needs a new network.
@@ -41,6 +42,12 @@ class BaseAodvNode(Device):
     neighbors: list[int]
     forward_path: dict[int, int]
     saved_data: list[str]
+
+    def choose_destination(self) -> int:
+        """Return the device that this one has data for: any other, at random."""
+        others = [index for index in range(self.number_of_devices) if index != self.index]
+        with choosing("addressee"):
+            return random.choice(others)
 
     def send_quit(self) -> None:
         """Tell all neighbors to stop."""

@@ -11,7 +11,7 @@ from numbers import Number
 from types import MappingProxyType
 from typing import Any
 
-from emulators.api.lectures import draw, mix
+from emulators.api.lectures import choosing, draw, mix
 from emulators.api.students import Device, MessageStub
 
 
@@ -314,10 +314,12 @@ class Node(Device):
         """
         self._transfers_left -= 1
         if self.balance > 0 and self.others:  # A lost command may have left it without neighbors.
-            receiver = self.others[draw(self, len(self.others))]
-            receiver = mix.node(receiver, self.others)
-            amount = 1 + draw(self, min(self.balance, _MAX_AMOUNT))
-            amount = mix.value(amount, equal=min(self.balance, _EQUAL_AMOUNT), empty=self.balance)
+            with choosing(f"transfer {self._transfers_left}"):
+                receiver = self.others[draw(self, len(self.others))]
+                receiver = mix.node(receiver, self.others)
+                amount = 1 + draw(self, min(self.balance, _MAX_AMOUNT))
+                equal_amount = min(self.balance, _EQUAL_AMOUNT)
+                amount = mix.value(amount, equal=equal_amount, empty=self.balance)
             self.send_money(receiver, amount)
 
     def _say_done(self) -> None:

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from itertools import permutations
 from typing import Any
 
-from emulators.api.lectures import StudentError, draw, mix, words
+from emulators.api.lectures import StudentError, choosing, draw, mix, words
 from lectures.lecture13_bank.nodes import Command, CommandingDevice
 from lectures.lecture13_bank.script_parser import Line, parse_script
 
@@ -370,7 +370,9 @@ class Master(CommandingDevice):
             if node == 0:
                 self._create_node(node, balance)
             else:  # In an edge case, this node may start without money.
-                self._create_node(node, mix.value(balance, equal=balance))
+                with choosing(f"balance {node}"):
+                    opening_balance = mix.value(balance, equal=balance)
+                self._create_node(node, opening_balance)
         for node in self._nodes:
             self.ask(node, "Go", 0 if self._is_by_hand else transfers)
         for _ in range(snapshots):
@@ -379,7 +381,8 @@ class Master(CommandingDevice):
                     self.medium.wait_for_next_round()
             if self._is_by_hand:
                 break
-            node = mix.node(self._draw(len(self._nodes)), list(self._nodes))
+            with choosing(len(self._snapshots)):
+                node = mix.node(self._draw(len(self._nodes)), list(self._nodes))
             self._snapshots.append(Snapshot(node, list(self._nodes.values()), self._money))
             arguments = [len(self._snapshots), node]
             self.medium.send(Command(self.index, self._observer, "Start", arguments))

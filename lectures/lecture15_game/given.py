@@ -7,6 +7,7 @@ node's response back. When all clients have finished, the gateway tells the node
 import random
 from typing import Any, ClassVar
 
+from emulators.api.lectures import choosing
 from emulators.api.students import Medium, invoke, respond
 from lectures.lecture15_game.score import Score
 from lectures.lecture15_game.server import Server, ServerMessage, endpoint, wait_all
@@ -193,9 +194,11 @@ class Client(Server):
 
     def work(self) -> None:
         """Perform all operations and then quit."""
-        for _ in range(OPERATIONS_PER_CLIENT):
+        for number in range(1, OPERATIONS_PER_CLIENT + 1):
             self.pause(random.randint(0, LONGEST_BREAK))
-            if random.random() < SHARE_OF_READS:
+            with choosing(number):
+                is_read = random.random() < SHARE_OF_READS
+            if is_read:
                 self.read()
             else:
                 self.write()

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from string import ascii_lowercase
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import mix
+from emulators.api.lectures import choosing, mix
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 SERVER = 0
@@ -223,11 +223,12 @@ class StoreClient(Device):
 
         opening_calls = () if mix.has("any_first_call") else _OPENING_CALLS
         for position in range(operations):
-            if position < len(opening_calls):
-                name, key = opening_calls[position]
-            else:
-                name, key = choice(_MIX)
-            word = None if name == "get" else mix.value(f"{prefix}{position + 1}")
+            with choosing(position):
+                if position < len(opening_calls):
+                    name, key = opening_calls[position]
+                else:
+                    name, key = choice(_MIX)
+                word = None if name == "get" else mix.value(f"{prefix}{position + 1}")
             self.perform(name, key, word)
 
             delay = pause * choice((0.5, 0.75, 1)) if pause else 0.0

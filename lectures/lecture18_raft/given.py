@@ -5,7 +5,7 @@ import time
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any
 
-from emulators.api.lectures import mix
+from emulators.api.lectures import choosing, mix
 from emulators.api.students import Device, Medium, invoke, reply, request, respond
 from lectures.lecture18_raft.bounds import AGREE_WITHIN
 from lectures.lecture18_raft.messages import Entry, Operation, Reply, Request, Submit
@@ -122,7 +122,8 @@ class BaseProposer(Caller):
         number = self.rank
         time.sleep(1)  # Leave time for the first election.
         while self.done < commands:
-            command = mix.value(_command_name(number), equal="A")
+            with choosing(number):
+                command = mix.value(_command_name(number), equal="A")
             response = request(self, Submit(self.index, self.server, command), PATIENCE, attempts=1)
             if response is None:
                 number += proposers
@@ -152,9 +153,10 @@ class BaseClient(Caller):
         letter = ascii_lowercase[self.rank % len(ascii_lowercase)]
         for number in range(1, operations + 1):
             time.sleep(mix.pause(random.uniform(0, 0.3)))
-            name = random.choice(("get", "get", "put", "append", "append"))
-            key = random.choice(("x", "x", "y"))
-            value = None if name == "get" else mix.value(f"{letter}{number}")
+            with choosing(number):
+                name = random.choice(("get", "get", "put", "append", "append"))
+                key = random.choice(("x", "x", "y"))
+                value = None if name == "get" else mix.value(f"{letter}{number}")
             self.do(name, key, value)
 
     def ask_first(self, server: int) -> None:

@@ -12,7 +12,7 @@ from collections.abc import Collection
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any
 
-from emulators.api.lectures import index_for, mix
+from emulators.api.lectures import choosing, index_for, mix
 from emulators.api.students import Device, Medium, MessageStub, invoke, respond
 
 MOST_UPDATES = 5  # the maximum number of updates per user
@@ -268,7 +268,8 @@ class Replica(Watched):
             # Read the initial value, so that a later empty string counts as a change.
             self.medium.set_timer(0, self._read)
         min_updates = MOST_UPDATES if mix.has("busy_users") else 1
-        updates = mix.count(random.randint(min_updates, MOST_UPDATES), long=MOST_UPDATES)
+        with choosing("count"):
+            updates = mix.count(random.randint(min_updates, MOST_UPDATES), long=MOST_UPDATES)
         self._plans = [self.medium.set_timer(_moment(), self._use) for _ in range(updates)]
 
     def value(self) -> Any:
@@ -306,7 +307,8 @@ class Replica(Watched):
         """Make one random update."""
         serial = self._next_serial
         self._next_serial += self.number_of_devices
-        method, argument = self.data_type.draw_update(serial)
+        with choosing(serial):
+            method, argument = self.data_type.draw_update(serial)
         self.do_update(method, argument)
 
 
@@ -396,12 +398,15 @@ class Shopper(Device):
         nodes = len(HOME + STAND_INS)
         clients = max(1, self.number_of_devices - nodes)
         max_puts = max(2, _MOST_PUTS // clients)
-        puts = mix.count(random.randint(1, MOST_UPDATES), long=max_puts)
+        with choosing("count"):
+            puts = mix.count(random.randint(1, MOST_UPDATES), long=max_puts)
         letter = ascii_lowercase[(self.index - nodes) % len(ascii_lowercase)]
         siblings = Elements()
         for number in range(1, puts + 1):
             self._pause()
-            if not mix.has("blind_puts") or random.random() < 0.5:
+            with choosing(number):
+                reads_first = not mix.has("blind_puts") or random.random() < 0.5
+            if reads_first:
                 siblings = self.user_gets()
             self._pause()
             value = f"{letter}{number}"

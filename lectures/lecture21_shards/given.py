@@ -182,7 +182,7 @@ class RestlessController(Controller):
 
     def run(self) -> None:
         """Plan the changes, and then act like any controller."""
-        with choosing(self.index, "times"):
+        with choosing("times"):
             for _ in range(CHANGES):
                 self.medium.set_timer(random.uniform(0.05, max(2, CHANGES / 2)), self._change)
         super().run()
@@ -193,7 +193,7 @@ class RestlessController(Controller):
             return
         if len(self.groups) == 1:  # The last group cannot leave.
             candidates = tuple(group for group in candidates if group not in self.groups)
-        with choosing(self.index, len(self.configurations)):
+        with choosing(len(self.configurations)):
             group = random.choice(candidates)
         if group in self.groups:
             self.leave(group)
@@ -218,7 +218,7 @@ class Client(Member):
     def run(self) -> None:
         """Perform random operations."""
         for _ in range(OPERATIONS):
-            with choosing(self.index, self.count):
+            with choosing(self.count):
                 text = self.choose_operation()
             self.perform(text)
         if not OPERATIONS:

@@ -71,7 +71,7 @@ RUNS = {
         SOLUTIONS, "BlockchainNetwork --type async --devices 6 --seed 32", "of [23] .* to [024]"
     ),
     "11": PictureRun(
-        SOLUTIONS, "ChordNetwork --type sync --devices 12 --seed 1 --max-rounds 6", "data 53"
+        SOLUTIONS, "ChordNetwork --type sync --devices 12 --seed 1 --max-rounds 6", "data 34"
     ),
     "12": PictureRun(
         SOLUTIONS,
@@ -81,12 +81,12 @@ RUNS = {
     "13": PictureRun(
         SOLUTIONS,
         "Bank --type async --devices 5 --seed 1 --set TRANSFERS=2 --set SNAPSHOTS=1",
-        "r 53|Marker",
+        "r 97|Marker",
     ),
     "14": PictureRun(SOLUTIONS, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1"),
     "15": PictureRun(
         SOLUTIONS,
-        "ReplicationNetwork --type sync --devices 7 --seed 1 --set OPERATIONS_PER_CLIENT=1",
+        "ReplicationNetwork --type sync --devices 7 --seed 9 --set OPERATIONS_PER_CLIENT=1",
         r"^(read|write)(?!.* from )",
     ),
     "16": PictureRun(TEMPLATES, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5"),
@@ -97,10 +97,10 @@ RUNS = {
         "Vote|Submit|Append|up to 1",
     ),
     "19": PictureRun(SOLUTIONS, "TwoPhaseCommit --type async --devices 4 --seed 1"),
-    "20": PictureRun(SOLUTIONS, "SetOnce --type async --devices 2 --seed 1889 --latency 0.4", "."),
+    "20": PictureRun(SOLUTIONS, "SetOnce --type async --devices 2 --seed 369 --latency 0.4", "."),
     "21": PictureRun(
         SOLUTIONS,
-        "Transactions --devices 5 --seed 6 --set OPERATIONS=1",
+        "Transactions --devices 5 --seed 130 --set OPERATIONS=1",
         r"swap\(e, b\)|Result.*b: E|#1\.1",
     ),
 }
