@@ -123,8 +123,9 @@ def follow(story, steps):
                 holds.pop(link).end()
             story.wait(PAUSE)
     with story.told_as("all messages are delivered"):
-        story.heal()
-        story.wait(2 * PAUSE)
+        for rule in holds.values():  # one by one, or the seed would decide which comes first
+            rule.end()
+            story.wait(PAUSE)
 
 
 def explain_impossible_step(story, step, holds):
