@@ -22,12 +22,13 @@ FILES = {
 LEAST = {8: 6, 9: 6, 11: 4, 13: 4, 15: 5, 17: 5, 18: 5, 20: 6, 21: 5}  # others need 2 devices
 # NoLock is wrong on purpose, and the others are only extended.
 LEFT_OUT = {"Application", "ConsensusDevice", "LayeredMulticast", "NoLock"}
+ADDED_BY_STUDENTS = {"SignedBlockchainNetwork", "AttackedBlockchainNetwork"}
 RUNNABLE = [
     (number, name)
     for file, number in FILES.items()
     for name in BUILTIN_COURSE[number].fixed_size_algorithms
     or algorithms_and_parts(BUILTIN_COURSE[number], EXERCISES / f"{file}.py")[0]
-    if name not in LEFT_OUT
+    if name not in LEFT_OUT | ADDED_BY_STUDENTS
 ]
 TASKS = {  # how many places each of them says are not implemented yet; all others are complete
     (1, "Gossip"): 1,

@@ -10,7 +10,7 @@ out which template the file is based on:
 Then it compares the file with that template:
 
 - `unchanged` finds the functions and classes that are still as the student got them, and `stubs`
-  the tasks.
+  the tasks. `open_functions` tells which functions a template leaves to the student.
 - `borrowed` finds the classes that merely name one which another lecture provides.
 - `provided_code` finds the provided parts that have changed, and decides which changes matter.
 - `harness` undoes the changes to the code that tests a solution, such as its clients. `inputs`

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
 from emulators.course.templates.inputs import RandomInput, find_inputs, mentioned_names
-from emulators.course.templates.stubs import is_left_to_student
+from emulators.course.templates.open_functions import is_left_to_student
 from emulators.course.templates.unedited import provided_template_path
 from emulators.Device import Device, WorkerDevice
 from emulators.inspection.class_source import FunctionNode, methods_of

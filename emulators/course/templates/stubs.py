@@ -7,14 +7,13 @@ are recognized by the fingerprints in the lecture's `EarlierTemplates`.
 from __future__ import annotations
 
 import ast
-from functools import lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates_for_file
+from emulators.course.templates.open_functions import calls_todo, is_empty_function
 from emulators.inspection.class_source import FunctionNode, classes_in, reachable_definitions
 from emulators.inspection.fingerprints import (
-    is_noop_or_print,
     loose_fingerprint,
     structural_fingerprint,
 )
@@ -49,7 +48,7 @@ def find_stubs(lecture: int, file: Path, algorithm: str, template: str = "") -> 
     `template` is the value of ``--template``. A file that cannot be read or parsed has no stubs.
     """
     stubs = _match_stubs(file, algorithm)
-    if not any(_is_empty_function(stub.definition) for stub in stubs):
+    if not any(is_empty_function(stub.definition) for stub in stubs):
         return stubs
 
     # Imported here, because most runs never ask, and start faster without it.
@@ -59,7 +58,7 @@ def find_stubs(lecture: int, file: Path, algorithm: str, template: str = "") -> 
     if not has_original_template(lecture) or choose_template(lecture, file, template) == ORIGINAL:
         return stubs
     # The student got a `todo` there, and has chosen to leave the method empty.
-    return [stub for stub in stubs if not _is_empty_function(stub.definition)]
+    return [stub for stub in stubs if not is_empty_function(stub.definition)]
 
 
 def has_template_todo(file: Path, algorithm: str, template: Path) -> bool:
@@ -67,7 +66,7 @@ def has_template_todo(file: Path, algorithm: str, template: Path) -> bool:
     stubs = {
         (name, loose_fingerprint(definition))
         for name, definition in _list_definitions(template, algorithm)
-        if isinstance(definition, FunctionNode) and _calls_todo(definition)
+        if isinstance(definition, FunctionNode) and calls_todo(definition)
     }
     definitions = _list_definitions(file, algorithm)
     return any((name, loose_fingerprint(definition)) in stubs for name, definition in definitions)
@@ -79,16 +78,11 @@ def may_be_abandoned(file: Path, algorithm: str) -> bool:
     This is a reason to look for its task in other classes too. It never decides a verdict.
     """
     for name, definition in _list_definitions(file, algorithm):
-        if isinstance(definition, FunctionNode) and _calls_todo(definition):
+        if isinstance(definition, FunctionNode) and calls_todo(definition):
             return True
-        if name.endswith(".run") and _is_empty_function(definition):
+        if name.endswith(".run") and is_empty_function(definition):
             return True
     return bool(_match_stubs(file, algorithm))
-
-
-def is_left_to_student(function: FunctionNode) -> bool:
-    """Return whether a template's function is for students to write: empty, or with a `todo`."""
-    return _calls_todo(function) or _is_empty_function(function)
 
 
 def _match_stubs(file: Path, algorithm: str) -> list[Stub]:
@@ -111,16 +105,3 @@ def _list_definitions(file: Path, algorithm: str) -> list[tuple[str, ast.ClassDe
         return list(reachable_definitions(classes_in(file), algorithm))
     except (OSError, SyntaxError, ValueError):
         return []
-
-
-@lru_cache(maxsize=1024)
-def _calls_todo(function: ast.AST) -> bool:
-    return any(
-        isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id == "todo"
-        for node in ast.walk(function)
-    )
-
-
-def _is_empty_function(node: ast.AST) -> bool:
-    """Return whether a node is a function that does nothing except perhaps print."""
-    return isinstance(node, FunctionNode) and all(map(is_noop_or_print, node.body))

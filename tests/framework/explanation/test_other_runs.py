@@ -75,7 +75,7 @@ def report_of(folder, algorithm, *words):
     options = (*write_exercise(folder, PROGRAM), "--algorithm", algorithm, "--devices", 2)
     answer = in_one_process(*words, *options)
     assert answer.status == 1
-    return answer.out + answer.err
+    return " ".join((answer.out + answer.err).split())
 
 
 @pytest.mark.parametrize(

@@ -252,6 +252,8 @@ NOT_BY_A_SEARCH = {
     "thread_is_never_started": "no promise is broken: the device only fails to listen meanwhile",
     "thread_is_waited_for": "no promise is broken: the device only fails to listen meanwhile",
     "shortcut_polls_for_its_thread": "no promise is broken: the device only fails to listen",
+    "steps_without_a_late_request": "no algorithm is wrong: the steps fail to break one",
+    "shortcut_hasty_ignores_requests": "the steps are no better: the provided class was changed",
     "all_give_up": "nobody works any more: shows when a long time has passed",
     "no_ring_and_no_heartbeats": "no promise is broken: it is another algorithm than the task's",
     "shortcut_isis_by_a_sequencer": "no promise is broken: it is another algorithm than the task's",

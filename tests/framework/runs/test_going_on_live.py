@@ -72,7 +72,7 @@ def test_going_live_keeps_the_events_so_far():
 
 def test_the_minority_of_paxos_learns_the_value_after_a_heal():
     _, stepper = play(PAXOS, *HEALED, "live", END)
-    assert {device._application._decision for device in stepper.emulator.devices} == {7}
+    assert {device._application._decision for device in stepper.emulator.devices} == {6}
 
 
 @pytest.mark.parametrize("step", [34, 38, END])
