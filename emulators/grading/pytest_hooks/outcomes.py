@@ -113,7 +113,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
         grade["only_rule"] = verdict.only_rule
         grade["notes"] = list(verdict.notes)
         if verdict.outcome is Outcome.FAILED:
-            grade["locate_offer"] = format_locate_offer(grader.submission)
+            grade["locate_offer"] = format_locate_offer(grader.submission, [verdict.case])
         else:
             grade["summary"] = f"{verdict.outcome.label}: {grade['summary']}"
         item.stash[_IS_FAILURE_KEY] = _is_failure(item.config, verdict, grader)
