@@ -145,7 +145,7 @@ class GradeRequest(_GradingRequest):
     locate: bool = option(
         False,
         "if a case fails, look for the line to change; this tries small changes to your lines for "
-        "25 to 50 seconds, and names a line whose change makes the cases and further runs pass",
+        "up to 50 seconds, and names a line whose change makes the cases and further runs pass",
         group=SOLUTION_GROUP,
     )
     record: PathOption = option(

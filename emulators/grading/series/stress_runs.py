@@ -7,7 +7,7 @@ a `GradedRun`, and so gets ordinary runs against a milder adversary.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 
 from emulators.base.errors import UsageError
@@ -29,7 +29,7 @@ from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stress.counterexamples import shrink_failure
 from emulators.stress.model import resolve_check_names
-from emulators.stress.series import FoundFailure, Series, StressTally
+from emulators.stress.series import FoundFailure, Series, StressTally, split_into_series
 from emulators.stress.series_runner import SeriesRunner
 from emulators.stress.shrink import Shrinker, checks_that_detect
 from emulators.stress.trial import Defect
@@ -169,12 +169,22 @@ class Stress:
     def _perform_remaining_runs(
         self, runner: SeriesRunner, tally: StressTally, long_runs: LongRuns | None = None
     ) -> None:
-        """Perform the runs that `tally` does not count yet. Raises `Failed` for one that fails.
+        """Perform the runs that `tally` does not count yet, as one series."""
+        remaining_runs = self.runs - tally.runs
+        series = Series(runner.models, SEED, offset=self.first + tally.runs, runs=remaining_runs)
+        self._perform_series(series, runner, tally, long_runs)
+
+    def _perform_series(
+        self,
+        series: Series,
+        runner: SeriesRunner,
+        tally: StressTally,
+        long_runs: LongRuns | None = None,
+    ) -> None:
+        """Perform runs, and add them to `tally`. Raises `Failed` for one that fails.
 
         Stop early at a `todo`, or once `long_runs` asks for lower limits.
         """
-        remaining_runs = self.runs - tally.runs
-        series = Series(runner.models, SEED, offset=self.first + tally.runs, runs=remaining_runs)
         trials = runner.iter_trials(series, tally, go_on=lambda: not tally.todos)
         for run_number, model, trial, defect in trials:
             simulation = trial.emulator
@@ -251,3 +261,24 @@ class Stress:
         if any(run.has_failed for run in calm_runs):
             return f"{text}, and also without one"
         return f"{text}, passes {len(calm_runs)} runs without one"
+
+
+@dataclass
+class CommandStress(Stress):
+    """The very runs with which the `stress` command begins, for a check that awards no points.
+
+    Unlike those of a suite, they include long delays, and end as soon as the devices are idle.
+    """
+
+    first: int = field(default=0, init=False)
+    max_messages: int
+    """No further series begins once the runs have received more messages than this."""
+
+    def _perform_all_runs(self, models: Sequence[FailureModel]) -> StressTally:
+        runner = SeriesRunner(models)
+        tally = StressTally()
+        for series in split_into_series(models, SEED, self.runs):
+            self._perform_series(series, runner, tally)
+            if tally.todos or tally.messages > self.max_messages:
+                break
+        return tally

@@ -157,7 +157,7 @@ class LocateRow(QWidget):
             self._progress_bar.show_fraction(locator.progress.share)
             self.text.setText(escape(locator.progress.text))
         elif result is None:
-            self.text.setText("Tries small changes to your lines, for 25 to 50 seconds.")
+            self.text.setText("Tries small changes to your lines, for up to 50 seconds.")
         else:
             self.text.setText(self._format_result(result))
 

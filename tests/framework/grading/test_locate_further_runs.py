@@ -1,12 +1,15 @@
 """``grade --locate`` does not name a line whose change only hides the failure from the suite."""
 
 import textwrap
+from types import SimpleNamespace
 
 import pytest
 
 from emulators.api.scripts import grade
+from emulators.base.clock import running_time
 from emulators.course.catalog import using_course
-from emulators.grading.locating import edit_checker, trials
+from emulators.grading.locating import adversary_case, edit_checker, edited_program, trials
+from emulators.stress.series import StressTally
 
 pytestmark = pytest.mark.slow
 
@@ -140,7 +143,7 @@ def test_the_adversary_spares_a_program_with_an_unfinished_task(locate, task):
 def test_a_case_with_an_adversary_gets_more_runs_if_a_task_is_unfinished(
     locate, monkeypatch, runs, lines
 ):
-    monkeypatch.setattr(edit_checker, "_ADVERSARY_RUNS", runs)
+    monkeypatch.setattr(edit_checker, "_MIN_STRESS_RUNS", runs)
     # Its one run has three devices, both with the usual seed and with the fresh one.
     few_runs = "    submission.stress(runs=1, devices=(3, 3, 3, 4)).satisfy()\n"
     assert lines_of(locate(FITS_THREE_DEVICES, suite=SUITE + few_runs + OPEN_TASK)) == lines
@@ -157,6 +160,36 @@ def test_the_adversary_is_left_out_where_a_repair_would_fail_too(locate, fields)
 def test_an_edit_whose_further_runs_take_too_long_is_not_named(locate, monkeypatch):
     monkeypatch.setattr(trials, "_FRESH_SEED_TIME_FACTOR", 0)
     assert lines_of(locate(COUNTS)) == []
+
+
+@pytest.mark.parametrize(("max_messages", "runs"), [(0, 16), (30_000, 192)])
+def test_the_adversary_makes_fewer_runs_if_they_have_many_messages(
+    locate, monkeypatch, max_messages, runs
+):
+    performed = []
+    add_trial = StressTally.add_trial
+
+    def count_trial(tally, trial, **options):
+        add_trial(tally, trial, **options)
+        performed.append(tally.runs)
+
+    monkeypatch.setattr(StressTally, "add_trial", count_trial)
+    monkeypatch.setattr(adversary_case, "_MAX_MESSAGES", max_messages)
+    assert lines_of(locate(COUNTS)) == [14]
+    assert max(performed) == runs
+
+
+@pytest.mark.parametrize(("seconds", "status"), [(40, "finished"), (60, "out of time")])
+def test_overtime_pays_for_the_further_runs_until_it_is_spent(locate, monkeypatch, seconds, status):
+    def build_slowly(case):
+        clock.skipped = seconds
+        return adversary_case.build_adversary_case(case)
+
+    clock = SimpleNamespace(skipped=0)
+    for module in (trials, edited_program):
+        monkeypatch.setattr(module, "running_time", lambda: running_time() + clock.skipped)
+    monkeypatch.setattr(edit_checker, "build_adversary_case", build_slowly)
+    assert locate(COUNTS).grading_report.findings.status == status
 
 
 def test_the_report_claims_only_the_cases_of_the_chosen_algorithm(locate):
