@@ -34,6 +34,7 @@ from emulators.inspection.class_source import (
     used_classes,
 )
 from emulators.inspection.device_classes import per_run_files
+from emulators.inspection.file_parts import split_into_parts
 from emulators.inspection.fingerprints import (
     exact_fingerprint,
     is_noop_or_print,
@@ -193,7 +194,11 @@ def _find_duplicated_class(
     extends_provided_class = base in template_classes and (
         not defines_class(file, base) or is_unchanged_class(file, base, template)
     )
-    if extends_provided_class and all(map(is_noop_or_print, definition.body)):
+    if _is_patched(file, {name, base}):
+        return ""
+    may_get_members = bool(definition.decorator_list or definition.keywords)
+    is_empty = not may_get_members and all(map(is_noop_or_print, definition.body))
+    if extends_provided_class and is_empty:
         return base
 
     earlier = earlier_templates_for_file(template)
@@ -202,6 +207,13 @@ def _find_duplicated_class(
         if _matches_provided_class(definition, original, earlier, copy_of=provided_name):
             return provided_name
     return ""
+
+
+def _is_patched(file: Path, classes: set[str]) -> bool:
+    """Return whether a file changes one of the classes from outside, as in ``Node.run = run``."""
+    parts = split_into_parts(read_source(file), "")
+    members = [member for name in classes for member in parts.members(name)]
+    return any(binding.is_patch for member in members for binding in parts.bindings[member])
 
 
 def _provided_classes(template: Path) -> dict[str, ast.ClassDef]:

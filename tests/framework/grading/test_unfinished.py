@@ -146,6 +146,11 @@ def test_a_class_that_overrides_a_todo_of_its_base_is_judged_itself(argument, tm
         ("class Mine(TokenRing):\n    pass\n", "TokenRing"),
         ("class Mine(TokenRing):\n    def never_called(self): return 1\n", "TokenRing"),
         ("class Mine(TokenRing):\n    def run(self): super().run()\n", ""),
+        ("@threaded\nclass Mine(TokenRing):\n    pass\n", ""),
+        ("class Mine(TokenRing, metaclass=Threaded):\n    pass\n", ""),
+        ("class Mine(TokenRing):\n    pass\nMine.do_work = start_thread\n", ""),
+        ("class Mine(TokenRing):\n    pass\nTokenRing.do_work = start_thread\n", ""),
+        ("class Mine(TokenRing):\n    pass\nMaekawa.do_work = start_thread\n", "TokenRing"),
         ("class TokenRing:\n    pass\nclass Mine(TokenRing):\n    pass\n", ""),
     ],
 )
