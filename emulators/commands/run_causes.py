@@ -19,7 +19,7 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_fail
 from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import format_chain, has_chain
+from emulators.explanation.report_helpers import format_failure_chain, has_chain
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
@@ -133,7 +133,7 @@ class FailureCause:
             text = self._format_failure(self.failure, run)
         else:
             text = self._format_violation(run)
-        return [*format_chain(self.why), *text.rstrip().split("\n")]
+        return [*format_failure_chain(self.why), *text.rstrip().split("\n")]
 
     def format_summary(self, run: Result) -> str:
         """Return a single line that mentions this cause beside the report on a more useful one."""

@@ -72,6 +72,13 @@ def format_chain(why: Why, width: int | None = None) -> list[str]:
     return indent_chain(why.text(width - len(_INDENT) if width else None))
 
 
+def format_failure_chain(why: Why) -> list[str]:
+    """Return the turns that led to a failure, and then its slip, which must not scroll away."""
+    turns = replace(why, sentence="")
+    slip = Why(sentence=why.sentence)
+    return [*format_chain(turns), *format_chain(slip)]
+
+
 def indent_chain(lines: Iterable[str]) -> list[str]:
     """Indent the text of an explanation for a report. A blank line sets off what follows it."""
     rows = [f"{_INDENT}{line}".rstrip() for line in lines]

@@ -22,7 +22,7 @@ from emulators.base.outcomes import (
 from emulators.base.phrases import plural
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import add_fallback_line, format_chain, has_chain
+from emulators.explanation.report_helpers import add_fallback_line, format_failure_chain, has_chain
 from emulators.explore.answer import (
     HOLDS,
     REACHED,
@@ -122,7 +122,7 @@ def _format_violation(verdict: str, example: Counterexample, why: Why | None) ->
     """Yield the steps that led to a violation, and then what is wrong."""
     violation = example.violation
     if why is not None:
-        yield from format_chain(why)
+        yield from format_failure_chain(why)
     for line in _format_headline(verdict, violation):
         yield with_names(line, example.names)
     failure = _device_failure(violation)

@@ -24,7 +24,7 @@ from emulators.base.phrases import listed, plural
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import format_chain, get_device_names, has_chain
+from emulators.explanation.report_helpers import format_failure_chain, get_device_names, has_chain
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.stuck_code import describe_stuck_code
@@ -195,7 +195,7 @@ def describe_counterexample(
         if find.shrink_summary and not shows_steps and not chain_has_fault:
             yield from story.format_fault_lines()[:_MAX_LISTED_FAULTS]
     if why is not None:
-        yield from format_chain(why)
+        yield from format_failure_chain(why)
 
     if violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY):
         yield "The run fails:"

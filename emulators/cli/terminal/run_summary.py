@@ -75,7 +75,8 @@ def print_report(result: RunResult, show_all: bool = False, *, with_code: bool =
 
 def _print_failures_without_code(result: RunResult) -> None:
     """Print the violations and failures, and the turns that led to them, but no program code."""
-    from emulators.explanation.report_helpers import format_chain  # A run that passes needs none.
+    # A run that passes does not need this module.
+    from emulators.explanation.report_helpers import format_failure_chain
 
     failure_explanation: list[str] = []
     for cause in reversed(result.causes):
@@ -83,7 +84,7 @@ def _print_failures_without_code(result: RunResult) -> None:
             report_lines = cause.without_code().format_report(result.run)
             print("", *report_lines, sep="\n", flush=True)
         else:
-            failure_explanation = ["", *format_chain(cause.why.without_code())]
+            failure_explanation = ["", *format_failure_chain(cause.why.without_code())]
 
     # Only the headlines are used, because the rest of a failure's report quotes the program.
     headlines = [result.run.name_devices_in(line) for line in _list_headlines(result.failures)]

@@ -1,4 +1,4 @@
-"""A plain slip is named before the steps of a report, and code that is meant as it is, never."""
+"""A plain slip is named in a report, and code that is meant as it is, never."""
 
 import pytest
 
@@ -7,6 +7,7 @@ from emulators.api.suites import case
 from emulators.explanation import slips
 from emulators.grading.cases.case import get_cases
 from emulators.grading.outcome import Outcome
+from tests.framework.command_line import command
 from tests.framework.grading.small_submissions import CASES, handed_in, report, verdicts
 
 PROGRAM = """
@@ -87,6 +88,16 @@ def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
     first_row = grade_failing(tmp_path, code).evidence.lines[0]
     assert first_row.startswith("In line 34 of demo.py, ")
     assert slip in first_row
+
+
+@pytest.mark.parametrize("name", [[], ["stress"], ["explore"]], ids=["run", "stress", "explore"])
+def test_a_slip_follows_the_turns_in_the_terminal(tmp_path, name):
+    submit(tmp_path, "assert not self.is_ready")
+    options = ("--lecture", 0, "--algorithm", "PingPong", "--devices", 2, "--exercises", tmp_path)
+    _, out, err = command(*name, *options)
+    before, _, after = (out + err).partition("Turn by turn")
+    assert "is_ready is a method" not in before
+    assert after.count("is_ready is a method") == 1
 
 
 @pytest.mark.sampled(every=6)

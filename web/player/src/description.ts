@@ -58,7 +58,7 @@ export interface DeviceView {
   label: string;
   /** Empty unless the program names the device. */
   name: string;
-  /** Some of `inside`, `waiting`, `crashed`, `failed`, `paused`, `ended` and `liar`. */
+  /** Some of `inside`, `waiting`, `crashed`, `off`, `failed`, `paused`, `ended` and `liar`. */
   flags: string[];
   /** The first flag, in words. */
   condition: string;
