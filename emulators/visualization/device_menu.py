@@ -140,6 +140,8 @@ def _offer_faults(step: Step, view: DeviceView, refused_actions: Collection[str]
 
 def describe_stop(view: DeviceView) -> str:
     """Return a reason such as "it has crashed" if a device has stopped, or else ""."""
+    if "off" in view.flags:
+        return "it is switched off"
     for flag in ("crashed", "failed", "ended"):
         if flag in view.flags:
             return f"it has {flag}"

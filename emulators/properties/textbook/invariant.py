@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from emulators.events.model import CHANGE, RawEvent
+from emulators.events.model import CHANGE, RawEvent, is_switch_off
 from emulators.events.value_text import format_value
 from emulators.properties.assertions import build_violation, is_failed_check
 from emulators.properties.mistakes import mistake_at_definition
@@ -148,7 +148,8 @@ def _on_crash(self: Invariant, event: RawEvent) -> None:
     `make_invariant` installs this function as the method `on_crash`.
     """
     _, _, device, _ = event
-    self._check(event, f"after device {device} has crashed")
+    fate = "is switched off" if is_switch_off(event) else "has crashed"
+    self._check(event, f"after device {device} {fate}")
 
 
 def _on_quiet(self: Invariant, event: RawEvent) -> None:

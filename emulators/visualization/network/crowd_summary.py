@@ -34,13 +34,14 @@ def draw_summaries(
     """
     tallies: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for view, device_annotations in zip(views, annotations, strict=True):
-        if "crashed" not in view.flags:  # A crashed leader must not count as a leader.
+        if not view.is_down:  # A crashed leader must not count as a leader.
             for annotation in device_annotations:
                 text = describe_briefly(annotation)
                 # "8 of 30" above "votes 2 of 30" would only confuse.
                 if text is not None and annotation.kind != "pips":
                     tallies[annotation.name][text] += 1
-    conditions = Counter(view.condition for view in views if view.condition)
+    participants = [view for view in views if "off" not in view.flags]
+    conditions = Counter(view.condition for view in participants if view.condition)
 
     all_entries = []
     main_entries = []

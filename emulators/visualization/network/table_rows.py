@@ -140,7 +140,7 @@ def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, .
     ]
     if link_problem:
         statuses.append(DeviceStatus(link_problem, ink="bad", bold=True))
-    if "crashed" not in view.flags:  # A crashed leader must not look like a leader.
+    if not view.is_down:  # A crashed leader must not look like a leader.
         statuses += [
             DeviceStatus(mark.text, fill=choose_role_fill(mark), bold=mark.bold, mark=mark)
             for mark in view.marks
