@@ -91,13 +91,16 @@ def test_a_slip_is_named_before_the_steps(tmp_path, code, slip):
 
 
 @pytest.mark.parametrize("name", [[], ["stress"], ["explore"]], ids=["run", "stress", "explore"])
-def test_a_slip_follows_the_turns_in_the_terminal(tmp_path, name):
+def test_a_slip_follows_the_turns_in_the_terminal(tmp_path, monkeypatch, name):
+    monkeypatch.setenv("COLUMNS", "50")
     submit(tmp_path, "assert not self.is_ready")
     options = ("--lecture", 0, "--algorithm", "PingPong", "--devices", 2, "--exercises", tmp_path)
     _, out, err = command(*name, *options)
     before, _, after = (out + err).partition("Turn by turn")
-    assert "is_ready is a method" not in before
-    assert after.count("is_ready is a method") == 1
+    turns, slip, *_ = after.split("\n\n")
+    assert "is a method" not in before + turns
+    assert slip.endswith("write self.is_ready().")
+    assert max(map(len, f"{turns}\n{slip}".splitlines())) <= 50
 
 
 @pytest.mark.sampled(every=6)

@@ -122,6 +122,26 @@ def test_skips_have_their_reasons(untouched):
 
 
 @slow
+def test_a_slip_is_in_the_summary_and_the_turns_fit_the_terminal(handout):
+    solve(handout, 1, replaced=[("not self.knows_everything()", "not self.knows_everything")])
+    _, lines = typed(handout, "--lecture", 1, "-x", SEEDS, COLUMNS="60")
+    assert failures(lines)[0].endswith("write self.knows_everything().")
+    turns = "\n".join(lines).partition("Turn by turn")[2].partition("Step through it")[0]
+    assert 50 < max(map(len, turns.splitlines())) <= 60
+
+
+@slow
+def test_a_missed_bonus_ends_with_its_verdict(tmp_path):
+    source = pasted("exercise7").replace("message.decided()", "message.decided")
+    (tmp_path / "exercise7.py").write_text(source, "utf-8")
+    suite = ROOT / "tests" / "lectures" / "test_lecture7.py"
+    _, lines = typed(tmp_path, suite, f"--exercises={tmp_path}", SEEDS)
+    turns, _, verdict = " ".join(lines).partition("FAILED")
+    assert "Turn by turn" in turns
+    assert "decided is a method" in verdict
+
+
+@slow
 def test_an_untouched_handout_fails(handout):
     status, lines = typed(handout)
     assert status == 1
