@@ -5,6 +5,7 @@ a `MessageFaultAdversary`, and `send` is the event of that message. Apart from `
 is a fault itself, each function here returns one. All durations are in seconds.
 """
 
+from collections import defaultdict
 from functools import partial
 
 from emulators.api.suites import Adversary
@@ -29,19 +30,25 @@ MAX_COPIES = 60
 
 
 def find_targets(trace):
-    """Return all sends of a run, except retransmissions after which no account does anything."""
-    sends = []
+    """Return the sends of a run at which a fault is worth trying.
+
+    These are the first message of each kind on each link, and between two actions of the accounts
+    the first and the last one. Pairs of faults at all repetitions would take too long to grade.
+    """
     targets = []
     seen_traffic = set()
+    recent_sends = defaultdict(list)  # by traffic, since an account last did something
     for event in trace.of("send", "log"):
         if event.kind == "send":
-            sends.append(event)
             traffic = (event.device, event.envelope.destination, event.envelope.cls)
+            recent_sends[traffic].append(event)
             if traffic not in seen_traffic:
                 seen_traffic.add(traffic)
                 targets.append(event)
-        elif get_journal_entry(event):  # Any earlier message may have led to this entry.
-            targets = list(sends)
+        elif get_journal_entry(event):
+            for sends in recent_sends.values():
+                targets += [sends[0], sends[-1]]
+            recent_sends.clear()
     return targets
 
 
