@@ -122,7 +122,8 @@ def test_a_tie_does_not_last(submission):
         "common_prefix", types=BOTH_TYPES, devices=(6, 10), seeds=2, settings=EASY_BLOCKS
     )
     miners.satisfy("common_prefix", devices=(4, 6), seeds=4, **choose_tie_options(submission))
-    miners.satisfy("common_prefix", types=SYNC, devices=(4, LARGEST_NETWORK), seeds=1)
+    # No edge cases: with a long backlog, so many miners would send megabytes of chains.
+    miners.satisfy("common_prefix", types=SYNC, devices=(4, LARGEST_NETWORK), seeds=1, mix=())
     miners.require_forks("common_prefix")
 
 

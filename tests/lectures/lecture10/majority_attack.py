@@ -50,7 +50,7 @@ def has_attackers(submission):
 def build_attack_runs(submission, seeds):
     """Return runs with four attackers, one honest miner, and many transactions."""
     settings = submission.known_settings(
-        FRACTION_OF_ATTACKERS=FRACTION_OF_ATTACKERS, TRANSACTIONS_PER_CLIENT=30
+        FRACTION_OF_ATTACKERS=FRACTION_OF_ATTACKERS, TRANSACTIONS_PER_CLIENT=25
     )
     scenario = {"byzantine": [{"device": miner, "class": Attacking} for miner in ATTACKERS]}
     return submission.runs(

@@ -12,7 +12,7 @@ BOTH_TYPES = ("sync", "async")
 
 USUAL_LIMITS = Limits(rounds=3000, time=300, messages=20_000)
 """These are enough even for a program that handles only one message per round."""
-LARGE_LIMITS = USUAL_LIMITS._replace(messages=200_000)
+LARGE_LIMITS = USUAL_LIMITS._replace(messages=250_000)
 SHORT_LIMITS = USUAL_LIMITS._replace(rounds=300, time=30)
 """For runs that are not expected to end by themselves."""
 

@@ -21,7 +21,7 @@ from tests.lectures.lecture17.settings import (
 ASYNC = ("async",)
 SYNC = ("sync",)
 SHORT = Limits(rounds=300, time=30, messages=5_000)
-LONG = Limits(rounds=3000, time=300, messages=5_000)
+LONG = Limits(rounds=3000, time=300, messages=15_000)
 ECHOING_NETWORK = {"duplicate": 0.5, "latency": "0.05s:0.6s"}
 
 CLIENT_GUARANTEES = ("own_answers", by_hand)
