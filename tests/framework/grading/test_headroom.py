@@ -25,7 +25,7 @@ TIME_FACTOR = 2
 """Most of a run's time is the suite's own outages and pauses, which no program makes longer."""
 
 STATED_MESSAGE_LIMITS = {19: 3_000, 21: 5_000}
-"""By lecture: a limit that its text states. A program gets that many messages, and no room beyond."""
+"""By lecture: a limit that its text states, which needs no room beyond it."""
 STATED_DURATIONS = {3, 19}
 """The lectures whose texts say when a run ends: after a minute, or 10 s after the last fault."""
 LECTURES = list_lectures_with_suites()
