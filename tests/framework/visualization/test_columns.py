@@ -153,3 +153,12 @@ def test_a_message_and_its_duplicate_arrive_at_the_point_from_which_the_answer_l
     history = EventIndex(2)
     history.extend(rows)
     assert history.columns.positions[2:] == [1, 1, 1]
+
+
+def test_duplicate_may_lack_its_original():
+    rows = list(story(2, ("send", 1, 0, 1, "a"), ("receive", 1)).rows)
+    rows[0] = replace(rows[0], kind="duplicate")
+    history = EventIndex(2)
+    history.extend(rows)
+    duplicate, receipt = history.columns.positions
+    assert duplicate <= receipt
