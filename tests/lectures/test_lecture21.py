@@ -1,7 +1,8 @@
 """Lecture 21: shards that move, and transactions across them.
 
 The cases check what clients are told. They know only the messages to and from the provided devices,
-so a student may push or pull shards, and design any messages between the groups.
+so a student may push or pull shards, and design any messages between the groups. Once a result is
+wrong, `check` looks inside the groups, and reports the turn in which the mistake is made.
 
 The first cases of tasks 1 to 3 require that the data really is spread over the groups. All others
 need them, so one central server earns nothing. They ask for little else, so a slip costs less.
@@ -12,7 +13,7 @@ from itertools import combinations, takewhile
 from random import Random
 
 from emulators.api.lectures import about, parts, peek
-from emulators.api.suites import Adversary, case, every_case
+from emulators.api.suites import Adversary, Failed, case, every_case
 from lectures.lecture21_shards.picture import read_locks, read_shards, summarize_group
 from lectures.lecture21_shards.store import shard_of
 
@@ -24,6 +25,8 @@ DEADLINE = 10  # the seconds that the text allows for an operation or a move
 OUTAGE = 3  # the seconds for which a fault lasts
 RECOVERY = DEADLINE + OUTAGE + DEADLINE  # the time until a fault, the fault, and a new attempt
 SAFETY = ("same_result", "serializable")
+RESULTS = (*SAFETY, "termination")
+CAUSES = ("no_shard_lost", "lock_rules", "write_rules")  # A correct program may violate these.
 IDLE = {"OPERATIONS": 0, "CHANGES": 0}  # The clients and the controller wait for a story's cues.
 SCRIPTED = {"devices": (6,), "settings": IDLE}
 
@@ -40,7 +43,7 @@ def asynchronous(submission):
 def test_each_group_serves_its_keys(submission):
     """Each group serves its own keys, even while the other groups are cut off."""
     tell(submission, each_group_alone)
-    submission.runs().satisfy("all")
+    check(submission, submission.runs(), RESULTS)
 
 
 @case("FixedShards", task="1", needs=[test_each_group_serves_its_keys])
@@ -63,13 +66,14 @@ def test_exactly_once(submission):
 @case("MovingShards", task="2")
 def test_groups_leave_and_join(submission):
     """The data moves to its new owners, which then serve it without the old ones."""
+    tell(submission, there_and_back)
     tell(submission, leave_and_join)
 
 
 @case("MovingShards", task="2", needs=[test_groups_leave_and_join])
 def test_operations_while_shards_move(submission):
     """No operation is lost or repeated while groups leave and join."""
-    submission.runs().satisfy("all")
+    check(submission, submission.runs(), RESULTS)
 
 
 @case("MovingShards", task="2", needs=[test_groups_leave_and_join])
@@ -127,7 +131,7 @@ def test_transactions(submission):
 @case("Transactions", task="3", needs=[test_transactions])
 def test_concurrent_transactions(submission):
     """The transactions of two clients are strictly serializable."""
-    submission.runs().satisfy("all")
+    check(submission, submission.runs(), RESULTS)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -179,6 +183,8 @@ def test_conflicting_transactions(submission):
 
     tell_with_faults(submission, slow_reader, lambda adversary, send: adversary.hold(send, 0.15))
     tell(submission, opposite_orders)
+    for operation in ("get(a)", "append(a, 3)", "swap(e, a)", "swap(c, a)", "swap(a, c)"):
+        tell(submission, decision_is_late(operation))
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -192,7 +198,7 @@ def test_two_transactions_between_the_same_groups(submission):
         do(story, 3, "get(a, b, c, d)")
 
     runs = submission.at_each_message([Adversary.lose], story=story, devices=(5,), settings=IDLE)
-    runs.satisfy(*SAFETY)
+    check(submission, runs, SAFETY)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
@@ -222,7 +228,7 @@ BOTH_TASKS = [test_groups_leave_and_join, test_transactions]
 @case("MovingTransactions", task="4", needs=BOTH_TASKS)
 def test_transactions_while_shards_move(submission):
     """Transactions are strictly serializable, and take effect once, while groups leave and join."""
-    submission.runs().satisfy("all")
+    check(submission, submission.runs(), RESULTS)
     for shard in (0, 1, 3):
         tell(submission, lost_results(shard, "append(d, a, 1)", "append(a, d, b, 2)"))
 
@@ -252,9 +258,11 @@ def test_every_order_of_a_move_and_a_transaction(submission):
         move(story, shard=1, group=3)
 
     search = partial(submission.schedules, settings=IDLE, timers=0)
-    search(story=one_transaction, devices=5, states=10_000).satisfy("serializable")
+    all_orders = search(story=one_transaction, devices=5, states=10_000)
+    check(submission, all_orders, ["serializable"])
     # Here there are too many orders to try them all, so the search takes random ones.
-    search(story=two_transactions, devices=6, states=0, moves=1_500).satisfy("serializable")
+    some_orders = search(story=two_transactions, devices=6, states=0, moves=1_500)
+    check(submission, some_orders, ["serializable"])
 
 
 @case("MovingTransactions", task="4", needs=BOTH_TASKS)
@@ -284,7 +292,7 @@ def test_both_with_faults(submission):
     tell_with_faults(submission, conflict, delay_and_move_b)
     tell_with_faults(submission, leave)
     survive_random_faults(submission)
-    submission.stress(runs=8).satisfy("all")
+    check(submission, submission.stress(runs=8), RESULTS)
 
 
 # -- tasks 5 and 6 (bonus)
@@ -345,6 +353,15 @@ def each_pair_alone(story):
         story.wait(DEADLINE)  # The last decision may still be on its way.
 
 
+def there_and_back(story):
+    story.set_latency(0.01)
+    story.set_latency(0.1, which=is_news_for_group_1, what="the configurations for group 1")
+    for owner in (2, 1):  # On its way back, the shard is faster than the configuration.
+        move(story, shard=0, group=owner)
+        story.wait(DEADLINE)
+    do(story, X, "get(a)")
+
+
 def leave_and_join(story):
     do(story, X, *[f"append({key}, 1)" for key in "abcde"])
     for group in GROUPS:
@@ -369,6 +386,25 @@ def lost_results(shard, operation_of_x, operation_of_y):
         move(story, shard, group=3)
         story.wait(OUTAGE)
         story.heal()
+        read_everything(story)
+
+    return story
+
+
+def decision_is_late(operation):
+    """Return a story in which a client asks for key a, while group 1 waits for a decision on it."""
+
+    def story(story):
+        votes = story.hold(lambda message: message.source == 1, "the messages of group 1")
+        start(story, X, "append(b, a, 1)")
+        story.wait(DEADLINE, until=lambda devices: votes.events)
+        story.hold(lambda message: (message.source, message.destination) == (2, 1), "the replies")
+        votes.end()
+        # Other transactions end at group 1, as a participant and as the coordinator.
+        start(story, Y, "append(c, d, 2)", "swap(e, c)", operation)
+        story.wait(2 * OUTAGE)
+        story.heal()
+        finish(story, Y)
         read_everything(story)
 
     return story
@@ -443,6 +479,10 @@ def is_group(device):
     return peek.is_a(device, "BaseGroup")
 
 
+def is_news_for_group_1(message):
+    return (message.source, message.destination) == (CONTROLLER, 1)
+
+
 def is_between_groups(message):
     return message.source in GROUPS and message.destination in GROUPS
 
@@ -478,8 +518,24 @@ def format_groups(devices):
 # -- runs and faults
 
 
+def check(submission, runs, properties):
+    """Check the results of runs. If they fail, repeat the runs to report an earlier cause."""
+    try:
+        runs.satisfy(*properties)
+    except Failed as harm:
+        if not submission.evidence or harm.check == "effort":
+            raise
+        try:
+            runs.satisfy(*CAUSES, *properties)
+        except Failed as cause:
+            if cause.check in CAUSES:
+                cause.details = (f"What costs the points: {harm.happened.splitlines()[0]}",)
+            raise cause from None
+        raise
+
+
 def tell(submission, story):
-    submission.runs(story=story, seeds=1, **SCRIPTED).satisfy(*SAFETY)
+    check(submission, submission.runs(story=story, seeds=1, **SCRIPTED), SAFETY)
 
 
 def tell_with_faults(submission, story, fault=None):
@@ -488,7 +544,7 @@ def tell_with_faults(submission, story, fault=None):
     # Copies of old messages do the most harm if they arrive in their original order.
     options = {"story": story, "fifo": True, **SCRIPTED}
     runs = submission.at_each_message(faults, targets=find_targets, **options)
-    runs.satisfy(*SAFETY)
+    check(submission, runs, SAFETY)
 
 
 def find_targets(trace):
@@ -521,7 +577,8 @@ def cut_link_and_restart(adversary, send):
 
 def survive_random_faults(submission):
     busy = {"OPERATIONS": 12, "CHANGES": 8}
-    submission.runs(adversary=Chaos, settings=busy, seeds=2, max_time=300).satisfy("all")
+    runs = submission.runs(adversary=Chaos, settings=busy, seeds=2, max_time=300)
+    check(submission, runs, RESULTS)
 
 
 class Chaos(Adversary):
