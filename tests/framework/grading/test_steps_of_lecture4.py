@@ -6,8 +6,9 @@ import pytest
 
 from emulators.checklists.case_results import build_case_result
 from tests.exercise_runs import EXERCISES, SOLUTIONS
-from tests.framework.command_line import command
+from tests.framework.command_line import ROOT, command
 from tests.framework.grading.suites import Outcome, judging
+from tests.framework.grading.test_pytest import typed
 
 pytestmark = pytest.mark.content
 
@@ -103,3 +104,11 @@ def test_report_of_weak_steps_replays_their_run(tmp_path, monkeypatch):
     words = shlex.split(line)
     replay = command(*words[words.index("--replay") : words.index("--gui")])
     assert "Hasty survives your steps" in replay.out
+
+
+@pytest.mark.slow
+def test_pytest_offers_no_locate_for_steps(tmp_path):
+    folder = write(tmp_path, "STEPS = [1]")
+    _, lines = typed(ROOT, "--lecture=4", f"--exercises={folder}", "-k", CASE)
+    assert any("cannot be read" in line for line in lines)
+    assert not any("--locate" in line for line in lines)
