@@ -12,7 +12,7 @@ from functools import partial
 from itertools import combinations, takewhile
 from random import Random
 
-from emulators.api.lectures import about, parts, peek
+from emulators.api.lectures import Limits, about, parts, peek
 from emulators.api.suites import Adversary, Failed, case, every_case
 from lectures.lecture21_shards.picture import read_locks, read_shards, summarize_group
 from lectures.lecture21_shards.store import shard_of
@@ -498,12 +498,33 @@ def find_obstacles(story, client):
         shard = shard_of(key)
         for group in filter(is_group, story.devices):
             if key in read_locks(group):
+                holder = (peek.attribute(group, "locks", dict) or {}).get(key)
+                subjects += find_unanswered(story, "attempt", holder, "Decision", "Prepare")
                 subjects.append(about.value(group.index, "locks", key))
-            if (shard in read_shards(group)) != (group.index == owners[shard]):
+            if shard in read_shards(group) and group.index != owners[shard]:
+                subjects.append(about.value(group.index, "number"))
+                subjects.append(about.value(group.index, "shards", shard))
+            elif shard not in read_shards(group) and group.index == owners[shard]:
+                subjects += find_unanswered(story, "shard", shard, "Transfer")
                 subjects.append(about.value(group.index, "shards", shard))
     if subjects:
         return subjects + story.about_last(is_between_groups)
     return story.about_last(lambda message: message.source == client)
+
+
+def find_unanswered(story, field, value, *kinds):
+    """Return the last message of the first kind that was sent about an attempt or a shard.
+
+    If it is no longer repeated, then its sender's `resend` is a suspect too.
+    """
+    sends = [send for send in story.sent(is_between_groups) if send.envelope.field(field) == value]
+    for kind in kinds:
+        copies = [send for send in sends if send.envelope.is_a(kind)]
+        if copies and copies[-1].seconds < story.now - OUTAGE:
+            return [about.call(copies[-1].device, "resend"), about.ignored(copies[-1])]
+        if arrived := [send for send in copies if send.seconds < story.now - 0.1]:
+            return [about.ignored(arrived[-1])]
+    return []
 
 
 def format_groups(devices):
@@ -577,7 +598,8 @@ def cut_link_and_restart(adversary, send):
 
 def survive_random_faults(submission):
     busy = {"OPERATIONS": 12, "CHANGES": 8}
-    runs = submission.runs(adversary=Chaos, settings=busy, seeds=2, max_time=300)
+    limits = Limits(time=300, messages=10_000)
+    runs = submission.runs(adversary=Chaos, settings=busy, seeds=2, limits=limits)
     check(submission, runs, RESULTS)
 
 
