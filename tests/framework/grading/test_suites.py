@@ -222,10 +222,8 @@ def on_original(lecture, folder, change, seeds=2, about=()):
 @pytest.mark.parametrize("change", [str, in_calls])
 @pytest.mark.parametrize("lecture", ORIGINALS)
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):
-    verdicts = {verdict.case.name: verdict for verdict in on_original(lecture, tmp_path, change)}
-    if lecture == 4:  # The original template has no steps to fill in.
-        assert verdicts.pop("your_steps_break_hasty").outcome is Outcome.NOT_YET_IMPLEMENTED
-    all_pass(verdict for verdict in verdicts.values() if verdict.outcome is not Outcome.NOT_ASKED)
+    verdicts = on_original(lecture, tmp_path, change)
+    all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)
 
 
 def test_a_routing_table_may_be_private(tmp_path):
