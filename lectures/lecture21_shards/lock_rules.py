@@ -27,7 +27,7 @@ def _read_values(event: Event) -> dict[str, object]:
 
 
 class LockRules(GroupProperty):
-    """A key is left alone from a yes until the decision, which is carried out (rules 7, 8, 11)."""
+    """A key is left alone from a yes until the decision."""
 
     events_only = True
 
@@ -50,6 +50,7 @@ class LockRules(GroupProperty):
         # For the report:
         self._votes: dict[tuple[int, str], Event] = {}
         self._late_votes: dict[tuple[int, Hashable], Event] = {}
+        self._decisions: dict[Hashable, Event] = {}
         self._releases: dict[Hashable, about.Subject] = {}
 
     def check_change(self, group: int, before: GroupState, now: GroupState) -> None:
@@ -124,13 +125,16 @@ class LockRules(GroupProperty):
             self.violated(reason, send, about=[self._releases[attempt], about.message(send)])
         elif any(values.get(key, old.value) != old.value for (_, key), old in promises.items()):
             self.commits.add(attempt)
+            self._decisions.setdefault(attempt, send)
         elif not values and attempt not in self.commits:
             self.aborts.add(attempt)  # Nothing depends on its locks any longer.
             for group_and_key in promises:
                 del self.promises[group_and_key]
         elif not values and any(index == send.envelope.destination for index, _ in promises):
             reason = f"device {group} aborts attempt {attempt}, which has committed"
-            self.violated(reason, send, about=about.message(send, "values"))
+            commit = self._decisions[attempt]
+            subjects = [about.message(send, "values"), about.message(commit)]
+            self.violated(reason, commit, send, about=subjects)
 
     def _find_promises(self, attempt: Hashable) -> dict[tuple[int, str], _Promise]:
         return {at: promise for at, promise in self.promises.items() if promise.attempt == attempt}

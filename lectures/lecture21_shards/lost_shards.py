@@ -40,9 +40,11 @@ def _may_belong_to(text: str, values: dict[str, str]) -> bool:
 
 
 class NoShardLost(GroupProperty):
-    """Some group always has each shard, even while it moves."""
+    """Some group always has each shard."""
 
     events_only = True
+    safety = True
+    prefix_closed = True
 
     def __init__(self) -> None:
         super().__init__()

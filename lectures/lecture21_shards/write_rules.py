@@ -14,7 +14,7 @@ from lectures.lecture21_shards.store import INITIAL_VALUES, KEYS, shard_of
 
 
 class WriteRules(GroupProperty):
-    """A stored value changes only by an operation, and only once by each (rule 2)."""
+    """Only operations change a value, each once."""
 
     # A value keeps its first letter wherever it is swapped to, and only ever gets longer. So a
     # write can be checked without knowing the order of the operations.

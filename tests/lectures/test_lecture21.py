@@ -292,7 +292,7 @@ def test_both_with_faults(submission):
     tell_with_faults(submission, conflict, delay_and_move_b)
     tell_with_faults(submission, leave)
     survive_random_faults(submission)
-    check(submission, submission.stress(runs=8), RESULTS)
+    check(submission, submission.stress(runs=8, limits=Limits(messages=10_000)), RESULTS)
 
 
 # -- tasks 5 and 6 (bonus)
