@@ -25,7 +25,7 @@ class GroupState(NamedTuple):
 
 def _read_group(group: object) -> GroupState:
     shards = read_shards(group)
-    values = {key: value for shard in shards.values() for key, value in shard.items()}
+    values: dict[str, object] = {key: shard[key] for shard in shards.values() for key in shard}
     holders = peek.attribute(group, "locks", dict) or {}
     return GroupState(
         number=peek.attribute(group, "number", int) or 0,

@@ -131,7 +131,7 @@ def test_transactions(submission):
 @case("Transactions", task="3", needs=[test_transactions])
 def test_concurrent_transactions(submission):
     """The transactions of two clients are strictly serializable."""
-    check(submission, submission.runs(), RESULTS)
+    check(submission, submission.runs(seeds=6), RESULTS)
 
 
 @case("Transactions", task="3", needs=[test_transactions])
