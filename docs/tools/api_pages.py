@@ -27,9 +27,8 @@ from docs.tools.property_page import list_properties
 from emulators.options.declaration import options_of
 
 _WHERE_THE_REST_IS = """\
-This page is a summary. `help(NAME)` describes functions, classes and methods in full. Fields and
-type aliases are described in the source, as `print(inspect.getsource(CLASS))` shows. The HTML
-manual has everything: run `python3 docs` in a clone of the repository."""
+This page is a summary. `help(NAME)` has the details, and the source describes fields and type
+aliases. In a clone, `python3 docs` builds the full manual."""
 
 _PAGE_WIDTH = 120
 _LIST_INDENT = "  "
