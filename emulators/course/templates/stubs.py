@@ -13,10 +13,7 @@ from typing import NamedTuple
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates_for_file
 from emulators.course.templates.open_functions import calls_todo, is_empty_function
 from emulators.inspection.class_source import FunctionNode, classes_in, reachable_definitions
-from emulators.inspection.fingerprints import (
-    loose_fingerprint,
-    structural_fingerprint,
-)
+from emulators.inspection.fingerprints import loose_fingerprint, structural_fingerprint
 from emulators.inspection.syntax_trees import first_line
 
 

@@ -191,11 +191,12 @@ def _find_duplicated_class(
         return ""
 
     base = _only_base_name(definition)
+    if _may_be_patched(file, {name, base}):
+        return ""
+
     extends_provided_class = base in template_classes and (
         not defines_class(file, base) or is_unchanged_class(file, base, template)
     )
-    if _is_patched(file, {name, base}):
-        return ""
     may_get_members = bool(definition.decorator_list or definition.keywords)
     is_empty = not may_get_members and all(map(is_noop_or_print, definition.body))
     if extends_provided_class and is_empty:
@@ -209,9 +210,12 @@ def _find_duplicated_class(
     return ""
 
 
-def _is_patched(file: Path, classes: set[str]) -> bool:
-    """Return whether a file changes one of the classes from outside, as in ``Node.run = run``."""
-    parts = split_into_parts(read_source(file), "")
+def _may_be_patched(file: Path, classes: set[str]) -> bool:
+    """Return whether a file may change any of the classes from outside: ``Node.run = run``."""
+    try:
+        parts = split_into_parts(read_source(file), template_name="")
+    except RecursionError:  # The file is nested too deeply to tell, so its runs have to decide.
+        return True
     members = [member for name in classes for member in parts.members(name)]
     return any(binding.is_patch for member in members for binding in parts.bindings[member])
 

@@ -161,6 +161,12 @@ def test_an_empty_subclass_of_a_given_class_is_no_solution(tmp_path, source, bas
     )
 
 
+def test_a_deeply_nested_assignment_does_not_stop_grading(tmp_path):
+    file = tmp_path / "exercise4.py"
+    file.write_text("class Mine(TokenRing):\n    pass\nnode" + ".next" * 600 + " = 1\n", "utf-8")
+    assert find_duplicated_class(file, "Mine", EXERCISES / file.name) == ""
+
+
 def test_a_class_from_a_lectures_module_counts_as_given_too(tmp_path):
     module = EXERCISES.parent / "lectures/lecture05_multicast/reliable_and_causal.py"
     copy = module.read_text(encoding="utf-8").replace("class COMulticast(", "class Mine(")
