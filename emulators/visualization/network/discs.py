@@ -84,7 +84,7 @@ def _draw_cached_disc(
         shapes.append(Shape("disc", (0, 0, radius + _FAILURE_RING_DISTANCE), ink="bad", width=0.22))
     if "liar" in view.flags:
         shapes += _draw_horns(radius)
-    if _is_down(view):  # The cross lies behind the body, so that the label stays readable.
+    if _is_crossed_out(view):  # The cross lies behind the body, so that the label stays readable.
         shapes += _draw_cross(ORIGIN, radius, ink="bad", line_width=0.26)
 
     shapes.append(_draw_body(view.shape, radius, style))
@@ -104,7 +104,7 @@ def _draw_cached_disc(
     return tuple(shapes)
 
 
-def _is_down(view: DeviceView) -> bool:
+def _is_crossed_out(view: DeviceView) -> bool:
     return "failed" in view.flags or "crashed" in view.flags
 
 
@@ -116,8 +116,8 @@ def _choose_style(view: DeviceView, is_acting: bool) -> _DiscStyle:
     """
     custom_color = parse_color(view.color)
     ink = _choose_outline_color(view)
-    is_active = not _is_down(view) and (is_acting or "inside" in view.flags)
-    if _is_down(view):
+    is_active = not _is_crossed_out(view) and (is_acting or "inside" in view.flags)
+    if _is_crossed_out(view):
         fill, label_ink = "line", ""
     elif custom_color:
         fill = custom_color

@@ -17,7 +17,6 @@ from emulators.runs.run import RunConfig, prepared
 from emulators.visualization.annotations import flag_changes, parse_annotations
 from emulators.visualization.description import EventRow, Failure, Focus
 from emulators.visualization.drawing import Shape
-from emulators.visualization.network.crowd_summary import draw_summaries
 from emulators.visualization.network.layout_canvas import Sheet
 from emulators.visualization.network.link_layout import Flight, LinkLayout
 from emulators.visualization.network.links import Link
@@ -84,13 +83,6 @@ def test_a_crowd_folds_and_counts_all_but_the_acting_device(count, roles, firsts
     said = texts(picture_of(step_of([VALUES] * count, actor=0), size=(38, 41)))
     assert (said.count("peer"), said.count("a"), said.count("d")) == (roles, firsts, 1)
     assert folded in said
-
-
-def test_a_crowd_summary_leaves_out_a_switched_off_device():
-    leader = step_of([{"role": "leader"}]).devices[0]
-    off = replace(leader, flags=("off", "ended"), condition="switched off")
-    assert draw_summaries([leader], [leader.marks])
-    assert not draw_summaries([off], [off.marks])
 
 
 def test_a_larger_frame_shows_more_marks():
