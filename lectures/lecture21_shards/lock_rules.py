@@ -59,7 +59,7 @@ class LockRules(GroupProperty):
             shard = about.value(group, "shards", shard_of(key))
             stored = about.value(group, "shards", shard_of(key), "values", key)
             lock = about.value(group, "locks", key)
-            is_released = key in before.locks and now.locks.get(key, ()) != before.locks[key]
+            is_released = key in before.locks and (key, before.locks[key]) not in now.locks.items()
             if (group, key) in self.promises:
                 if key not in now.values:
                     self._report(group, key, "gives away", shard)

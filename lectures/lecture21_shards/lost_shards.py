@@ -2,14 +2,18 @@
 
 A message can be lost, and a group can crash after any send. So whenever a group sends or waits,
 each shard has to be in an attribute of some group. A program may keep it in any attribute and in
-any form, so a shard counts as lost only if there is no text that could be a part of it.
+any form, so a shard counts as lost only if no attribute could hold a part of it.
 """
 
 from __future__ import annotations
 
+from collections import deque
+from dataclasses import is_dataclass
+from types import MethodType
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, about, frozen, parts, peek
+from emulators.api.lectures import Event, about, peek
+from emulators.api.students import Medium
 from lectures.lecture21_shards.groups import GroupProperty, GroupState
 from lectures.lecture21_shards.picture import read_shards
 from lectures.lecture21_shards.store import shard_of
@@ -17,26 +21,52 @@ from lectures.lecture21_shards.store import shard_of
 if TYPE_CHECKING:
     from emulators.api.lectures import RunView
 
-_MAX_DEPTH = 50
 _MAX_WORD_LENGTH = 12
 
+_Words = frozenset[str] | None
+"""The words in a value, or None if it has something else that could hide a shard."""
 
-def _collect_texts(group: object) -> dict[str, frozenset[str]]:
-    """Return the texts in each attribute of a group, apart from the shards that it serves."""
+
+def _collect_words(value: object, group: object) -> _Words:
+    """Return the words in a value, without following references back to its group or medium."""
+    words = set()
+    seen = {id(group)}
+    pending = [value]
+    while pending:
+        part = pending.pop()
+        if id(part) in seen or isinstance(part, int | float | type | Medium | None):
+            continue
+        seen.add(id(part))
+        if isinstance(part, str):
+            if part and not (part.isalnum() and len(part) <= _MAX_WORD_LENGTH):
+                return None  # It might be an encoding, such as JSON.
+            words.add(part)
+        elif isinstance(part, dict):
+            pending += [*part.keys(), *part.values()]
+        elif isinstance(part, list | tuple | set | frozenset | deque):
+            pending += part
+        elif isinstance(part, MethodType):
+            pending.append(part.__self__)
+        elif is_dataclass(part) or peek.is_of_student(type(part)):
+            pending += peek.variables_of(part).values()
+        else:
+            return None  # We cannot see into bytes, a closure or an object of a library.
+    return frozenset(words)
+
+
+def _read_attributes(group: object) -> dict[str, _Words]:
+    """Return the words in each attribute of a group, apart from the shards that it serves."""
     attributes = dict(peek.own_attributes(group))
     if shards := peek.attribute(group, "shards", dict):
         attributes["shards"] = [shards[shard] for shard in shards.keys() - read_shards(group)]
-    texts = {}
-    for name, value in attributes.items():
-        content = parts(frozen(value, depth=8), _MAX_DEPTH)
-        texts[name] = frozenset(str(part) for part in content if isinstance(part, str | bytes))
-    return texts
+    return {name: _collect_words(value, group) for name, value in attributes.items()}
 
 
-def _may_belong_to(text: str, values: dict[str, str]) -> bool:
-    """Return whether a text has one of some keys or their values, or might encode them."""
-    is_word = len(text) <= _MAX_WORD_LENGTH and (text.isalnum() or not text)
-    return not is_word or text in values or any(value in text for value in values.values())
+def _may_hold(words: _Words, values: dict[str, str]) -> bool:
+    """Return whether an attribute with these words may hold one of a shard's keys or values."""
+    if words is None or not words.isdisjoint(values):
+        return True
+    return any(value in word for value in values.values() for word in words)
 
 
 class NoShardLost(GroupProperty):
@@ -48,7 +78,7 @@ class NoShardLost(GroupProperty):
 
     def __init__(self) -> None:
         super().__init__()
-        self.texts: dict[int, dict[str, frozenset[str]]] = {}  # by group and attribute
+        self.words: dict[int, dict[str, _Words]] = {}  # by group and attribute
         self.moving: dict[int, dict[str, str]] = {}  # the values of each shard that nobody serves
         # For the report: by shard, where it was last kept, and who has last received it.
         self._locations: dict[int, about.Subject] = {}
@@ -56,7 +86,7 @@ class NoShardLost(GroupProperty):
 
     def check_change(self, group: int, before: GroupState, now: GroupState) -> None:
         """Note which shards nobody serves, and what else the group has."""
-        self.texts[group] = self.summary(group, _collect_texts)
+        self.words[group] = self.summary(group, _read_attributes)
         for shard in now.shards:
             self.moving.pop(shard, None)
         for shard in before.shards - now.shards:
@@ -75,7 +105,8 @@ class NoShardLost(GroupProperty):
         self._check_shards()
         super().on_receive(event)
         for shard, values in self.moving.items():
-            if any(part in values.values() for part in event.envelope.carried()):
+            texts = {part for part in event.envelope.carried() if isinstance(part, str)}
+            if not texts.isdisjoint(values.values()):
                 self._receipts[shard] = event
 
     def end(self, run: RunView) -> None:
@@ -86,9 +117,9 @@ class NoShardLost(GroupProperty):
         for shard, values in self.moving.items():
             locations = [
                 about.value(group, name)
-                for group, attributes in self.texts.items()
-                for name, texts in attributes.items()
-                if any(_may_belong_to(text, values) for text in texts)
+                for group, attributes in self.words.items()
+                for name, words in attributes.items()
+                if _may_hold(words, values)
             ]
             if locations:
                 self._locations[shard] = locations[0]

@@ -513,13 +513,14 @@ def find_obstacles(story, client):
 
 
 def find_unanswered(story, field, value, *kinds):
-    """Return the last message of the first kind that was sent about an attempt or a shard.
+    """Return the last message about an attempt or a shard that should have had an effect by now.
 
-    If it is no longer repeated, then its sender's `resend` is a suspect too.
+    The `kinds` are tried in order. If the message is no longer repeated, then its sender's `resend`
+    is a suspect too.
     """
-    sends = [send for send in story.sent(is_between_groups) if send.envelope.field(field) == value]
     for kind in kinds:
-        copies = [send for send in sends if send.envelope.is_a(kind)]
+        sends = [send for send in story.sent(is_between_groups) if send.envelope.is_a(kind)]
+        copies = [send for send in sends if send.envelope.field(field) == value]
         if copies and copies[-1].seconds < story.now - OUTAGE:
             return [about.call(copies[-1].device, "resend"), about.ignored(copies[-1])]
         if arrived := [send for send in copies if send.seconds < story.now - 0.1]:

@@ -7,6 +7,7 @@ import pytest
 from tests.framework.command_line import command
 from tests.framework.grading.suites import judging
 from tests.framework.grading.test_points_of_lectures_8_to_11 import edited, mutant
+from tests.framework.grading.test_variants_of_lecture21 import COMPARES_ONLY_ATTEMPTS
 
 pytestmark = [pytest.mark.content, pytest.mark.slow]
 
@@ -31,6 +32,11 @@ def test_foreign_release_is_shown_whenever_the_result_arrives(edits, tmp_path):
     text = report(edited(21, tmp_path, edits), "conflicting_transactions")
     assert re.search(r"unlocks key \w, although it has voted yes", text)
     assert "self.locks.clear()" in text
+
+
+def test_foreign_release_is_shown_if_attempts_have_their_own_class(tmp_path):
+    folder = edited(21, tmp_path, CLEARS_LOCKS | COMPARES_ONLY_ATTEMPTS)
+    assert "although it has voted yes" in report(folder, "conflicting_transactions")
 
 
 def test_dropped_transfer_is_shown(tmp_path):

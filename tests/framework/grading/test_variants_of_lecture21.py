@@ -107,6 +107,38 @@ HAS_OWN_LOCKS_AND_ABORTS = {
     locks = property(lambda self: self.held, lambda self, locks: setattr(self, "held", locks))
 """),
 }
+HAS_HELPER_OBJECTS = overriding("""
+    class Helper:
+        def __init__(self, group):
+            self.group = group
+            self.medium = group.medium
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.helpers = [self.Helper(self) for _ in range(4)]
+        self.handlers = {Request: self.on_request}
+""")
+KEEPS_SHARDS_IN_FUNCTIONS = {
+    "self.shards.pop(shard)": "lambda content=self.shards.pop(shard): content",
+    "shard, self.leaving[number, shard]))": "shard, self.leaving[number, shard]()))",
+}
+COMPARES_ONLY_ATTEMPTS = {
+    "attempt = (self.index, self.attempts)": "attempt = Attempt(self.index, self.attempts)",
+    "class Group(BaseGroup):": """
+@dataclass(frozen=True, order=True)
+class Attempt:
+    group: int
+    count: int
+
+    def __eq__(self, other):
+        return (self.group, self.count) == (other.group, other.count)
+
+    def __iter__(self):
+        return iter((self.group, self.count))
+
+
+class Group(BaseGroup):""",
+}
 
 
 def encodes_shards(encode, decode):
@@ -128,6 +160,9 @@ VARIANTS = {
     "pulls_with_arrived": PULLS_WITH_ARRIVED,
     "hides_locked_values": HIDES_LOCKED_VALUES,
     "has_own_locks_and_aborts": HAS_OWN_LOCKS_AND_ABORTS,
+    "has_helper_objects": HAS_HELPER_OBJECTS,
+    "keeps_shards_in_functions": KEEPS_SHARDS_IN_FUNCTIONS,
+    "compares_only_attempts": COMPARES_ONLY_ATTEMPTS,
     "sends_json": encodes_shards("{}", "{}"),
     "compresses_shards": encodes_shards("zlib.compress({}.encode())", "zlib.decompress({})"),
 }
@@ -140,6 +175,12 @@ def variant(request, tmp_path):
 
 def test_variant_earns_all_points(variant):
     assert required_points(variant) == ALL_POINTS
+
+
+def test_variant_passes_a_plain_run(variant):
+    program = ("--lecture", 21, "--algorithm", "MovingTransactions", "--exercises", variant)
+    answer = command(*program, "--devices", 6, "--seed", 2, "--quiet")
+    assert "Finished: all 4 properties hold" in answer.out
 
 
 def test_variant_keeps_all_promises(variant):
