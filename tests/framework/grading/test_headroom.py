@@ -24,7 +24,7 @@ TRAFFIC_FACTOR = 10
 TIME_FACTOR = 2
 """Most of a run's time is the suite's own outages and pauses, which no program makes longer."""
 
-STATED_MESSAGE_LIMITS = {19: 3_000, 21: 5_000}
+STATED_MESSAGE_LIMITS = {19: 3_000}
 """By lecture: a limit that its text states, which needs no room beyond it."""
 STATED_DURATIONS = {3, 19}
 """The lectures whose texts say when a run ends: after a minute, or 10 s after the last fault."""
