@@ -12,7 +12,7 @@ from functools import partial
 from itertools import combinations, takewhile
 from random import Random
 
-from emulators.api.lectures import Limits, about, parts, peek
+from emulators.api.lectures import CannotTell, Limits, about, parts, peek
 from emulators.api.suites import Adversary, Failed, case, every_case
 from lectures.lecture21_shards.picture import read_locks, read_shards, summarize_group
 from lectures.lecture21_shards.store import shard_of
@@ -552,7 +552,9 @@ def check(submission, runs, properties):
         except Failed as cause:
             if cause.check in CAUSES:
                 cause.details = (f"What costs the points: {harm.happened.splitlines()[0]}",)
-            raise cause from None
+                raise cause from None
+        except CannotTell:
+            pass  # The groups cannot be inspected, but the results are wrong all the same.
         raise
 
 

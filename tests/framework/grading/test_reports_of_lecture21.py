@@ -39,6 +39,14 @@ def test_foreign_release_is_shown_if_attempts_have_their_own_class(tmp_path):
     assert "although it has voted yes" in report(folder, "conflicting_transactions")
 
 
+def test_wrong_result_is_shown_if_the_groups_cannot_be_copied(tmp_path):
+    nesting = "        self.nested = []\n        for _ in range(3000):\n"
+    nesting += "            self.nested = [self.nested]\n"
+    edits = {"        self.attempts = 0\n": f"        self.attempts = 0\n{nesting}"}
+    text = report(edited(21, tmp_path, CLEARS_LOCKS | edits), "conflicting_transactions")
+    assert text.startswith("no order of")
+
+
 def test_dropped_transfer_is_shown(tmp_path):
     text = report(mutant(21, "early_transfer_confirmed", tmp_path), "groups_leave_and_join")
     assert "Group 1 receives Transfer #2 shard 0" in text
