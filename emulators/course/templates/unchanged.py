@@ -27,6 +27,7 @@ from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import EarlierTemplates, earlier_templates_for_file
 from emulators.Device import WorkerDevice
 from emulators.inspection.class_source import (
+    FunctionNode,
     classes_in,
     classes_without_unused_members,
     defines_class,
@@ -34,7 +35,7 @@ from emulators.inspection.class_source import (
     used_classes,
 )
 from emulators.inspection.device_classes import per_run_files
-from emulators.inspection.file_parts import split_into_parts
+from emulators.inspection.file_parts import names_read, split_into_parts
 from emulators.inspection.fingerprints import (
     exact_fingerprint,
     is_noop_or_print,
@@ -211,11 +212,19 @@ def _find_duplicated_class(
 
 
 def _may_be_patched(file: Path, classes: set[str]) -> bool:
-    """Return whether a file may change any of the classes from outside: ``Node.run = run``."""
+    """Return whether a file may change any of the classes from outside.
+
+    It may if it assigns to one, as in ``Node.run = run``, or uses one while it is being imported,
+    as in ``install(Node)``.
+    """
     try:
         parts = split_into_parts(read_source(file), template_name="")
     except RecursionError:  # The file is nested too deeply to tell, so its runs have to decide.
         return True
+    for statement in parts.tree.body:
+        is_definition = isinstance(statement, (ast.ClassDef, FunctionNode))
+        if not is_definition and classes & names_read(statement):
+            return True
     members = [member for name in classes for member in parts.members(name)]
     return any(binding.is_patch for member in members for binding in parts.bindings[member])
 

@@ -48,7 +48,7 @@ def draw_summaries(
     for tally in (*tallies.values(), conditions):
         # Among many values, one that a single device has says nothing about the crowd.
         entries = [
-            _draw_entry(text, count, len(views))
+            _draw_entry(text, count, len(participants))
             for text, count in tally.most_common(2)
             if count > 1 or len(tally) <= 2
         ]

@@ -150,6 +150,8 @@ def test_a_class_that_overrides_a_todo_of_its_base_is_judged_itself(argument, tm
         ("class Mine(TokenRing, metaclass=Threaded):\n    pass\n", ""),
         ("class Mine(TokenRing):\n    pass\nMine.do_work = start_thread\n", ""),
         ("class Mine(TokenRing):\n    pass\nTokenRing.do_work = start_thread\n", ""),
+        ("class Mine(TokenRing):\n    pass\ninstall_threads(Mine)\n", ""),
+        ("class Mine(TokenRing):\n    pass\nfor c in [Mine]:\n    c.do_work = work\n", ""),
         ("class Mine(TokenRing):\n    pass\nMaekawa.do_work = start_thread\n", "TokenRing"),
         ("class TokenRing:\n    pass\nclass Mine(TokenRing):\n    pass\n", ""),
     ],
