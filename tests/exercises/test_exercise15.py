@@ -198,8 +198,8 @@ def test_devices_show_their_state():
 
 def test_a_conflict_is_shown_on_a_timeline_and_costs_all_points():
     output = played("WriteAllNetwork", seed=1, level=2).output
-    assert "NOT linearizable: device 2 reads None after it read the newer 301" in output
-    assert "client 3  write 301 -> ?  |-------------->" in output
+    assert "NOT linearizable: device 2 reads 201 after it read the newer 102" in output
+    assert "client 1  write 102 -> ?     |----------------->" in output
     assert "Score: 0 of 100" in output
 
 
@@ -336,7 +336,7 @@ def test_the_messages_of_task_2_work_and_are_explained_without_unrelated_constan
     (tmp_path / "exercise15.py").write_text(template + WRITE_TO_ALL, encoding="utf-8")
     arguments = ["--exercises", str(tmp_path), "--lecture", "15", "--devices", "8", "--quiet"]
     arguments += ["--type", "async", "--set", "level=2", "--set", "OPERATIONS_PER_CLIENT=8"]
-    arguments += ["--algorithm", "ReplicationNetwork", "--seed", "1"]
+    arguments += ["--algorithm", "ReplicationNetwork", "--seed", "3"]
     assert command_line.main([*arguments, "--check", "linearizable"]) == 1
     explanation = "".join(capsys.readouterr()).partition("Turn by turn")[2]
     assert "sends Reply to node" in explanation

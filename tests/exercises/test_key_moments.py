@@ -87,9 +87,9 @@ DUEL = ("request 0 propose", 10, "request 4 propose", 72)
 def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it():
     assert key_moments(PAXOS, *DUEL) == [
         "Device 1 rejects RequestAccept #0: it has promised #4",
-        "Value 1 is chosen: 3 of 5 devices have accepted it under #0",
+        "Value 6 is chosen: 3 of 5 devices have accepted it under #0",
         "Device 4 rejects RequestAccept #0: it has promised #4",
-        "Device 4 adopts value 1, not its own 4: device 0 has accepted 1",
+        "Device 4 adopts value 6, not its own 1: device 0 has accepted 6",
     ]
 
 
@@ -243,8 +243,8 @@ def test_an_add_wins_over_a_concurrent_remove():
     assert key_moments(SET, *CONFLICT, "heal", 12)[1:] == [
         "Device 0 removes tea, which no other replica knows yet",
         "Device 1 adds tea without having seen device 0's remove",
+        "Device 1's add of tea wins at device 2: the remove had not seen it",
         "Device 1's add of tea wins at device 0: the remove had not seen it",
-        "Device 1's add of tea wins: the remove had not seen it",
         "All replicas show {tea}: the add has won over the concurrent remove",
     ]
 
@@ -297,8 +297,9 @@ def test_chang_roberts_does_not_pass_on_a_smaller_candidate():
 
 @pytest.mark.slow
 def test_flooding_stops_at_a_relay_only_if_a_crash_has_hidden_the_value():
-    config = solved(6, "FResilientConsensus", "sync", 4)
-    relay = "Device 1 relays the value 1, which has not reached devices 2 and 3"
+    # With this seed, device 0 has the smallest value.
+    config = replace(solved(6, "FResilientConsensus", "sync", 4), seed=2)
+    relay = "Device 1 relays the value 4, which has not reached devices 2 and 3"
     assert key_moments(config, 2, "crash 0", 30, is_live=False) == [relay]
     assert key_moments(config, 50, is_live=False) == []
 

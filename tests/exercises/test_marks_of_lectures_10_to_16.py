@@ -22,7 +22,7 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
     ("lecture", "step", "device", "marks"),
     [
         (10, 45, 2, "chain [da87, 0dd6, 06b0]; pool 2"),
-        (11, 17, 5, "keys [29]; fingers → 6, 2, 4"),
+        (11, 17, 5, "keys [34]; fingers → 6, 2, 3"),
         (12, 2, 0, "seeks 3"),
         (12, 22, 2, "to 3 → 5; route to 3: 2 hops"),
         (13, 65, 2, "recording; balance 1173; snapshot 1 1076 + 97"),

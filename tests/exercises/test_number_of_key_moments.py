@@ -26,7 +26,7 @@ POINTS = [
     (5, "COMulticast", 4, "all 4 devices have delivered it"),
     (5, "FifoGroupMulticast", 4, "all in its group have delivered it"),
     (5, "TOSEQMulticast", 4, "the sequencer decides"),
-    (6, "King", 5, "Device 1 is the king, and sends 7, for which it has got 5 of 5 votes"),
+    (6, "King", 5, "Device 1 is the king, and sends 6, for which it has got 5 of 5 votes"),
     (6, "ByzantineKing", 5, "Device 0 is the king, and sends different values: 0 and 1"),
     (6, "PAXOS", 5, "is chosen"),
     (6, "PAXOS", 20, "is chosen"),

@@ -65,13 +65,13 @@ def test_the_score_falls_to_0_at_the_step_of_the_conflict(program):
     conflict = steps[-1].failure.step
     assert steps[conflict - 1].score.points > 0
     assert {(step.score.points, step.score.tone) for step in steps[conflict:]} == {(0, "bad")}
-    assert values_at(steps[conflict]) == ["101", "None", "302", "201"]
+    assert values_at(steps[conflict]) == ["101", "None", "None", "301"]
     assert not any(view.text for view in steps[conflict].devices[4:])
 
 
 def test_a_game_that_is_not_lost_opens_with_its_final_score(program):
     story = story_of(program(*ONLY_READS))
-    assert story.steps[story.start].score.points == 89
+    assert story.steps[story.start].score.points == 67
 
 
 def test_late_steps_of_a_game_have_score_and_values_but_no_state(program, monkeypatch):
@@ -143,7 +143,7 @@ def brief(folder):
     ("nodes", "tone", "text"),
     [
         ((READ, WRITE), "open", "Score 0 of 100. Not implemented"),
-        (ONLY_READS, "open", "Score 89 of 100. Finished"),
+        (ONLY_READS, "open", "Score 67 of 100. Finished"),
         (OWN_COPY, "bad", "Score 0 of 100. Finished, but"),
     ],
 )

@@ -72,7 +72,7 @@ def test_the_command_bank_runs_a_script_with_finished_nodes(script):
 def test_without_a_script_the_finished_nodes_send_money_as_they_like():
     answer = command("bank", "--type", "async", "--devices", 6, "--seed", 1, "--set", "FIFO=False")
     assert answer.status == 1  # Without FIFO channels, the snapshot is wrong.
-    assert "together 4126 of 4000" in answer.out
+    assert "together 4079 of 4000" in answer.out
 
 
 def test_the_command_bank_ends_with_status_1_after_a_mistake_in_the_script(script):

@@ -79,6 +79,7 @@ class Reader:
     def start(self, arguments):
         """Start Python with some arguments."""
         environment = {name: value for name, value in os.environ.items() if "PYTEST" not in name}
+        environment.pop("COLUMNS", None)  # The pages show reports at their default width.
         environment |= {"NO_COLOR": "1", "PYTHONIOENCODING": "utf-8", "PYTHONHASHSEED": "0"}
         environment |= {"QT_QPA_PLATFORM": "offscreen", "XDG_CONFIG_HOME": str(self.folder)}
         wrapper = [_CLOSE_WINDOW] * _opens_window(arguments)

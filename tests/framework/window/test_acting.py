@@ -223,7 +223,7 @@ def test_one_click_continues_a_healed_scene_live(app):
         95,
     )
     press(shown, Key.Key_Return)
-    assert to_plain_text(shown.session.snapshot.step.sentence) == "Finished: 5 of 5 decided 7"
+    assert to_plain_text(shown.session.snapshot.step.sentence) == "Finished: 5 of 5 decided 6"
 
 
 @pytest.mark.slow
