@@ -27,6 +27,7 @@ from tests.lectures.lecture20.data_type_stories import (
 from tests.lectures.lecture20.dynamo_stories import (
     a_client_puts_and_gets,
     a_get_finds_less_than_the_one_before,
+    a_get_reaches_only_the_stand_ins,
     a_put_overtakes_a_confirmation,
     each_call_reaches_two_random_nodes,
     one_home_node_gets_the_handoff,
@@ -250,6 +251,7 @@ def test_stand_ins_hand_off(submission):
     require_dynamo_story(submission, a_put_overtakes_a_confirmation)
     require_dynamo_story(submission, one_home_node_gets_the_handoff)
     require_dynamo_story(submission, a_get_finds_less_than_the_one_before)
+    require_dynamo_story(submission, a_get_reaches_only_the_stand_ins)
     require_dynamo_story(submission, the_outages_are_long)
     require_dynamo_story(submission, one_node_is_not_enough)
     require_dynamo_story(submission, a_client_puts_and_gets, network=SLOW_ANSWERS)

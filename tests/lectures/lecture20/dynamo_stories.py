@@ -67,6 +67,15 @@ def a_get_finds_less_than_the_one_before(story):
     expect_only_at_home(story, ["a2"], suspects)
 
 
+def a_get_reaches_only_the_stand_ins(story):
+    """A client reads while the home nodes are cut off, and the stand-ins hold another's put."""
+    client, other_client = take_over_clients(story)
+    story.cut(HOME)
+    complete_call(story, client, "user_puts", "a1")
+    story.wait(LOOK_EVERY)  # `get_rule` requires only what the nodes have shown before the get.
+    complete_call(story, other_client, "user_gets")
+
+
 def the_outages_are_long(story):
     """Stand-ins, a client and home nodes must each keep retrying throughout a long partition."""
     client, other_client = take_over_clients(story)
