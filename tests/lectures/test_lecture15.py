@@ -143,8 +143,9 @@ def test_concurrent_writes_leave_one_value(submission):
 )
 def test_no_read_misses_a_finished_write(submission):
     """A read finds the last completed write, even when messages are late and reordered."""
-    check_story(submission, operations_are_overtaken, *QUORUMS, devices=(7, 8))
-    build_short_games(submission, level=2, devices=range(7, 11), operations=3).satisfy(*QUORUMS)
+    # The number of nodes is odd here, so that taking half for a majority costs only the next case.
+    check_story(submission, operations_are_overtaken, *QUORUMS, devices=(7, 9))
+    build_short_games(submission, level=2, devices=(7, 9), operations=3).satisfy(*QUORUMS)
     check_story(submission, values_travel_in_messages, *FRESH_READS)
     require_crash_tolerance(submission)
     require_answers(submission)
@@ -167,6 +168,7 @@ def test_nothing_is_answered_without_a_majority(submission):
     check_story(
         submission, the_nodes_split_in_halves, *FRESH_READS, rules=["majorities"], devices=(8,)
     )
+    build_short_games(submission, level=2, devices=(8, 10), operations=3).satisfy(*QUORUMS)
 
 
 # -- task 4: the remaining bug
