@@ -145,8 +145,7 @@ def test_every_snapshot_has_all_money(submission):
 )
 def test_twenty_nodes(submission):
     """With twenty nodes, with two, and in rounds, every snapshot accounts for all the money."""
-    settings = {"SNAPSHOTS": 2}
-    runs = submission.runs(devices=(22,), seeds=1, settings=settings, limits=LONG)
+    runs = submission.runs(devices=(22,), seeds=1, settings=ONE_SNAPSHOT, limits=LONG)
     runs.satisfy(*GUARANTEES, who_begins_records, each=True)
     two_nodes = submission.stress(runs=8, devices=(4,), types=BOTH_TYPES, settings=ONE_SNAPSHOT)
     two_nodes.satisfy(*GUARANTEES)

@@ -45,7 +45,8 @@ CLOSES_CHANNELS_LATER = {
         record.finished = {*getattr(record, "finished", ()), message.source}
 
     def _collect(self, command, snapshot):
-        self.records[snapshot].open -= self.records[snapshot].finished
+        if record := self.records.get(snapshot):  # The observer may ask before any token is here.
+            record.open -= getattr(record, "finished", set())
         super()._collect(command, snapshot)
 """,
     "in record.open:": 'not in getattr(record, "finished", ()):',
