@@ -4,10 +4,10 @@ The cases check the messages: who asks whom, where data goes, and whether it arr
 the runs that they use are in the package `lecture12` beside this file.
 """
 
-from emulators.api.lectures import Liar, Limits, attribute, frozen, peek
+from emulators.api.lectures import Liar, attribute, frozen, peek
 from emulators.api.suites import NotAsked, case, every_case
 from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_from_messages
-from lectures.lecture12_aodv.hops import REPLY, REQUEST
+from lectures.lecture12_aodv.hops import DATA, REPLY, REQUEST
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 from tests.lectures.lecture12.checks import (
     choose_arrival_check,
@@ -19,6 +19,7 @@ from tests.lectures.lecture12.checks import (
 from tests.lectures.lecture12.loop_search import (
     CROSSING_REPLIES,
     LATE_REQUEST,
+    REQUEST_CROSSES_REPLY,
     THREE_REPLIES,
     require_no_loops,
 )
@@ -30,7 +31,9 @@ from tests.lectures.lecture12.runs import (
     SYNC,
     USUAL_LIMITS,
     apply_to_all_devices,
+    build_broken_route_runs,
     build_crash_runs,
+    build_echo_runs,
     build_reordering_runs,
     build_runs,
     build_runs_with_slow_links,
@@ -72,8 +75,7 @@ def test_a_flood_ends(submission):
     """The flood ends: requests are sent, and no device forwards one that it has seen before."""
     check_requests(submission, floods_end, devices=(5, 12))
     if not submission.is_original:
-        runs = build_runs_with_slow_links(submission.with_seeds(1), network=None)
-        runs = runs.with_limits(Limits(time=3, messages=USUAL_LIMITS.messages))
+        runs = build_echo_runs(submission.with_seeds(1))
         with submission.only_a_rule():
             runs.satisfy_only(own_requests_are_dropped, "slow links let a request take a detour")
 
@@ -179,6 +181,7 @@ def test_no_route_leads_in_a_circle(submission):
     require_discovered_routes(submission)
     require_no_loops(submission, CROSSING_REPLIES)
     require_no_loops(submission, THREE_REPLIES)
+    require_no_loops(submission, REQUEST_CROSSES_REPLY)
     build_reordering_runs(submission, runs=20).satisfy("no_loops")
 
 
@@ -228,8 +231,11 @@ def test_answers_of_others_lead_in_no_circle(submission):
 )
 def test_data_takes_another_way(submission):
     """RepairingAodvNode: if a device goes offline, data that has another route arrives."""
+    checks = [DataArrives, "neighbors_only"]
+    build_broken_route_runs(submission, DATA).satisfy(*checks)
+    build_broken_route_runs(submission, REPLY).satisfy(*checks)
     runs = build_crash_runs(submission, devices=(10,), seeds=12, choose_victim=choose_inner_device)
-    runs.satisfy(DataArrives, "neighbors_only")
+    runs.satisfy(*checks)
 
 
 @case(

@@ -11,7 +11,7 @@ from emulators.api.lectures import attribute, peek
 from lectures.lecture12_aodv.hops import DATA, REPLY, REQUEST, get_neighbors
 
 DESTINATION = 0
-"""The device for which all the discoveries look."""
+"""The device for which the discoveries of all other devices look."""
 
 # With this setting, the first of the two random numbers creates a link, and the second does not.
 LINK_SETTINGS = {"probability_arc": 0.5}
@@ -32,8 +32,9 @@ def classify_message(message):
 class Discoveries:
     """A situation in which several devices look for a route to device 0 at the same time.
 
-    Their requests take the given `paths`, and the network consists of these paths. The story holds
-    back the messages of `held_class` to the `held_receivers`, and the search starts there.
+    Their requests take the given `paths`, and the network consists of these paths. If a path begins
+    at device 0, that device looks for device 1. The story holds back the messages of `held_class`
+    to the `held_receivers`, and the search starts there.
 
     To keep the search small, all other requests are dropped. They could just as well be slow, so a
     loop that forms without them can also form in a network that loses nothing.
@@ -69,10 +70,12 @@ class Discoveries:
         return neighbors
 
     def is_planned_request(self, message):
-        """Return whether a message is a request for device 0 on a link of its asker's path."""
-        if classify_message(message) != REQUEST or attribute(message, "last") != DESTINATION:
+        """Return whether a message is a request for or from device 0, on its asker's path."""
+        if classify_message(message) != REQUEST:
             return False
         asker = attribute(message, "first")
+        if DESTINATION not in (asker, attribute(message, "last")):
+            return False
         link = (message.source, message.destination)
         return any(path[0] == asker and link in pairwise(path) for path in self.paths)
 
@@ -113,7 +116,7 @@ class Discoveries:
             return self.askers.issubset(held_askers)
 
         timeout = 3
-        situation = f"{stage.name(*self.askers)} all look for device {DESTINATION}"
+        situation = f"{stage.name(*self.askers)} all look for a route"
         stage.reach(all_are_held, timeout, situation)
 
 
@@ -137,6 +140,17 @@ THREE_REPLIES = Discoveries(
 
 This also exposes a rule that rejects too much, such as "newer and shorter": a device passes on a
 route that it has rejected, and its neighbor takes that route.
+"""
+
+REQUEST_CROSSES_REPLY = Discoveries(
+    paths=[(2, 1, 4, 0), (0, 3, 2, 1)],
+    held_class=REQUEST,
+    held_receivers={DESTINATION, 2},
+    with_data=False,
+)
+"""A request and a reply of device 0 cross between devices 1 and 2.
+
+If a program also learns routes from requests, each of them is offered a route through the other.
 """
 
 LATE_REQUEST = Discoveries(

@@ -1,8 +1,10 @@
 """Chooses the runs for the suite of lecture 12, and limits them so that a flood stays cheap."""
 
+from functools import partial
 from itertools import combinations
 
-from emulators.api.lectures import Limits
+from emulators.api.lectures import Event, Limits
+from emulators.api.suites import Adversary, Runs, Submission
 from lectures.lecture12_aodv import original
 from tests.lectures.lecture12.checks import floods_end
 
@@ -102,6 +104,32 @@ def build_runs_with_slow_links(submission, network):
     )
 
 
+def build_echo_runs(submission: Submission) -> Runs:
+    """Return runs in which requests come back to their senders before all data has arrived.
+
+    A third of the links are slow in one direction. The network is dense, so a request gets to the
+    far end of such a link on a detour, and returns in the fast direction.
+    """
+
+    def build_scenario(size: int, seed: int) -> dict[str, object]:
+        slow_links = [
+            {"from": low, "to": high, "latency": "1.5s"}
+            for low, high in combinations(range(size), 2)
+            if (low + high + seed) % 3 == 0
+        ]
+        return {"link": slow_links}
+
+    return submission.runs(
+        types=ASYNC,
+        devices=(11,),
+        seeds=1,
+        network=build_scenario,
+        settings={"probability_arc": 0.5},
+        mix=(),
+        limits=Limits(time=3, messages=USUAL_LIMITS.messages),
+    )
+
+
 def build_slow_runs(submission, devices, seeds):
     """Return runs in a sparse network whose latency varies so much that replies cross."""
     return submission.runs(
@@ -165,4 +193,41 @@ def build_crash_runs(
         settings={"probability_arc": link_probability},
         limits=Limits(time=40),
         smaller=() if submission.is_original else FEW_DEVICES,
+    )
+
+
+class CrashRelay(Adversary):
+    """Crashes the first device that would have to pass on a message of the class `class_name`."""
+
+    def __init__(self, class_name: str) -> None:
+        self._class_name = class_name
+        self._has_crashed = False
+
+    def on_send(self, event: Event) -> None:
+        """Crash the receiver of a message, if it is in the middle of the route."""
+        envelope = event.envelope
+        if self._has_crashed or not envelope.is_a(self._class_name):
+            return
+        route_ends = (envelope.fields.get("first"), envelope.fields.get("last"))
+        inner_devices = range(1, len(self.run.ports) - 1)  # The other two are edge cases.
+        receiver = envelope.destination
+        if receiver in inner_devices and receiver not in (envelope.sender, *route_ends):
+            self._has_crashed = True
+            self.crash(receiver)
+
+
+def build_broken_route_runs(submission: Submission, class_name: str) -> Runs:
+    """Return runs in which a crash swallows a message of this class in the middle of its route.
+
+    A crash at a fixed time rarely does, because such a message is in transit only briefly.
+    """
+    return submission.runs(
+        types=ASYNC,
+        devices=(10,),
+        seeds=3,
+        adversary=partial(CrashRelay, class_name),
+        latency=(0.01, 0.1),
+        settings={"probability_arc": 0.4},
+        mix=(),
+        limits=Limits(time=40),
     )
