@@ -40,7 +40,6 @@ from tests.lectures.lecture06.paxos_checks import (
 from tests.lectures.lecture06.paxos_runs import (
     build_deciding_runs,
     build_delayed_runs,
-    build_outnumbering_run,
     build_paxos_runs,
     build_runs_with_retries,
     crash_any_device,
@@ -48,6 +47,7 @@ from tests.lectures.lecture06.paxos_runs import (
     excusing_single_attempt,
     require_acceptor_rules,
     require_all_rules,
+    require_newest_value,
     require_own_numbers_in_edge_sizes,
     require_proposer_rules,
     require_recovery_from_crashed_rival,
@@ -55,7 +55,7 @@ from tests.lectures.lecture06.paxos_runs import (
     search_duels,
     skip_seeds,
 )
-from tests.lectures.lecture06.proposals import build_unanimous_options
+from tests.lectures.lecture06.proposals import build_tie_options, build_unanimous_options
 from tests.lectures.lecture06.runs import (
     LARGE_LIMITS,
     LONG_DELAYS,
@@ -116,6 +116,9 @@ def test_king_agrees(submission):
     # The last case of King has 13 devices, unless the file is from the original course.
     sizes = (5, 6, 9, 13) if submission.is_original else (5, 6, 9)
     check_honest_devices(submission, *AGREEMENT, consensus.Validity, devices=sizes, seeds=6)
+    # Without a liar, only a tie needs the king. An even number of devices can tie in every phase.
+    tie = build_tie_options(submission)
+    check_honest_devices(submission, *AGREEMENT, devices=(6, 8), seeds=6, **tie)
     unanimity = build_unanimous_options(submission)
     check_honest_devices(
         submission, consensus.ByzantineIntegrity, devices=(5, 9), seeds=2, **unanimity
@@ -271,7 +274,7 @@ def test_paxos_proposers_follow_the_rules(submission):
     if submission.has_broken_a_rule:  # It takes more runs to see whether that does harm.
         require_proposer_rules(build_runs_with_retries(skip_seeds(submission, 8), seeds=16))
     require_rivals(submission)
-    require_proposer_rules(build_outnumbering_run(submission))
+    require_newest_value(submission)
 
 
 @case(

@@ -15,7 +15,11 @@ from tests.lectures.lecture06.paxos_stories import (
     few_requests_arrive,
     the_chosen_value_is_outnumbered,
 )
-from tests.lectures.lecture06.proposals import TEN_VALUES, build_equal_proposals
+from tests.lectures.lecture06.proposals import (
+    TEN_VALUES,
+    build_distinct_proposals,
+    build_equal_proposals,
+)
 from tests.lectures.lecture06.runs import build_async_runs, build_hostile_runs
 
 RULES = ("proposer_rules", "acceptor_rules")
@@ -60,18 +64,6 @@ def build_delayed_runs(submission, runs):
 def build_runs_with_retries(submission, seeds):
     """Return runs in which most attempts fail, so that the proposers have to make many."""
     return build_async_runs(submission, story=few_requests_arrive, devices=(3, 5, 7), seeds=seeds)
-
-
-def build_outnumbering_run(submission):
-    """Return `Runs` with one run, in which most promises report a value that is not the newest."""
-    return build_async_runs(
-        submission,
-        story=the_chosen_value_is_outnumbered,
-        devices=(5,),
-        seeds=1,
-        settings=TEN_VALUES,
-        decisions=lambda devices, seed: range(devices),  # Each device prefers another value.
-    )
 
 
 def skip_seeds(submission, count):
@@ -132,6 +124,24 @@ def require_rivals(submission):
         return
     runs = build_async_runs(submission, devices=(3,), seeds=1, adversary=CrashesTheFirstProposer)
     runs.satisfy(a_rival_proposes)
+
+
+def require_newest_value(submission):
+    """Require that a proposer takes the newest value, even if it is outnumbered, or is 0.
+
+    The program's numbers decide whose value is the newest, so each device in turn prefers 0.
+    """
+    size = 5
+    for device in range(size):
+        runs = build_async_runs(
+            submission,
+            story=the_chosen_value_is_outnumbered,
+            devices=(size,),
+            seeds=1,
+            settings=TEN_VALUES,
+            decisions=build_distinct_proposals(device_with_zero=device),
+        )
+        require_proposer_rules(runs)
 
 
 def require_own_numbers_in_edge_sizes(submission):

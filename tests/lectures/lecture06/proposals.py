@@ -47,6 +47,17 @@ def list_alternating_bits(devices, seed):
     return [0, 1] * devices
 
 
+def build_distinct_proposals(device_with_zero):
+    """Return a function for `decisions` that gives every device another value, and one device 0."""
+    return lambda devices, seed: [(index - device_with_zero) % devices for index in range(devices)]
+
+
+def build_tie_options(submission):
+    """Return options for runs of up to ten devices, in which every value gets one vote."""
+    settings = {} if submission.is_original else TEN_VALUES
+    return {"decisions": build_distinct_proposals(device_with_zero=0), "settings": settings}
+
+
 def build_unanimous_options(submission):
     """Return options for runs in which all devices propose the same value, which no liar sends."""
     settings = {} if submission.is_original else TEN_VALUES
