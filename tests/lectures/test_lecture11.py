@@ -31,6 +31,7 @@ from tests.lectures.lecture11.runs import (
     build_slow_runs,
     build_small_and_sync_runs,
     choose_seeds,
+    require_free_chord_id,
     require_join_by_messages,
     require_real_answers,
 )
@@ -116,6 +117,7 @@ def test_a_get_works_at_any_time(submission):
 )
 def test_device_1_joins(submission):
     """JOIN: device 1 gets a place in the ring, and the client finds all data once more."""
+    require_free_chord_id(submission)
     runs = build_runs(submission, devices=(5, 10), seeds=3)
     try:
         satisfy_apart_from_edge_cases(submission, runs, *list_join_checks(submission))

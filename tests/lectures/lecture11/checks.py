@@ -3,7 +3,7 @@
 A check takes a finished run, and returns a violation or None. Reports show its name and docstring.
 """
 
-from emulators.api.lectures import Missing, about, required
+from emulators.api.lectures import Missing, about, attribute, required
 from lectures.lecture11_chord import original
 from lectures.lecture11_chord.blame import blame_get, blame_join, blame_route
 from lectures.lecture11_chord.knowledge import is_saved_by_owner, list_client_puts
@@ -259,6 +259,23 @@ def device_1_joins(run):
             about=[about.value(NEWCOMER, "routing_data"), about.message(confirmation)],
         )
     return check_all_data_is_found(run, join_time=confirmation.time)
+
+
+def device_1_takes_a_free_id(run):
+    """Device 1 takes a chord id that no other node has."""
+    chord_ids = [attribute(attribute(node, "routing_data"), "chord_id") for node in run.devices]
+    new_id = chord_ids[NEWCOMER]
+    if new_id is None:  # Other checks report a device that does not join.
+        return None
+    for device, chord_id in enumerate(chord_ids):
+        if device != NEWCOMER and chord_id == new_id:
+            return run.wrong(
+                f"device 1 takes the chord id {new_id}, which another node already has",
+                hint="rule 5: new_chord_id() returns an id that is not in use",
+                at_end=True,
+                about=[about.value(NEWCOMER, "routing_data", "chord_id"), about.device(device)],
+            )
+    return None
 
 
 def device_1_has_a_place(run):

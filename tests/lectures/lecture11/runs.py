@@ -1,5 +1,6 @@
 """Chooses the runs for the suite of lecture 11, and has the steps that several cases share."""
 
+from dataclasses import replace
 from itertools import product
 
 from emulators.api.lectures import Limits
@@ -10,6 +11,7 @@ from lectures.lecture11_chord.knowledge import (
 )
 from lectures.lecture11_chord.original import adapt_to_client
 from lectures.lecture11_chord.ring import CLIENT, DEFAULT_BITS, NEWCOMER
+from tests.lectures.lecture11.checks import device_1_takes_a_free_id
 
 SYNC = ("sync",)
 ASYNC = ("async",)
@@ -102,6 +104,26 @@ def require_real_answers(submission):
         max_rounds=20,
     )
     runs.satisfy_only(answers_come_from_the_owners, "the grader has changed the client's data")
+
+
+def require_free_chord_id(submission):
+    """Fail a program whose new node takes an id that is in use, on a circle with one free address.
+
+    Nothing else counts in these runs, because so crowded a ring is full of edge cases.
+    """
+    if submission.is_original:  # The original course has no `new_chord_id`.
+        return
+    bits = 3
+    settings = submission.known_settings(address_size=bits, number_of_puts=1)
+    for seed in range(submission.first, submission.first + 3):  # A blind draw may be lucky.
+        runs = replace(submission, first=seed).runs(
+            devices=(2**bits + 1,),  # The client needs no address.
+            seeds=1,
+            settings=settings,
+            mix=(),
+            limits=LIMITS,
+        )
+        runs.satisfy_only(device_1_takes_a_free_id, "the circle has only one free address")
 
 
 def require_join_by_messages(submission, *checks):
