@@ -1,4 +1,4 @@
-"""Nothing in a handout or on a site earns a point, but for the exceptions named below.
+"""Nothing in a handout or on a site earns a point.
 
 A file or a block of a text can count if it defines a class of devices, whatever their names. It
 is graded for each lecture in which the grader takes one of them for a task.
@@ -43,13 +43,6 @@ TEMPLATES = {
     for lecture in list_lectures_with_suites()
 }
 """The lecture of each template that has a suite."""
-GIVEN_ELSEWHERE = {
-    ("lectures/lecture04_mutual_exclusion/leader_election.py", 7): {
-        "the_largest_becomes_the_leader"
-    },
-}
-"""Files with an algorithm that does the task of another lecture, and a case that shows it:
-Bully is the bonus task of lecture 7. An import of it earns nothing, but a copy does."""
 
 
 def with_less_work(source):
@@ -86,11 +79,10 @@ def earned(files, lectures):
     """Return name, lecture and case wherever one of some files gets points in some lectures."""
     suites = {lecture: load_cases(lecture) for lecture in lectures}
     for (name, file), (lecture, cases) in product(files, suites.items()):
-        if (name, lecture) not in GIVEN_ELSEWHERE:
-            asked = {case.name for case in cases if case.points}
-            for runs in ({"seeds": 1, "in_turns": True}, {"seeds": 1}, {}):  # most fail at once
-                asked = asked and passed(file, lecture, cases, asked, **runs)
-            yield from ((name, lecture, case) for case in sorted(asked))
+        asked = {case.name for case in cases if case.points}
+        for runs in ({"seeds": 1, "in_turns": True}, {"seeds": 1}, {}):  # most fail at once
+            asked = asked and passed(file, lecture, cases, asked, **runs)
+        yield from ((name, lecture, case) for case in sorted(asked))
 
 
 def passed(file, lecture, cases, names, **runs):
@@ -151,10 +143,9 @@ def test_no_template_of_another_lecture_earns_a_point(given, lecture):
     assert list(earned(others, [lecture])) == []
 
 
-@pytest.mark.parametrize(("name", "lecture"), GIVEN_ELSEWHERE)
-def test_only_templates_that_do_another_task_are_excepted(name, lecture):
-    names = GIVEN_ELSEWHERE[name, lecture]
-    assert passed(ROOT / name, lecture, load_cases(lecture), names, seeds=1, in_turns=True) == names
+def test_the_bully_of_lecture_4_earns_nothing_in_lecture_7():
+    file = ROOT / "lectures/lecture04_mutual_exclusion/leader_election.py"
+    assert list(earned([(file.name, file)], [7])) == []
 
 
 def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
