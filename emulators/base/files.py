@@ -13,7 +13,7 @@ import stat
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING, BinaryIO
+from typing import TYPE_CHECKING, BinaryIO, Self
 
 from emulators.bootstrap.file_locations import IN_BROWSER
 
@@ -75,7 +75,7 @@ class AtomicWriter:
             self._partial_path.replace(self._target)
             self._partial_path = None
 
-    def __enter__(self) -> AtomicWriter:  # noqa: PYI034  (Python 3.10 has no typing.Self)
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *exc_info: object) -> None:

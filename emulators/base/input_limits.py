@@ -171,10 +171,7 @@ def read_toml(path: Path, what: str) -> dict[str, Any]:
 
     `what` names the purpose of the file for error messages, such as "scenario".
     """
-    if sys.version_info >= (3, 11):
-        import tomllib
-    else:
-        import tomli as tomllib
+    import tomllib
 
     text = read_text(path, what)
     too_deep = f"{path} is nested too deeply: the limit is {MAX_NESTING} levels"

@@ -9,17 +9,11 @@ import os
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from emulators.bootstrap.file_locations import USERS_FOLDERS, strip_users_folder, users_folder
 
-if TYPE_CHECKING:
-    _SystemPath = Path
-else:
-    _SystemPath = type(Path())  # before Python 3.12, `Path` itself cannot be extended
 
-
-class _AnchoredPath(_SystemPath):
+class _AnchoredPath(Path):
     """An absolute path that the user gave as a relative one, or a path derived from it."""
 
     def __format__(self, specification: str) -> str:

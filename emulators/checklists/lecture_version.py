@@ -27,8 +27,6 @@ from emulators.course.declaration import Lecture
 from emulators.grading.cases.suite_files import list_helper_files
 from emulators.inspection.imported_files import imports_of
 
-_CHUNK_SIZE = 1 << 20
-
 
 def compute_lecture_digest(lecture: Lecture, program: Path) -> str:
     """Return a hash of a lecture's files as they are on the disk now, without running their code.
@@ -144,8 +142,5 @@ def _hash_file(file: Path) -> str:
 @lru_cache(maxsize=4096)
 def _hash_content(file: Path, change_stamp: tuple[int, ...]) -> str:
     """Read and hash a file. `change_stamp` is a parameter only so that it is in the cache key."""
-    digest = hashlib.sha256()
     with file.open("rb") as stream:
-        while chunk := stream.read(_CHUNK_SIZE):
-            digest.update(chunk)
-    return digest.hexdigest()
+        return hashlib.file_digest(stream, "sha256").hexdigest()

@@ -11,7 +11,7 @@ import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import Any, ClassVar, Self
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.base.user_paths import anchor_path
@@ -21,9 +21,6 @@ from emulators.options import values
 from emulators.options.declaration import PathOption, option, options_of
 from emulators.options.run_options import PROGRAM_GROUP, RunOptions
 from emulators.options.values import BadValue
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)

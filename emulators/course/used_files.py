@@ -32,22 +32,19 @@ FileUse = tuple[str, str]
 _FILE_EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
 _WRITE_FLAGS = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
 _SYSTEM_FOLDERS = ("/dev", "/etc", "/proc", "/sys", "/usr/lib", "/usr/share")
-_BLOCK_SIZE = 2**20
 
 
 def path_fingerprint(path: str | os.PathLike[str]) -> str:
     """Hash a file's bytes or the names in a folder. Anything else gives an empty string."""
-    digest = hashlib.sha256()
     try:
         if os.path.isdir(path):
             names = sorted(
                 name for name in os.listdir(path) if name != "__pycache__" and not is_clutter(name)
             )
-            digest.update(ascii(names).encode())
+            digest = hashlib.sha256(ascii(names).encode())
         elif os.path.isfile(path):
             with open(path, "rb") as file:
-                while block := file.read(_BLOCK_SIZE):
-                    digest.update(block)
+                digest = hashlib.file_digest(file, "sha256")
         else:
             return ""
     except OSError:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import Any, Self
 
 from msgspec.structs import replace
 
@@ -150,7 +150,7 @@ class _Float(float):
 
     _text: str
 
-    def __new__(cls, number: float, text: str) -> _Float:  # noqa: PYI034
+    def __new__(cls, number: float, text: str) -> Self:
         instance = super().__new__(cls, number)
         instance._text = text
         return instance

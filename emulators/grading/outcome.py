@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from enum import Enum, IntEnum
+from enum import IntEnum, StrEnum
 from pathlib import Path
 from typing import Any
 
@@ -37,7 +37,7 @@ def sanitize_text(text: str) -> str:
     return replace_unprintable(text)
 
 
-class Outcome(str, Enum):
+class Outcome(StrEnum):
     """How a test case has ended. The two errors are never the submission's fault.
 
     An outcome is equal to its string in JSON, so a script can compare it with `"failed"`.
@@ -50,9 +50,6 @@ class Outcome(str, Enum):
     COULD_NOT_RUN = "could not run"
     FRAMEWORK_ERROR = "framework error"
     SUITE_ERROR = "suite error"
-
-    def __str__(self) -> str:
-        return self.value
 
     @property
     def label(self) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import Self
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, default_exercises_folder
@@ -27,9 +27,6 @@ from emulators.inspection.class_source import defines_class
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.run import validate_config
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 
 @dataclass(frozen=True)

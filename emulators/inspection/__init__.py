@@ -22,6 +22,6 @@ executes it. So the rest of the framework inspects programs through this package
 To port `value_stack` to a new version of Python, add an entry to `_LOCALS_OFFSETS`, and run the
 tests in tests/framework/explore with "python" or "suspended" in their names. If they fail, compare
 the offsets with `_PyInterpreterFrame` in CPython's headers. Then check how values lie on the stack:
-since 3.14 a reference has two tag bits, and since 3.15 a ``for`` loop keeps two values there. Last,
-check `dis` for new instructions that jump, call, return or produce no result.
+a reference has two tag bits, and since 3.15 a ``for`` loop keeps two values there. Last, check
+`dis` for new instructions that jump, call, return or produce no result.
 """

@@ -236,7 +236,7 @@ def _find_next_operation(code: CodeType, offset: int) -> str:
     if following.opname != "STORE_FAST" or following.argval == "_":
         return following.opname
     for instruction in instructions:
-        # Since Python 3.13, one instruction may have two variables.
+        # One instruction may have two variables.
         if "LOAD" in instruction.opname and following.argval in instruction.argrepr.split(", "):
             return following.opname
     return "POP_TOP"

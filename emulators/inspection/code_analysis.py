@@ -14,7 +14,6 @@ from __future__ import annotations
 
 import builtins
 import dis
-import sys
 from bisect import bisect_right
 from collections.abc import Iterator
 from functools import cache, cached_property
@@ -26,32 +25,20 @@ class NotComparable(Exception):
     """Raised for a value or frame whose state cannot be read, so that it equals no other."""
 
 
-_JUMP_OPCODES = frozenset(dis.hasjrel) | frozenset(dis.hasjabs)
+_JUMP_OPCODES = frozenset(dis.hasjump)
 _NO_FALL_THROUGH = frozenset(
     {
         "RETURN_VALUE",
-        "RETURN_CONST",
         "RAISE_VARARGS",
         "RERAISE",
         "JUMP_FORWARD",
-        "JUMP_ABSOLUTE",
         "JUMP_BACKWARD",
         "JUMP_BACKWARD_NO_INTERRUPT",
     }
 )
 """Instructions that are never followed by the next one."""
-_HANDLER_SETUPS = frozenset({"SETUP_FINALLY", "SETUP_WITH", "SETUP_ASYNC_WITH"})
-"""Instructions that install an exception handler, in Python 3.10."""
-_YIELD_FROM = frozenset({"SEND", "YIELD_FROM"})
-"""The instructions at which ``yield from`` runs its iterator."""
-_CALLS_WITHOUT_SELF = {"CALL_FUNCTION", "CALL_FUNCTION_KW"}
-"""Calls that have only the function below their arguments, and no slot for ``self``."""
-if sys.version_info < (3, 11):
-    _CALLS_WITHOUT_SELF.add("CALL_FUNCTION_EX")
-_CALLS = _CALLS_WITHOUT_SELF | {"CALL", "CALL_KW", "CALL_METHOD", "CALL_FUNCTION_EX"}
-_NO_RESULT = frozenset(
-    {"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG", "PRECALL", "PUSH_NULL"}
-)
+_CALLS = frozenset({"CALL", "CALL_KW", "CALL_FUNCTION_EX"})
+_NO_RESULT = frozenset({"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG", "PUSH_NULL"})
 """Instructions other than jumps that produce no value."""
 
 _NAMES_THAT_READ_ALL_LOCALS = frozenset({"locals", "eval", "exec", "vars", "dir", "f_locals"})
@@ -69,8 +56,8 @@ class _Handler(NamedTuple):
     start: int
     end: int
     target: int
-    stack_depth: int | None
-    """The depth when the handler is entered. None in 3.10, where a jump leads to the handler."""
+    stack_depth: int
+    """The depth when the handler is entered."""
 
 
 class _Call(NamedTuple):
@@ -109,28 +96,15 @@ class CodeAnalysis:
 
     @cached_property
     def _handlers(self) -> list[_Handler]:
-        if sys.version_info >= (3, 11):
-            handlers = []
-            for entry in dis.Bytecode(self.code).exception_entries:
-                start = self.instruction_index(entry.start)
-                end = self.instruction_index(entry.end - 1) + 1
-                target = self.instruction_index(entry.target)
-                # Python pushes the exception, and for some handlers the offset that raised it.
-                pushed = 2 if entry.lasti else 1
-                handlers.append(_Handler(start, end, target, entry.depth + pushed))
-            return handlers
-        # Python 3.10 has no table of ranges. Letting each handler cover all of the code is safe,
-        # because it can only make more variables live.
-        return [
-            _Handler(
-                0,
-                len(self.instructions),
-                self.instruction_index(instruction.argval),
-                stack_depth=None,
-            )
-            for instruction in self.instructions
-            if instruction.opname in _HANDLER_SETUPS
-        ]
+        handlers = []
+        for entry in dis.Bytecode(self.code).exception_entries:  # type: ignore[attr-defined]
+            start = self.instruction_index(entry.start)
+            end = self.instruction_index(entry.end - 1) + 1
+            target = self.instruction_index(entry.target)
+            # Python pushes the exception, and for some handlers the offset that raised it.
+            pushed = 2 if entry.lasti else 1
+            handlers.append(_Handler(start, end, target, entry.depth + pushed))
+        return handlers
 
     def _handlers_covering(self, index: int) -> list[_Handler]:
         return [handler for handler in self._handlers if handler.start <= index < handler.end]
@@ -210,8 +184,6 @@ class CodeAnalysis:
 
     def live_variables(self, offset: int) -> frozenset[str]:
         """Return the variables that may be read after the instruction at an offset."""
-        if offset < 0:  # the function has not started
-            return frozenset(self.variable_names)
         return self._live_after[self.instruction_index(offset)]
 
     # -- the value stack
@@ -220,31 +192,13 @@ class CodeAnalysis:
     def _depths(self) -> list[int | None]:
         """The number of values on the stack before each instruction; None if it is unreachable."""
         depths: list[int | None] = [None] * len(self.instructions)
-        pending = [(0, self._initial_depth())]
+        pending = [(0, 0)]
         while pending:
             index, depth = pending.pop()
             if depths[index] is None:
                 depths[index] = depth
                 pending.extend(self._successors_with_depths(index, depth))
         return depths
-
-    def _initial_depth(self) -> int:
-        """Return the stack depth to assume before the first instruction.
-
-        For an ordinary function it is 0. A generator begins by popping the value that was sent to
-        it, and in some versions of Python no instruction accounts for pushing that value. So its
-        initial depth is the one that leaves the stack empty after this pop.
-        """
-        total_effect = 0
-        previous_opname = ""
-        for instruction in self.instructions:
-            total_effect += dis.stack_effect(instruction.opcode, instruction.arg)
-            if instruction.opname == "GEN_START" or previous_opname == "RETURN_GENERATOR":
-                return -total_effect
-            if instruction.opname == "RESUME":  # the body of an ordinary function begins
-                break
-            previous_opname = instruction.opname
-        return 0
 
     def _successors_with_depths(self, index: int, depth: int) -> Iterator[tuple[int, int]]:
         """Yield the index and stack depth of each instruction that can run after this one.
@@ -259,8 +213,7 @@ class CodeAnalysis:
             effect = dis.stack_effect(instruction.opcode, instruction.arg, jump=True)
             yield self.instruction_index(instruction.argval), depth + effect
         for handler in self._handlers_covering(index):
-            if handler.stack_depth is not None:
-                yield handler.target, handler.stack_depth
+            yield handler.target, handler.stack_depth
 
     def _is_result_iterated(self, offset: int) -> bool:
         """Return whether a ``for`` loop runs directly over the result of the call at `offset`."""
@@ -276,7 +229,7 @@ class CodeAnalysis:
     def advances_iterator(self, offset: int) -> bool:
         """Return whether an instruction gets the next item for a loop or for ``yield from``."""
         opname = self.instructions[self.instruction_index(offset)].opname
-        return opname == "FOR_ITER" or opname in _YIELD_FROM
+        return opname in ("FOR_ITER", "SEND")
 
     def depth_at_yield(self, offset: int) -> int:
         """Return the number of values on the stack of a generator that is suspended at an offset.
@@ -284,29 +237,17 @@ class CodeAnalysis:
         Raises `NotComparable` if the generator is at an unexpected instruction.
         """
         index = self.instruction_index(offset)
-        if offset < 0 or self._is_suspended_at(index, "GEN_START"):  # not started, in 3.10
-            return 0
-        if self._is_suspended_at(index, "RETURN_GENERATOR"):
+        # The frame points to the instruction after the one that has suspended it.
+        suspended_by = self.instructions[index - 1].opname
+        if suspended_by == "RETURN_GENERATOR":
             # Not started. Since 3.15, a generator expression already has its loop on the stack.
             opnames = [instruction.opname for instruction in self.instructions]
             body_start = opnames.index("RESUME", index)
             return self._depths[body_start] or 0
         depth = self._depths[index]
-        if depth:  # a yield is reachable, and has at least the yielded value on the stack
-            if self._is_suspended_at(index, "YIELD_VALUE"):
-                return depth - 1  # the yielded value has left the stack
-            # Python 3.10 steps back by one instruction, so that it executes YIELD_FROM again.
-            if self.instructions[index + 1].opname == "YIELD_FROM":
-                return depth
+        if suspended_by == "YIELD_VALUE" and depth:
+            return depth - 1  # the value that will be sent is not on the stack yet
         raise NotComparable(f"a generator at {self.instructions[index].opname}")
-
-    def _is_suspended_at(self, index: int, opname: str) -> bool:
-        """Return whether a generator whose frame points to `index` is suspended at an `opname`.
-
-        Since 3.13 the frame points to the instruction after that one, so both are accepted.
-        """
-        candidates = self.instructions[max(0, index - 1) : index + 1]
-        return any(instruction.opname == opname for instruction in candidates)
 
     # -- calls
 
@@ -334,15 +275,14 @@ class CodeAnalysis:
             return _Call(instruction.argval, depth - 1)
         if opname == "FOR_ITER":
             return _Call("__next__", depth)
-        if opname in _YIELD_FROM:  # the value that is sent has left the stack
+        if opname == "SEND":  # in ``yield from``; the value that is sent has left the stack
             return _Call("send", depth - 1)
         if opname not in _CALLS:
             raise NotComparable(f"a function called by {opname}")
         # A call replaces the function and its arguments by one result.
         depth_after = depth + dis.stack_effect(instruction.opcode, instruction.arg, jump=False)
         depth_below = depth_after - 1
-        # Most calls have a slot for `self` next to the function.
-        function_slots = 1 if opname in _CALLS_WITHOUT_SELF else 2
+        function_slots = 2  # the function, and a slot for `self`
         name = self._called_function_name(index, depth_below + function_slots)
         return _Call(name, depth_below)
 

@@ -246,7 +246,7 @@ def number_children(values: Iterable[object]) -> Children:
 
 def _list_keys_and_values(table: Mapping[Any, Any]) -> Children:
     """Return the keys of a dictionary followed by its values, so that their order counts too."""
-    # Since Python 3.14, the annotations of a class refer to the dictionary of its members.
+    # The annotations of a class refer to the dictionary of its members.
     if "__firstlineno__" in table:
         table = _remove_bookkeeping(table)
     return number_children([*table.keys(), *table.values()])

@@ -46,10 +46,8 @@ def position_in_code(frame: FrameType) -> Hashable:
     """
     if not _hook_variables(frame.f_code):
         return frame.f_lasti
-    if sys.version_info >= (3, 11):
-        instruction_index = frame.f_lasti // 2  # each instruction takes two bytes
-        return next(islice(frame.f_code.co_positions(), instruction_index, None))
-    return frame.f_lineno
+    instruction_index = frame.f_lasti // 2  # each instruction takes two bytes
+    return next(islice(frame.f_code.co_positions(), instruction_index, None))
 
 
 def walk_code(code: CodeType) -> Iterator[CodeType]:

@@ -8,7 +8,6 @@ message is built.
 
 from __future__ import annotations
 
-import sys
 import warnings
 from collections.abc import Callable
 from types import FunctionType, MemberDescriptorType
@@ -45,7 +44,7 @@ def may_get_generated_init(cls: type) -> bool:
         return True  # a decorator is creating the class a second time, with slots
     if "__init__" in members:
         return False
-    # The prefix covers `__annotations__` and the `__annotate…` names of Python 3.14.
+    # The prefix covers `__annotations__` and the `__annotate…` names.
     if any(name.startswith("__annotat") for name in members):
         return True
     if any(hasattr(cls, table) for table in _FIELD_TABLES):  # it inherits fields
@@ -334,12 +333,10 @@ def _prepare_model(cls: Any, stub: type) -> None:
 
 def _annotated_names(cls: type) -> Any:
     """Return the names that a class itself annotates."""
-    if sys.version_info >= (3, 14):  # an annotation may name a class that comes later in the file
-        from annotationlib import Format, get_annotations
+    from annotationlib import Format, get_annotations
 
-        return get_annotations(cls, format=Format.FORWARDREF)
-    else:  # noqa: RET505  (a type checker reads one branch)
-        return vars(cls).get("__annotations__", ())
+    # An annotation may name a class that comes later in the file.
+    return get_annotations(cls, format=Format.FORWARDREF)
 
 
 def pydantic_model_fields(model: Any) -> dict[str, Any]:

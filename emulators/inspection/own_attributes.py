@@ -47,7 +47,7 @@ def _attributes_assigned_by(cls: type) -> frozenset[str]:
         for load, store in pairwise(dis.get_instructions(method)):
             if store.opname != "STORE_ATTR":
                 continue
-            # Since Python 3.13, one instruction can load two variables. The last is the target.
+            # One instruction can load two variables. The last is the target.
             target = load.argval
             if type(target) is tuple and target:
                 target = target[-1]

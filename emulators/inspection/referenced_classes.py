@@ -83,7 +83,7 @@ def _loaded_values(code: CodeType, variables: dict[str, object]) -> Iterator[obj
     """
     loaded: object = None  # what the previous instruction loaded; the next shows how it is used
     for instruction in dis.get_instructions(code):
-        reads_attribute = instruction.opname in ("LOAD_ATTR", "LOAD_METHOD")
+        reads_attribute = instruction.opname == "LOAD_ATTR"
         if reads_attribute and isinstance(loaded, ModuleType):
             loaded = vars(loaded).get(instruction.argval)
             continue

@@ -96,11 +96,7 @@ def current_source_text(file: str) -> str:
 # -- parsing
 
 _parser_lock = threading.RLock()
-"""Lets one thread parse at a time; class grading parses in several.
-
-All threads share the warning filters. In some releases of Python 3.11 and 3.12 they also share
-the parser's count of its depth, and a second parse ends in a SystemError (CPython issue 106905).
-"""
+"""Lets one thread parse at a time: class grading has several, which share the warning filters."""
 
 
 def _replace_parser_lock() -> None:
@@ -168,7 +164,7 @@ def _run_parser(
             return parser(source, name, mode)
     except (RecursionError, MemoryError):
         raise SyntaxError("the code is nested too deeply", (name, None, None, None)) from None
-    except (SyntaxError, ValueError) as error:  # ValueError: a null byte, before Python 3.12
+    except (SyntaxError, ValueError) as error:  # ValueError: a lone surrogate in a string
         bad_line = first_undecodable_line(source) if isinstance(source, bytes) else 0
         if bad_line:
             raise SyntaxError("save the file as UTF-8", (name, bad_line, None, None)) from None

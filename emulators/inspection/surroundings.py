@@ -31,16 +31,9 @@ _SYSTEM_MODULES = frozenset({"curses", "getpass", "locale", "os", "signal", "ter
 """Whether these work depends on the account, the terminal, the display or the thread."""
 _BASIC_TYPE_MODULES = ("builtins", "collections")
 """A method that a list or a deque lacks is a mistake, unless it is one of the `_NEWER_METHODS`."""
-_NEWER_METHODS: dict[type, tuple[str, ...]] = {
-    BaseException: ("add_note",),
-    bytearray: ("resize", "take_bytes"),
-    complex: ("from_number",),
-    float: ("from_number",),
-    int: ("is_integer",),
-    memoryview: ("count", "index"),
-}
-"""What the built-in types have gained from Python 3.11 to 3.15."""
-_NEWER_KEYWORDS = (("map", "strict"), ("reduce", "initial"), ("replace", "count"))
+_NEWER_METHODS: dict[type, tuple[str, ...]] = {bytearray: ("take_bytes",)}
+"""What the built-in types have gained in Python 3.15."""
+_NEWER_KEYWORDS = (("replace", "count"),)
 """The same for the keywords of built-in functions whose signatures cannot be looked up."""
 
 missing_module_names = bytearray()

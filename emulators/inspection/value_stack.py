@@ -24,21 +24,16 @@ from emulators.inspection.frames import walk_stack
 from emulators.kernel.coroutines import GreenletBackend, Killed
 
 _WORD_SIZE = ctypes.sizeof(ctypes.c_void_p)
-_STACK_POINTER_OFFSET_3_10 = 8 * _WORD_SIZE
-"""In Python 3.10, where a frame object stores the pointer to its value stack."""
 _INTERPRETER_FRAME_OFFSET = 3 * _WORD_SIZE
-"""Since 3.11, where a frame object stores the pointer to the interpreter's frame."""
+"""Where a frame object stores the pointer to the interpreter's frame."""
 _LOCALS_OFFSETS = {
-    (3, 11): 9 * _WORD_SIZE,
-    (3, 12): 9 * _WORD_SIZE,
-    (3, 13): 9 * _WORD_SIZE,
     (3, 14): 10 * _WORD_SIZE,
     (3, 15): 10 * _WORD_SIZE,
 }
 """For each version, where the local variables begin in the interpreter's frame."""
 _TAG_BITS = 2
 _TAG_MASK = (1 << _TAG_BITS) - 1
-"""Since 3.14, the lowest bits of a stack word are a tag. If all are set, it holds an integer."""
+"""The lowest bits of a stack word are a tag. If all are set, it holds an integer."""
 
 EMPTY_SLOT = ("an empty place on the stack",)
 """Stands for a null pointer on the stack."""
@@ -79,9 +74,7 @@ def _read_word(address: int) -> int:
 
 def _stack_address(frame: FrameType) -> int:
     """Return the memory address of the lowest value on the stack of a frame."""
-    locals_offset = _LOCALS_OFFSETS.get(python_version())
-    if locals_offset is None:  # Python 3.10
-        return _read_word(id(frame) + _STACK_POINTER_OFFSET_3_10)
+    locals_offset = _LOCALS_OFFSETS[python_version()]
     interpreter_frame = _read_word(id(frame) + _INTERPRETER_FRAME_OFFSET)
     code = frame.f_code
     # A variable that is both a local and a cell has only one slot.
@@ -97,15 +90,14 @@ def _read_stack_words(frame: FrameType, count: int) -> list[int]:
 
 def _decode_word(word: int) -> Any:
     """Return the Python value that a word on the stack stands for."""
-    if python_version() >= (3, 14):
-        # The lowest bits are a tag, and the others hold either an integer or an address.
-        is_integer = word & _TAG_MASK == _TAG_MASK
-        if is_integer:
-            return word >> _TAG_BITS
-        word &= ~_TAG_MASK
-    if word == 0:  # a null pointer
+    # The lowest bits are a tag, and the others hold either an integer or an address.
+    is_integer = word & _TAG_MASK == _TAG_MASK
+    if is_integer:
+        return word >> _TAG_BITS
+    address = word & ~_TAG_MASK
+    if address == 0:  # a null pointer
         return EMPTY_SLOT
-    return ctypes.cast(word, ctypes.py_object).value
+    return ctypes.cast(address, ctypes.py_object).value
 
 
 # -- the self-test
@@ -119,12 +111,7 @@ def is_stack_readable() -> bool:
 @cache
 def _passes_self_test(version: tuple[int, int]) -> bool:
     """Return whether this is a known CPython, in which two sample frames read as expected."""
-    if sys.implementation.name != "cpython":
-        return False
-    if version != (3, 10) and version not in _LOCALS_OFFSETS:
-        return False
-    # Before 3.14 only the 64-bit layout is known. The 32-bit Python of a browser is not that old.
-    if _WORD_SIZE != 8 and version < (3, 14):
+    if sys.implementation.name != "cpython" or version not in _LOCALS_OFFSETS:
         return False
     if not _finds_iterators(_pause_in_one_loop, loop_count=1):
         return False
@@ -155,9 +142,7 @@ def _finds_iterators(sample: Callable[..., None], loop_count: int) -> bool:
 def _addresses_on_stack(frame: FrameType) -> list[int]:
     """Return the non-null addresses on the stack of a calling frame, without following them."""
     depth = analysis_of(frame.f_code).depth_below_call(frame.f_lasti)
-    addresses = _read_stack_words(frame, depth)
-    if python_version() >= (3, 14):  # the lowest bits are a tag, not a part of the address
-        addresses = [word & ~_TAG_MASK for word in addresses]
+    addresses = [word & ~_TAG_MASK for word in _read_stack_words(frame, depth)]
     return [address for address in addresses if address != 0]
 
 
@@ -180,6 +165,5 @@ def _pause_in_two_loops(
     for _ in outer:
         for _ in inner:
             pause()
-    # Up to 3.11 a comprehension is a nested function, so this makes `captured` a cell variable.
-    # Cells move the start of the stack, and the self-test has to cover that.
-    [captured for _ in ()]
+    # This makes `captured` a cell variable, which moves the start of the stack.
+    _ = lambda: captured  # noqa: E731

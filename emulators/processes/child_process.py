@@ -47,10 +47,7 @@ def available_cores() -> int:
     """Return the number of processor cores that this process may use."""
     if IN_BROWSER:  # a browser cannot start processes
         return 1
-    get_affinity = getattr(os, "sched_getaffinity", None)  # Windows and macOS lack it
-    if get_affinity is not None:
-        return len(get_affinity(0))  # 0 means this process
-    return os.cpu_count() or 1
+    return os.process_cpu_count() or 1
 
 
 def raise_open_file_limit() -> None:

@@ -10,15 +10,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import MISSING, Field, field, fields
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self
 
 from emulators.base.input_limits import MAX_DURATION, MAX_NUMBER
 from emulators.base.time_units import ROUND, ticks
 from emulators.base.usage_error import UsageError, closest_match
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
-
 
 ValueReader = Callable[[Any], Any]
 """A function that validates a value from a scenario file, and converts it to its field's type."""

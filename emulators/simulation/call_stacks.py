@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import gc
 import sys
 import threading
 from types import CodeType, FrameType
@@ -28,20 +27,10 @@ _WAITING_MODULES = (
 
 
 def frame_of_thread(thread: int) -> FrameType | None:
-    """Return the frame that a thread is running, or None if the thread has ended.
-
-    Python 3.11 may collect garbage while `sys._current_frames` holds the lock on all threads, and a
-    finalizer can then block the process forever. So the collector is disabled during that call.
-    """
+    """Return the frame that a thread is running, or None if the thread has ended."""
     if thread == threading.get_ident():  # in a browser, each of its stacks would count as a thread
         return sys._getframe(1)
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        return sys._current_frames().get(thread)
-    finally:
-        if was_enabled:
-            gc.enable()
+    return sys._current_frames().get(thread)
 
 
 def is_student_frame(frame: FrameType) -> bool:

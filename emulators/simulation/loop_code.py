@@ -60,14 +60,9 @@ def names_by_line(code: CodeType) -> dict[int, LineNames]:
 
     The result is a `defaultdict`, in which a line without instructions uses no names.
     """
-    line_by_offset = {}
-    for start, end, line in code.co_lines():
-        for offset in range(start, end):
-            line_by_offset[offset] = line or 0  # some instructions belong to no line
-
     lines: dict[int, LineNames] = defaultdict(LineNames)
     for instruction in dis.get_instructions(code):
-        names = lines[line_by_offset[instruction.offset]]
+        names = lines[instruction.line_number or 0]  # some instructions belong to no line
         if instruction.opname == "FOR_ITER":
             names.has_iteration = True
         elif instruction.opname == "MATCH_CLASS":
@@ -75,7 +70,7 @@ def names_by_line(code: CodeType) -> dict[int, LineNames]:
         if instruction.opcode not in _NAMING_OPCODES:
             continue
         argument = instruction.argval
-        # Since Python 3.13, one instruction may load or store two local variables.
+        # One instruction may load or store two local variables.
         if isinstance(argument, tuple):
             names.all.update(argument)
         else:

@@ -63,7 +63,6 @@ class LoopProof:
         self._on_success = on_success
         self._events_left = _MAX_EVENTS
         self._values_left = _MAX_VALUES
-        self._last_instruction = -1
         self._traced_frames: list[FrameType] = []
         self._output_frame: FrameType | None = None  # the call of `write` that `print` is making
         self._loops: dict[FrameType, dict[int, _ActiveLoop]] = {}
@@ -77,9 +76,6 @@ class LoopProof:
             if is_program_file(frame.f_code.co_filename):
                 frame.f_trace = self._trace
                 self._traced_frames.append(frame)
-        # Before Python 3.12, ``while True: pass`` is a jump to itself, which has no line events.
-        if sys.version_info < (3, 12) and innermost_frame in self._traced_frames:
-            innermost_frame.f_trace_opcodes = True
         sys.settrace(self._trace)
 
     def _stop(self) -> None:
@@ -87,7 +83,6 @@ class LoopProof:
         sys.settrace(None)
         for frame in self._traced_frames:
             frame.f_trace = None
-            frame.f_trace_opcodes = False
         self._traced_frames.clear()
         self._loops.clear()
 
@@ -104,14 +99,6 @@ class LoopProof:
             if event == "return":
                 self._output_frame = None
             return self._trace
-
-        # An instruction that jumps to itself has no line event, so treat each repetition as one.
-        if event == "opcode":
-            has_jumped_to_itself = frame.f_lasti == self._last_instruction
-            self._last_instruction = frame.f_lasti
-            if not has_jumped_to_itself:
-                return self._trace
-            event = "line"
 
         self._events_left -= 1
         try:

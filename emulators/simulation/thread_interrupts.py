@@ -24,8 +24,7 @@ def raise_in_thread(thread_id: int, error: type[BaseException] = Unresponsive) -
 class MainThreadCaller:
     """Makes the main thread call a function between two of its instructions.
 
-    Only one call is under way at a time. Python 3.11 hangs if a second one is requested while the
-    first is running with a trace function.
+    Only one call is under way at a time.
     """
 
     def __init__(self) -> None:

@@ -18,7 +18,7 @@ from emulators.stand_ins import debuggers
 from emulators.stand_ins.open_files import open_for_program
 
 _HASH_OF_NONE = 0xFCA86420
-"""The value of ``hash(None)`` since Python 3.12. Earlier versions derive it from an address."""
+"""The value of ``hash(None)`` in a 64-bit Python. In a 32-bit one, it is negative."""
 
 # The constants of CPython's hash functions. Its hash of tuples is a variant of xxHash.
 _MASK_64_BITS = 2**64 - 1

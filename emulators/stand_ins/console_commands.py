@@ -11,12 +11,9 @@ import re
 from collections.abc import Callable
 from functools import cache, wraps
 from types import ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import Any, Self
 
 from emulators.stand_ins.debuggers import is_unattended
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 MODULES = ("os", "subprocess")
 _CONSOLE_COMMAND = re.compile(

@@ -211,9 +211,7 @@ def _swaps_for_logging_clock(logging: Any) -> Iterator[_Swap]:
     """Yield the swaps that make the process's own ``logging`` show the virtual time."""
     virtual_time = import_overrides("logging")["time"]
     yield _Swap(logging, "time", virtual_time)
-    # Newer Pythons store the start time as nanoseconds in an int, older ones as seconds.
-    start_time = EPOCH * 10**9 if isinstance(logging._startTime, int) else float(EPOCH)
-    yield _Swap(logging, "_startTime", start_time)
+    yield _Swap(logging, "_startTime", EPOCH * 10**9)  # in nanoseconds
     if logging.Formatter.converter is time.localtime:
         yield _Swap(logging.Formatter, "converter", virtual_time.localtime)
 

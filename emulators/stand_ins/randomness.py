@@ -228,10 +228,9 @@ def uuid_replacements() -> dict[str, Any]:
         milliseconds = time_ns() // 1_000_000
         return real_uuid.UUID(int=(milliseconds << 80) | generator.getrandbits(80), version=7)
 
-    def uuid8(a: int | None = None, b: int | None = None, c: int | None = None) -> Any:
+    def uuid8(a: int | None = None, b: int | None = None, c: int | None = None) -> real_uuid.UUID:
         """Return a version 8 UUID from three blocks of bits, drawing those that are omitted."""
         blocks = [generator.getrandbits(62) if block is None else block for block in (a, b, c)]
-        return vars(real_uuid)["uuid8"](*blocks)  # older Pythons lack it
+        return real_uuid.uuid8(*blocks)
 
-    functions = {"uuid1": uuid1, "uuid4": uuid4, "uuid6": uuid6, "uuid7": uuid7, "uuid8": uuid8}
-    return {name: function for name, function in functions.items() if hasattr(real_uuid, name)}
+    return {"uuid1": uuid1, "uuid4": uuid4, "uuid6": uuid6, "uuid7": uuid7, "uuid8": uuid8}

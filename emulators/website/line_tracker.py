@@ -7,15 +7,12 @@ import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from types import CodeType
-from typing import Any
 
 from emulators.checklists.results import Place
 from emulators.website.messages import Seen
 
 _TOOL_ID = 4
 """An identifier for `sys.monitoring` that debuggers and profilers do not use."""
-_monitoring: Any = getattr(sys, "monitoring", None)
-"""The browser's Python has this. Before Python 3.12, it is None and no line is reported."""
 
 
 class LineTracker:
@@ -32,26 +29,23 @@ class LineTracker:
     @contextmanager
     def watching(self) -> Iterator[None]:
         """Context manager: report the lines of all code that is added within the block."""
-        if _monitoring is None:
-            yield
-            return
-        _monitoring.use_tool_id(_TOOL_ID, __name__)
-        _monitoring.register_callback(_TOOL_ID, _monitoring.events.LINE, self._on_line)
+        sys.monitoring.use_tool_id(_TOOL_ID, __name__)
+        sys.monitoring.register_callback(_TOOL_ID, sys.monitoring.events.LINE, self._on_line)
         try:
             yield
         finally:
             for code in self._code_by_id.values():
-                _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.NO_EVENTS)
-            _monitoring.free_tool_id(_TOOL_ID)
+                sys.monitoring.set_local_events(_TOOL_ID, code, sys.monitoring.events.NO_EVENTS)
+            sys.monitoring.free_tool_id(_TOOL_ID)
 
     def add(self, code: CodeType) -> None:
         """Watch a code object and the functions within it, if it is from one of the files."""
-        if _monitoring is None or code.co_filename not in self._path_by_real_path:
+        if code.co_filename not in self._path_by_real_path:
             return
         if id(code) in self._code_by_id:
             return
         self._code_by_id[id(code)] = code
-        _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.LINE)
+        sys.monitoring.set_local_events(_TOOL_ID, code, sys.monitoring.events.LINE)
         for constant in code.co_consts:
             if isinstance(constant, CodeType):
                 self.add(constant)
@@ -60,11 +54,11 @@ class LineTracker:
         """Report each line once more, the next time that it is reached."""
         for code in self._code_by_id.values():
             # Switching the events off and on again enables the lines that have disabled themselves.
-            _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.NO_EVENTS)
-            _monitoring.set_local_events(_TOOL_ID, code, _monitoring.events.LINE)
+            sys.monitoring.set_local_events(_TOOL_ID, code, sys.monitoring.events.NO_EVENTS)
+            sys.monitoring.set_local_events(_TOOL_ID, code, sys.monitoring.events.LINE)
 
     def _on_line(self, code: CodeType, line: int) -> object:
         """Report a line, and ask `sys.monitoring` not to call again for it."""
         path = self._path_by_real_path[code.co_filename]
         self._send_update(Seen(Place(path, line)))
-        return _monitoring.DISABLE
+        return sys.monitoring.DISABLE

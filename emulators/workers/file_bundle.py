@@ -115,8 +115,7 @@ class FileBundle:
                 paths = BundlePaths(self, copy_root)
                 self._write_copies(paths)
             if self.directory is not None:
-                stack.callback(os.chdir, os.getcwd())
-                os.chdir(paths.to_local(self.directory))
+                stack.enter_context(contextlib.chdir(paths.to_local(self.directory)))
             stack.enter_context(keeping_users_folder())
             yield paths
 

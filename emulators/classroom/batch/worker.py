@@ -56,8 +56,6 @@ STUCK_PREFIX = "stuck_at="
 """Precedes the location in the last line on standard error, when the process has given up."""
 _STDOUT_DESCRIPTOR = 1
 _THREAD_STACK_BYTES = 16 * MEGABYTE
-_PROGRAM_STACK_BYTES = 64 * MEGABYTE if sys.version_info < (3, 12) else _THREAD_STACK_BYTES
-"""Before Python 3.12, a recursive property needs this much to reach the highest recursion limit."""
 _MAX_REPORTED_CHANGES = 10
 _TRACING_TIMEOUT = 30.0
 """Real seconds that the tracing of one run may take."""
@@ -293,7 +291,6 @@ def _run_student_code(
     finished = threading.Event()
 
     def call() -> None:
-        threading.stack_size(_THREAD_STACK_BYTES)  # Each stack counts toward the memory limit.
         gc.enable()
         try:
             results.append(function())
@@ -305,7 +302,7 @@ def _run_student_code(
             confinement.classify_refusals()
             finished.set()
 
-    threading.stack_size(_PROGRAM_STACK_BYTES)
+    threading.stack_size(_THREAD_STACK_BYTES)  # Each stack counts toward the memory limit.
     thread = threading.Thread(target=call, daemon=True)
     if timeout is None:
         thread.start()

@@ -82,8 +82,10 @@ def _find_replacements(node: ast.AST, new_names: Mapping[str, str]) -> Iterator[
             new_import = _format_from_import(node, new_names)
             if new_import != ast.unparse(node):
                 yield _Replacement(node, new_import)
-        case ast.JoinedStr():  # Before Python 3.12, the parts of an f-string have no positions.
-            pass
+        case ast.JoinedStr(values=parts) | ast.TemplateStr(values=parts):
+            for part in parts:
+                if not isinstance(part, ast.Constant):  # Text between the fields has no quotes.
+                    yield from _find_replacements(part, new_names)
         case _:
             for child in ast.iter_child_nodes(node):
                 yield from _find_replacements(child, new_names)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import sys
 from collections.abc import Iterator
-from typing import TextIO
+from typing import Self, TextIO
 
 from emulators.base.errors import UsageError
 from emulators.bootstrap.status_line import hide_status_line
@@ -72,7 +72,7 @@ class TerminalKeyboard:
         self._terminal = Terminal(stream=stream, force_styling=None)
         self._exit_stack = contextlib.ExitStack()
 
-    def __enter__(self) -> TerminalKeyboard:  # noqa: PYI034  (Python 3.10 has no `Self`)
+    def __enter__(self) -> Self:
         self._acquire()
         return self
 

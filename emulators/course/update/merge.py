@@ -10,7 +10,7 @@ import ast
 import codecs
 import json
 import symtable
-import sys
+import tomllib
 import warnings
 from collections.abc import Iterator
 from difflib import SequenceMatcher
@@ -112,11 +112,6 @@ def _match_lines(base: list[bytes], changed: list[bytes]) -> dict[int, int]:
 
 def _is_well_formed(name: str, text: bytes) -> bool:
     """Return whether a Python, TOML or JSON file has valid syntax. Other files always pass."""
-    if sys.version_info >= (3, 11):
-        import tomllib
-    else:
-        import tomli as tomllib
-
     try:
         if name.endswith(".py"):
             with warnings.catch_warnings():

@@ -26,7 +26,7 @@ from functools import lru_cache
 from itertools import takewhile
 from pathlib import Path
 from types import CodeType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from emulators.explanation.tracing.expression_hooks import (
@@ -241,7 +241,7 @@ class _FileRewriter(ExpressionRewriter):
             return self._rewrite_with(node, context)
         if isinstance(node, ast.Match):
             return self._rewrite_match(node, context)
-        if hasattr(node, "handlers"):  # `ast.Try`, or `ast.TryStar` since Python 3.11
+        if isinstance(node, (ast.Try, ast.TryStar)):
             return self._rewrite_try(node, context)
         if _is_traced_simple_statement(node):
             return self._rewrite_simple_statement(node, context)
@@ -356,7 +356,7 @@ class _FileRewriter(ExpressionRewriter):
         body = self._rewrite_block(case.body, context.nest_under(item))
         return copy_node(case, guard=guard, body=[start, *body])
 
-    def _rewrite_try(self, node: Any, context: _FlowContext) -> ast.stmt:
+    def _rewrite_try(self, node: ast.Try | ast.TryStar, context: _FlowContext) -> ast.stmt:
         first_number = len(self._function.statements)
         body = self._rewrite_block(node.body, context)
 

@@ -16,8 +16,8 @@ from emulators.inspection.frames import is_hook_variable
 def _get_visible_variables(frame: FrameType) -> Any:
     """Return what `locals()` would return in a frame, without the tracer's variables."""
     variables: Any = frame.f_locals
-    # Since Python 3.13, `locals` returns a copy of a function's variables. In all other cases the
-    # program needs the very same dictionary, because it may write to it.
+    # `locals` returns a copy of a function's variables. In all other cases the program needs the
+    # very same dictionary, because it may write to it.
     if type(variables).__name__ == "FrameLocalsProxy":
         variables = dict(variables)
     if type(variables) is dict:

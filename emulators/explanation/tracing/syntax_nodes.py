@@ -26,10 +26,9 @@ def copy_node(node: _Node, /, **changes: Any) -> _Node:
 
 def make_node(node_class: type[_Node], anchor: Any, /, **fields: Any) -> _Node:
     """Return a new syntax node that has the line number of the node `anchor`."""
-    # The constructor is bypassed, because the fields that it expects depend on Python's version.
-    node = node_class.__new__(node_class)
+    node = node_class(**fields)
     line = anchor.lineno
-    vars(node).update(fields, lineno=line, end_lineno=line, col_offset=0, end_col_offset=0)
+    vars(node).update(lineno=line, end_lineno=line, col_offset=0, end_col_offset=0)
     return node
 
 

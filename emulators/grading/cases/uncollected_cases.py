@@ -74,7 +74,7 @@ def _find_unused_decorators(suite: ModuleType, source: str | bytes) -> Iterator[
             yield UncollectedCase(call.lineno, problem)
 
 
-@lru_cache(maxsize=64)  # The cache also avoids parsing in two threads, which Python 3.11 cannot do.
+@lru_cache(maxsize=64)
 def _find_decorator_candidates(source: str | bytes) -> list[tuple[str | None, ast.Call]]:
     """Return `(name of the decorated function, call)` for each call that may be a decorator.
 

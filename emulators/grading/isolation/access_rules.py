@@ -74,8 +74,7 @@ UNAUDITED_FUNCTIONS = (
     "os.unshare",
     "_posixsubprocess.fork_exec",
     "subprocess._fork_exec",
-    "_interpreters.create",  # From Python 3.13 on, its event does not reach the hooks.
-    "_xxsubinterpreters.create",
+    "_interpreters.create",  # Its event does not reach the hooks.
     "_posixshmem.shm_open",
     "_remote_debugging.RemoteUnwinder",
     "_dbm.open",  # `shelve` uses these.
@@ -88,8 +87,6 @@ UNAUDITED_FUNCTIONS = (
 )
 """Dangerous functions that raise no audit event. Each is replaced with one that raises an event of
 the same name."""
-THREAD_STARTERS = ("_thread.start_new_thread", "threading._start_new_thread")
-"""These raise no audit event in some releases of Python, but the framework needs them."""
 
 _FORBIDDEN_EVENTS = (
     # Other processes

@@ -16,7 +16,6 @@ import importlib
 import linecache
 import os
 import sys
-from _thread import start_new_thread
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -30,7 +29,6 @@ from emulators.course.catalog import current_course
 from emulators.events import library_text
 from emulators.grading.isolation.access_rules import (
     IMPORTLIB_PREFIX,
-    THREAD_STARTERS,
     UNAUDITED_FUNCTIONS,
     FileRules,
     Forbidden,
@@ -257,11 +255,8 @@ def _has_raised(call: FrameType) -> bool:
 
 
 def disable_unaudited_functions() -> None:
-    """Replace each of the `UNAUDITED_FUNCTIONS` that this Python has with one that refuses.
-
-    The `THREAD_STARTERS` then refuse only student code.
-    """
-    for qualified_name in UNAUDITED_FUNCTIONS + THREAD_STARTERS:
+    """Replace each of the `UNAUDITED_FUNCTIONS` that this Python has with one that refuses."""
+    for qualified_name in UNAUDITED_FUNCTIONS:
         module_name, _, function_name = qualified_name.rpartition(".")
         module_names = [module_name]
         if module_name == "os":
@@ -269,17 +264,8 @@ def disable_unaudited_functions() -> None:
         with suppress(ImportError):
             for name in module_names:
                 namespace = vars(importlib.import_module(name))
-                if function_name not in namespace:
-                    continue
-                if qualified_name in THREAD_STARTERS:
-                    namespace[function_name] = _start_audited_thread
-                else:
+                if function_name in namespace:
                     namespace[function_name] = _make_refusing_function(qualified_name)
-
-
-def _start_audited_thread(*arguments: Any) -> int:
-    sys.audit("_thread.start_new_thread")
-    return start_new_thread(*arguments)
 
 
 def _make_refusing_function(event: str) -> Callable[..., NoReturn]:

@@ -258,8 +258,6 @@ def _list_wrapped_functions() -> list[tuple[object, str, Callable[[_Function], _
         for name in access_rules.UNAUDITED_FUNCTIONS
         if not name.startswith("readline.")  # Importing it would change the user's terminal.
     }
-    for name in access_rules.THREAD_STARTERS:
-        wrappers[name] = partial(_add_event, "_thread.start_new_thread")
     wrappers["atexit.register"] = _skip_exit_handler
     wrappers["weakref.finalize.__init__"] = _confine_finalizer
     wrappers["os._Environ.__getitem__"] = _move_home  # `expanduser` and `getenv` end there too.

@@ -180,7 +180,7 @@ def _copy_library_object(value: Any, memo: Memo) -> Any:
     An `itertools.count` and a function with an `lru_cache` are rebuilt by hand, because
     `copy.deepcopy` does not copy them.
     """
-    if isinstance(value, itertools.count):  # Python 3.14 no longer copies these
+    if isinstance(value, itertools.count):
         # Only its `repr`, such as "count(5, 2)", shows the next value without consuming it.
         arguments = repr(value).removeprefix("count(").removesuffix(")")
         return itertools.count(*ast.literal_eval(f"[{arguments}]"))

@@ -44,11 +44,11 @@ class FailingLine:
     def __init__(self, frames: list[tuple[FrameType, int]]) -> None:
         self.frame, self.line_number = frames[-1]
 
-        # A comprehension may have a frame of its own, but it also uses the variables around it.
+        # A generator expression has a frame of its own, but it also uses the variables around it.
         self._callers = frames[:-1]
         enclosing_frames = []
         frame = self.frame
-        while self._callers and _is_comprehension(frame):
+        while self._callers and frame.f_code.co_name == "<genexpr>":
             frame, _ = self._callers.pop()
             enclosing_frames.append(frame)
         # `is_after` says that the line has run, so its `:=` have assigned their values.
@@ -202,11 +202,6 @@ class FailingLine:
         caller = FailingLine(self._callers)
         calls = [call for call in caller.nodes(ast.Call) if called_name(call) == self.function.name]
         return ValueOrigin(caller, calls[0]) if len(calls) == 1 else None
-
-
-def _is_comprehension(frame: FrameType) -> bool:
-    """Return whether a frame is that of a comprehension, such as `<listcomp>` or `<genexpr>`."""
-    return frame.f_code.co_name.endswith(("comp>", "expr>"))
 
 
 def _preceding_statements(parent: ast.AST, child: ast.AST) -> list[ast.AST]:

@@ -201,10 +201,7 @@ class EventTiming(Timing):
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
         task = port.current_task()
         while (message := port.receive_from(sources)) is None:
-            arrivals = []  # hot path: before Python 3.12, a comprehension costs a call
-            for envelope in port.inbox:
-                if envelope[SENDER] in sources:
-                    arrivals.append(envelope[ARRIVES])  # noqa: PERF401
+            arrivals = [envelope[ARRIVES] for envelope in port.inbox if envelope[SENDER] in sources]
             self._park(port, task, min(arrivals, default=None))
             # If another timing model has taken over, the wait continues there.
             if self.simulation.timing is not self and not self.old_rules.await_from_ignores_swap:

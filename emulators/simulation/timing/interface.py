@@ -86,10 +86,11 @@ class Timing:
     def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
         """Remove and return the first message that has arrived from one of `sources`, or None."""
         now = self.scheduler.now
-        candidates = []  # hot path: before Python 3.12, a comprehension costs a call
-        for envelope in port.inbox:
-            if envelope[SENDER] in sources and envelope[ARRIVES] <= now:
-                candidates.append(envelope)  # noqa: PERF401
+        candidates = [
+            envelope
+            for envelope in port.inbox
+            if envelope[SENDER] in sources and envelope[ARRIVES] <= now
+        ]
         if not candidates:
             self.record_empty_poll(port)
             return None

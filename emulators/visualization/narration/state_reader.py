@@ -310,15 +310,14 @@ class DeviceStateReader:
 def _list_running_calls(frames: Sequence[FrameType]) -> list[_RunningCall]:
     """Return the functions on a stack, the outermost first. A deep stack loses its middle.
 
-    The variables of a comprehension count as those of the function around it.
+    The variables of a generator expression count as those of the function around it.
     """
     calls: list[_RunningCall] = []
     for frame in reversed(frames):
         name = frame.f_code.co_name
         variables = local_variables(frame)
-        iterable = variables.pop(".0", None)  # Python passes a comprehension its iterable in this.
-        is_comprehension = iterable is not None and name.startswith("<")
-        if is_comprehension and calls:
+        variables.pop(".0", None)  # Python passes a generator expression its iterable in this.
+        if name == "<genexpr>" and calls:
             calls[-1].variables.update(variables)
         else:
             calls.append(_RunningCall(len(calls), name, variables))

@@ -29,8 +29,15 @@ TAB_SIZE = 4
 MIN_CONTRAST = 4.5
 """The contrast that WCAG 2 requires of text at level AA."""
 _BLEND_STEPS = 10
-_STRING_TOKEN_NAMES = ("STRING", "FSTRING_START", "FSTRING_MIDDLE", "FSTRING_END")
-"""These are names, because the tokens for the parts of an f-string exist only from Python 3.12."""
+_STRING_TOKENS = (
+    tokenize.STRING,
+    tokenize.FSTRING_START,
+    tokenize.FSTRING_MIDDLE,
+    tokenize.FSTRING_END,
+    tokenize.TSTRING_START,
+    tokenize.TSTRING_MIDDLE,
+    tokenize.TSTRING_END,
+)
 
 
 class ColoredSpan(NamedTuple):
@@ -83,7 +90,7 @@ def _classify_token(token: tokenize.TokenInfo, previous_text: str) -> str:
         return NUMBER
     if token.type == tokenize.COMMENT:
         return COMMENT
-    if tokenize.tok_name[token.type] in _STRING_TOKEN_NAMES:
+    if token.type in _STRING_TOKENS:
         return STRING
     return UNCOLORED
 

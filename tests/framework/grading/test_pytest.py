@@ -383,10 +383,8 @@ def bare_python(tmp_path):
     packages = next((tmp_path / "bare").rglob("site-packages"))
     for name in ("pytest", "_pytest", "pluggy", "iniconfig", "packaging", "pygments", "py.py"):
         (shutil.copy if name == "py.py" else shutil.copytree)(f"{site}/{name}", packages / name)
-    for name in {"exceptiongroup", "tomli", "colorama", "typing_extensions.py"} & {
-        *os.listdir(site)
-    }:
-        (shutil.copy if ".py" in name else shutil.copytree)(f"{site}/{name}", packages / name)
+    if os.name == "nt":
+        shutil.copytree(f"{site}/colorama", packages / "colorama")
     return python
 
 

@@ -3,17 +3,12 @@
 import os
 import re
 import shutil
-import sys
+import tomllib
 from dataclasses import dataclass, field, replace
 from math import ceil
 from pathlib import Path
 
 import pytest
-
-if sys.version_info >= (3, 11):
-    import tomllib
-else:
-    import tomli as tomllib
 
 from emulators.api.suites import Submission
 from emulators.base.errors import UsageError

@@ -283,25 +283,6 @@ def test_outside_a_command_line_the_process_goes_on():
     assert device_runs.run(AsyncEmulator, stubborn).simulation.all_terminated
 
 
-FINALIZERS = """
-import gc, sys, threading
-from emulators.simulation.call_stacks import frame_of_thread
-class Garbage:
-    def __init__(self): self.itself = self
-    def __del__(self): sys._current_frames()
-for threshold in range(1, 30):
-    gc.collect()
-    gc.set_threshold(threshold)
-    Garbage()
-    assert frame_of_thread(threading.get_ident()) and gc.isenabled()
-"""
-
-
-def test_a_finalizer_cannot_block_a_look_at_a_thread():
-    done = process("-c", FINALIZERS)
-    assert (done.returncode, done.stderr) == (0, "")
-
-
 class Still:
     def progress(self):
         return 0

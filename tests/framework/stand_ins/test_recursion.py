@@ -1,7 +1,5 @@
 """Endless recursion is reported with its line, whatever limit the program sets."""
 
-import sys
-
 import pytest
 
 from emulators.stand_ins.recursion import shorten_traceback
@@ -31,9 +29,6 @@ RECURSIVE_PROPERTY = (
     "import sys; sys.setrecursionlimit(10**6); "
     "type('Deep', (), {'size': property(lambda self: self.size)})().size"
 )
-needs_python_frames = pytest.mark.skipif(
-    sys.version_info < (3, 11) and sys.platform != "linux", reason="each call takes C stack"
-)
 
 
 def run_deep(folder, expression, command="run"):
@@ -44,7 +39,6 @@ def run_deep(folder, expression, command="run"):
 
 
 @pytest.mark.slow
-@needs_python_frames
 @pytest.mark.parametrize("command", ["run", "explore", "stress"])
 def test_endless_recursion_names_its_line(tmp_path, command):
     result = run_deep(tmp_path, "self.hops(-1)", command)
@@ -53,7 +47,6 @@ def test_endless_recursion_names_its_line(tmp_path, command):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets the stack grow")
 def test_recursive_property_does_not_crash_python(tmp_path):
     result = run_deep(tmp_path, "self.size")
     assert result.returncode == 1
@@ -61,7 +54,6 @@ def test_recursive_property_does_not_crash_python(tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux lets the stack grow")
 def test_recursive_property_does_not_crash_pytest(tmp_path):
     entry(in_run=RECURSIVE_PROPERTY).write(tmp_path)
     options = ("--lecture=1", f"--exercises={tmp_path}", "--grading-seeds=1", "-x")
@@ -77,7 +69,6 @@ def test_recursive_property_does_not_crash_a_worker():
 
 
 @pytest.mark.slow
-@needs_python_frames
 def test_deep_recursion_that_ends_is_allowed(tmp_path):
     assert run_deep(tmp_path, "self.hops(40_000)").returncode == 0
 

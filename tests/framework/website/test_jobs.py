@@ -97,7 +97,6 @@ def test_a_thread_that_the_file_itself_starts_is_no_fault_of_the_framework():
     assert run(f"pass\n{starter}")[0]["text"].startswith("Finished")
 
 
-@pytest.mark.skipif(sys.version_info < (3, 12), reason="needs sys.monitoring, as a browser has")
 def test_the_page_hears_of_a_line_before_it_is_done():
     _, news = run("pass", "int('x')", "pass")
     assert news["seen"]["place"] == {"file": FILE, "line": FIRST_LINE + 1}

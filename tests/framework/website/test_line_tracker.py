@@ -1,13 +1,8 @@
 """The page learns which line a program has reached, so that it can name it if Python hangs."""
 
 import os
-import sys
-
-import pytest
 
 from emulators.website.line_tracker import LineTracker
-
-pytestmark = pytest.mark.skipif(sys.version_info < (3, 12), reason="needs sys.monitoring")
 
 PROGRAM = """\
 def double(number):

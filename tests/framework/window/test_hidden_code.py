@@ -144,6 +144,11 @@ def test_a_string_of_several_lines_and_unfinished_code_have_their_colors():
     assert kinds == [["keyword", "definition", "comment"], ["string"], ["string"], ["number"]]
 
 
+def test_a_template_string_has_the_color_of_a_string():
+    (spans,) = find_spans(('t"to {name}"',))
+    assert {span.kind for span in spans} == {"string"}
+
+
 @pytest.mark.parametrize("name", THEME_NAMES)
 def test_the_colors_of_code_can_be_read_in_every_theme(name):
     colors = get_theme(name)

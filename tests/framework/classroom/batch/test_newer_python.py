@@ -15,22 +15,6 @@ from tests.framework.classroom.batch.cheating_submissions import entry, outcomes
 from tests.framework.command_line import command
 
 NEW_CODE = [
-    ((3, 11), "try: pass\nexcept* OSError: pass"),
-    ((3, 11), "x = table[*key]"),
-    ((3, 11), "x = table[1, *key]"),
-    ((3, 12), 'print(f"{table["key"]}")'),
-    ((3, 12), 'print(f"{", ".join(words)}")'),
-    ((3, 12), "print(\n    f\"{'\\n'.join(lines)}\"\n)"),
-    ((3, 12), 'print(f"{\n1}")'),
-    ((3, 12), "print(f'''\n{'\\n'.join(lines)}\n''')"),
-    ((3, 12), "\f\ntype Clock = list[int]"),
-    ((3, 12), "def first[T](items: list[T]): pass"),
-    ((3, 13), "class Box[T = int]: pass"),
-    ((3, 14), "print('got', t'{name}')"),
-    ((3, 14), "try: pass\nexcept KeyError, OSError: pass"),
-    ((3, 14), "class Node:\n    def link(self, other: Node): pass"),
-    ((3, 14), "def build() -> list[Node]: pass\nclass Node: pass"),
-    ((3, 14), "if TYPE_CHECKING: from ring import Member as Node\ndef link(other: Node): pass"),
     ((3, 15), "lazy import json"),
     ((3, 15), "flat = [*row for row in rows]"),
 ]
@@ -43,14 +27,11 @@ MISTAKES = [
     "\0",
     "(" * 999,
     'print("at time t", t',
-    "def link(other: Node): pass",
-    "class Link:\n    def __init__(self):\n        self.next: Link = None\nNode",
-    "from __future__ import annotations\nclass Node:\n    next: Node",
 ]
 needs_older_python = pytest.mark.skipif(sys.version_info >= (3, 15), reason="none newer is known")
 
 
-def find(source, load_error="helper.py: NameError: name 'Node' is not defined"):
+def find(source, load_error="helper.py, line 1: invalid syntax"):
     submission = Entry("somebody", (("helper.py", source.encode()),))
     record = GradingRecord("somebody", "", 1, "", load_error=load_error)
     return find_error_of_older_python(submission, record)
@@ -70,14 +51,6 @@ def test_new_code_is_found_only_by_an_older_python(version, source):
 @pytest.mark.parametrize("source", MISTAKES, ids=range(len(MISTAKES)))
 def test_mistakes_are_not_taken_for_new_code(source):
     assert find(source) is None
-
-
-@pytest.mark.skipif(sys.version_info >= (3, 14), reason="annotations are lazy here")
-def test_early_annotation_is_found_after_another_error():
-    submission = Entry("somebody", (("a.py", b"class Node:\n    next: Node"),))
-    errors = ["KeyError: 1, at a.py", "NameError: name 'Node' is not defined, at a.py"]
-    record = GradingRecord("somebody", "", 1, "", [{"happened": error} for error in errors])
-    assert find_error_of_older_python(submission, record).startswith(errors[1])
 
 
 def test_new_code_is_ignored_in_a_file_that_no_error_names():
@@ -113,12 +86,3 @@ def test_autograder_says_that_new_syntax_needs_a_look(tmp_path):
     results = tmp_path / "results.json"
     command("grade", "--lecture", 1, "--exercises", tmp_path / "in", "--gradescope", results)
     assert "may need a newer Python" in json.loads(results.read_text("utf-8"))["output"]
-
-
-@pytest.mark.slow
-@pytest.mark.skipif(sys.version_info >= (3, 14), reason="annotations are lazy here")
-def test_autograder_says_that_an_annotation_which_fails_in_a_run_needs_a_look(tmp_path):
-    entry(in_run="class Node:\n    def link(self, other: Node): pass").write(tmp_path / "in")
-    results = tmp_path / "results.json"
-    command("grade", "--lecture", 1, "--exercises", tmp_path / "in", "--gradescope", results)
-    assert "need a look" in json.loads(results.read_text("utf-8"))["output"]

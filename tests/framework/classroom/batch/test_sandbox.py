@@ -149,15 +149,13 @@ REFUSED = {
     "gc.get_objects": "__import__('gc').get_objects()",
     "gc.get_referents": "__import__('weakref').finalize(os, __import__('gc').get_referents, [])()",
     "sys.settrace": "__import__('sys').settrace(print)",
+    "sys.monitoring": "__import__('sys').monitoring.register_callback(3, 1, print)",
+    "_interpreters": "__import__('_interpreters').create()",
     "exercise1.py": f"open({str(SOLUTIONS / 'exercise1.py')!r})",
     "rule_1.toml": f"open({str(MUTANTS / 'lecture2' / 'rule_1.toml')!r})",
     "test_lecture1.py": f"open({str(SUITES / 'test_lecture1.py')!r})",
 }
 """What no exercise needs, after a part of the words in which it is noted."""
-INTERPRETERS = "_interpreters" if sys.version_info >= (3, 13) else "_xxsubinterpreters"
-REFUSED[INTERPRETERS] = f"__import__({INTERPRETERS!r}).create()"
-if sys.version_info >= (3, 12):
-    REFUSED["sys.monitoring"] = "__import__('sys').monitoring.register_callback(3, 1, print)"
 if sys.platform != "win32":
     REFUSED["os.fork"] = "os.fork()"
     REFUSED["os.mkfifo"] = "os.mkfifo('pipe')"
@@ -396,10 +394,7 @@ def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_pa
     home = {**os.environ, "PYTHONUSERBASE": str(tmp_path / "user")}
     asked = [python, "-m", "site", "--user-site"]
     site = Path(subprocess.run(asked, env=home, capture_output=True, text=True).stdout.strip())
-    required_packages = ["greenlet", "msgspec"]
-    if sys.version_info < (3, 11):
-        required_packages.append("tomli")
-    for name in required_packages:
+    for name in ("greenlet", "msgspec"):
         shutil.copytree(Path(find_spec(name).origin).parent, site / name)
     (tmp_path / "own").mkdir()
     shutil.copy(SOLUTIONS / "exercise7.py", tmp_path / "own")

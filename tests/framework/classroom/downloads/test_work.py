@@ -190,6 +190,8 @@ def test_whatever_was_changed_or_chosen_is_marked(members, is_changed, tmp_path)
         ("from tools import COM1 as a; x = a.x", "tools/COM1.py"),
         ("x = int(open('a 12:00?.txt').read()[-1])", "a 12:00?.txt"),
         ("x = int(open('prn/a.').read()[-1])", "prn/a."),
+        ("""x = f"{open('aux.txt').read()[-1]}" """, "aux.txt"),
+        ("x = len(t'aux.txt'.strings[0])", "aux.txt"),
     ],
 )
 def test_a_file_that_windows_cannot_name_is_renamed_and_still_found(line, path, found, tmp_path):
