@@ -14,15 +14,14 @@ if TYPE_CHECKING:
 
 def active_emulator() -> EmulatorStub | None:
     """Return the emulator that runs devices in the calling thread, or None."""
-    emulator: EmulatorStub | None
-    _, emulator, _ = thread_state.active
+    emulator: EmulatorStub | None = thread_state.active[1]
     return emulator
 
 
 def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
     """Set the active emulator of the calling thread, and return the previous one."""
-    previous: EmulatorStub | None
-    scheduler, previous, devices = thread_state.active
+    previous = active_emulator()
+    scheduler, _, devices = thread_state.active
     thread_state.active = (scheduler, emulator, devices)
     return previous
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import signal
 from collections.abc import Sequence
+from typing import Any
 
 from emulators.base import input_limits
 from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, UNDECIDED, describe_violated
@@ -105,7 +106,7 @@ def _build_table(results: ExperimentResults) -> Table:
         request = None
         if run := next(iter(row.bad_runs), None):
             config = run.point.config
-            options = dict(
+            options: dict[str, Any] = dict(
                 run.point.run_options, seed=run.seed, checks=run.point.checks, load=config.load
             )
             request = RunRequest(**options)

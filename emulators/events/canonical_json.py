@@ -135,7 +135,7 @@ def _convert_object(value: Any, seen: _Visited) -> Any:
 def _split_state(reduced: tuple[Any, ...], cls: type) -> tuple[list[Any], dict[str, Any]]:
     """Split the result of `__reduce_ex__` for a `cls` into unnamed parts and named attributes."""
     # The pickle protocol defines the order of the items. All after the second are optional.
-    padded = (*reduced, None, None, None)
+    padded: tuple[Any, ...] = (*reduced, None, None, None)
     _constructor, arguments, state, list_items, dict_items = padded[:5]
 
     # The class itself is often passed to the constructor, but is not part of the state.

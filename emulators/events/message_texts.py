@@ -17,7 +17,7 @@ class MessageTexts:
 
     def __init__(self, max_length: int) -> None:
         self._max_length = max_length
-        self._texts: dict[Hashable, str] = {}
+        self._texts: dict[tuple[object, ...], str] = {}
 
     def text_of(self, envelope: RawEnvelope) -> str:
         """Return the text of the message in an envelope."""

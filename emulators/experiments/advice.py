@@ -63,8 +63,10 @@ def _would_reject_rival(
     sizes = sample.sizes
     # Even spacing puts the median near half the largest size, and geometric spacing far below it.
     is_evenly_spaced = np.median(sizes) > sizes[-1] / 3
-    spread = np.linspace if is_evenly_spaced else np.geomspace
-    new_sizes = spread(sizes[0], max_size, len(sizes)).round()
+    if is_evenly_spaced:
+        new_sizes = np.linspace(sizes[0], max_size, len(sizes)).round()
+    else:
+        new_sizes = np.geomspace(sizes[0], max_size, len(sizes)).round()
 
     # Extrapolate the fitted curve to the new sizes.
     old_values = curve.values / sample.weights

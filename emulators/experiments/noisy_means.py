@@ -21,6 +21,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 from scipy import optimize, special
 
 from emulators.experiments.growth_curves import Array
@@ -160,7 +161,9 @@ class NoisyMeans:
         self.variances[counts == 1] = self.variances.max()  # One run shows no spread of its own.
         self.is_correlated = self.is_noisy and self._correlation_z_score() > CORRELATION_THRESHOLD
 
-    def _estimate_variance_power(self, variances: Array, degrees_of_freedom: Array) -> float:
+    def _estimate_variance_power(
+        self, variances: Array, degrees_of_freedom: NDArray[np.int64]
+    ) -> float:
         """Estimate the exponent p for which the variance of a run is proportional to size^p."""
         log_sizes = np.log(self.sizes / self.sizes[-1])
         if not self.is_noisy:

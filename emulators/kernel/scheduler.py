@@ -707,15 +707,14 @@ class Scheduler:
 
 def active_scheduler() -> Scheduler | None:
     """Return the scheduler that is active in the calling thread, or None."""
-    scheduler: Scheduler | None
-    scheduler, _, _ = thread_state.active
+    scheduler: Scheduler | None = thread_state.active[0]
     return scheduler
 
 
 def set_active_scheduler(scheduler: Scheduler | None) -> Scheduler | None:
     """Set the active scheduler of the calling thread, and return the previous one."""
-    previous: Scheduler | None
-    previous, emulator, devices = thread_state.active
+    previous = active_scheduler()
+    _, emulator, devices = thread_state.active
     thread_state.active = (scheduler, emulator, devices)
     return previous
 

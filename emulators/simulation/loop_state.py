@@ -105,7 +105,7 @@ class StateReader:
 
         Raises `HiddenState` if a value cannot be read completely, or if the budget is used up.
         """
-        tokens: list[Hashable] = []
+        tokens: list[Any] = []
         # An object that is met again is written as its position, so sharing is part of the state.
         position_by_id: dict[int, int] = {}
         visited: list[Any] = []  # keeps the objects alive, so that no `id` is used twice

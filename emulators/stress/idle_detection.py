@@ -12,9 +12,8 @@ way counts as checked even for the properties that are decided at the end of a r
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from collections.abc import Hashable
 from random import Random
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.time_units import ticks
 from emulators.events.envelopes import ARRIVES, CLASS, DESTINATION, FIELDS, SENDER, RawEnvelope
@@ -44,7 +43,7 @@ class IdleDetector:
         self._model = model
         self._calibration = calibration
         self._longest_timeout = ticks(calibration.longest_timeout)
-        self._recent_fields: dict[Hashable, deque[object]] = defaultdict(
+        self._recent_fields: dict[tuple[int, Any, type], deque[object]] = defaultdict(
             lambda: deque(maxlen=_HISTORY_LENGTH)
         )
         self._active_until = 0

@@ -48,7 +48,7 @@ def add_option_with_aliases(group: OptionGroup, *names: str, help: str, **more: 
         help_text += f"; also spelled {' or '.join(aliases)}"
     escaped_help = help_text.replace("%", "%%")  # argparse treats the help as a format string
     action = group.add_argument(flag, help=escaped_help, **more)
-    alias_settings = more | {"dest": action.dest}
+    alias_settings: dict[str, Any] = more | {"dest": action.dest}
     for alias in aliases:
         group.add_argument(alias, help=argparse.SUPPRESS, **alias_settings)
 

@@ -68,8 +68,7 @@ class Cause(msgspec.Struct, eq=False):
         """The envelope of the received message, or None if this cause is not a message."""
         if self.event is None:
             return None
-        envelope: RawEnvelope
-        _, _, _, envelope = self.event
+        envelope: RawEnvelope = self.event[3]
         return envelope
 
     @property

@@ -56,15 +56,13 @@ class TracedEvent(NamedTuple):
     @property
     def device(self) -> int | None:
         """The index of the device at which the event happened, if any."""
-        index: int | None
-        _, _, index, _ = self.event
+        index: int | None = self.event[2]
         return index
 
     @property
     def envelope(self) -> RawEnvelope:
         """The envelope of the message that the event is about. Not every event has one."""
-        envelope: RawEnvelope
-        _, _, _, envelope = self.event
+        envelope: RawEnvelope = self.event[3]
         return envelope
 
 

@@ -18,7 +18,7 @@ import enum
 import functools
 import operator
 import re
-from collections.abc import Callable, Hashable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from random import Random
 from types import (
@@ -58,6 +58,8 @@ _UNCHANGING_TYPES = (
     UnionType,
 )
 """Types of values that devices do not change."""
+_ComparisonKey = tuple[type, Any] | None
+
 _ASSIGNING_INSTRUCTIONS = frozenset({"STORE_GLOBAL", "STORE_ATTR", "DELETE_GLOBAL", "DELETE_ATTR"})
 _NAMES_THAT_ASSIGN_ANYTHING = frozenset(
     {"setattr", "delattr", "globals", "vars", "__dict__", "exec"}
@@ -141,7 +143,7 @@ class SharedVariableStore:
         self._variable_counts = [len(vars(owner)) for owner in self._owners]
         self._initial_namespaces = [dict(vars(owner)) for owner in self._owners]
         self._initial_values = [vars(owner)[name] for owner, name in self._variables]
-        self._numbers: dict[tuple[Hashable, ...], int] = {}
+        self._numbers: dict[tuple[_ComparisonKey, ...], int] = {}
         self._values_by_number: list[list[Any]] = []
         self.current_number = INITIAL_VALUES
         """The number of the values that were last captured or restored."""
@@ -272,7 +274,7 @@ class SharedVariableStore:
         return {variable.name for variable in self._variables}
 
 
-def _comparison_key(variable: _Variable, value: Any, initial_value: Any) -> Hashable:
+def _comparison_key(variable: _Variable, value: Any, initial_value: Any) -> _ComparisonKey:
     """Return a key for the value of a variable, or raise `UnsupportedSharing` if it is mutable.
 
     The variable's initial value is allowed to be mutable, because `capture` notices a change inside

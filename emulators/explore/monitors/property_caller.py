@@ -176,10 +176,9 @@ class PropertyCaller:
         """
         if not is_user_defined(judge):
             return judge.fork()
-        copied: Property
         inherits_fork = type(judge).fork is Property.fork
         if inherits_fork and self.is_sealed(judge):
-            copied = _take_snapshot(judge).copy()
+            copied: Property = _take_snapshot(judge).copy()
         else:
             copied = self.call(judge, judge.fork, devices={})
         return copied

@@ -93,8 +93,7 @@ def visible_devices() -> Mapping[int, Any]:
     The code that calls a property stores them in `thread_state` for the duration of that call.
     At any other time, the mapping is empty.
     """
-    devices: Mapping[int, Any]
-    _scheduler, _emulator, devices = thread_state.active
+    devices: Mapping[int, Any] = thread_state.active[2]
     return devices
 
 
