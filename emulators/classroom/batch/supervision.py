@@ -38,7 +38,7 @@ _CRASH_STATUSES = frozenset({-11, 139, -6, 134, 0xC0000005, 0xC00000FD, 0xC00004
 """SIGSEGV and SIGABRT, and an access violation, a stack overflow or an abort on Windows."""
 _UNSHARE_KILLED_PREFIX = "unshare: sigprocmask"
 """What `unshare` prints if its child was killed, and it cannot kill itself in the same way."""
-_FAULTHANDLER_PREFIXES = ("Timeout", "Thread 0x", "Current thread 0x")
+_FAULTHANDLER_PREFIXES = ("Timeout (", "Thread 0x", "Current thread 0x")
 """How `faulthandler` begins the stacks of a process that hangs, innermost frames first."""
 
 _PROGRESS_LINE = re.compile(rb'\["\w+","testing",\[(?P<count>\d{1,6}),"(?P<case>.*)"\]\]\n')
@@ -349,4 +349,9 @@ def read_error_tail(folder: Path) -> list[str]:
     except OSError:
         return [""]
     text: str = strip_folder(folder, tail.decode("utf-8", "replace"))
-    return text.strip().splitlines() or [""]
+    lines = text.strip().splitlines() or [""]
+    # A library may have printed a warning before the stacks, as `readline` does without a terminal.
+    for index, line in enumerate(lines):
+        if line.startswith(_FAULTHANDLER_PREFIXES):
+            return lines[index:]
+    return lines
