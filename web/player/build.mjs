@@ -6,12 +6,11 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 import { minify } from "terser";
 import { findInternalProperties } from "./internal_properties.mjs";
 
-const ROOT = fileURLToPath(new URL(".", import.meta.url));
+const ROOT = import.meta.dirname;
 const SOURCE_FOLDER = join(ROOT, "src");
 const TEST_FOLDER = join(ROOT, "tests");
 const TARGET = join(ROOT, "..", "..", "emulators", "export", "player.html");
@@ -90,6 +89,7 @@ async function buildTests() {
     outExtension: { ".js": ".mjs" },
     bundle: true,
     platform: "node",
+    target: "node26",
     format: "esm",
     external: ["playwright-core", "axe-core"],
   });

@@ -10,22 +10,23 @@
  * - It occurs as a string, and so might be looked up at run time.
  */
 
-import { dirname } from "node:path";
-import ts from "typescript";
+import * as ts from "typescript/ast";
+import { API, TypeFlags } from "typescript/sync";
 
 /** Return the internal property names of the program that starts at `entryPoint`. */
 export function findInternalProperties(entryPoint, configPath) {
-  const { config } = ts.readConfigFile(configPath, ts.sys.readFile);
-  const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, dirname(configPath));
-  const program = ts.createProgram([entryPoint], { ...options, types: [] });
-  const checker = program.getTypeChecker();
-  const sourceFiles = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
+  using compiler = new API();
+  const { options } = compiler.parseConfigFile(configPath);
+  const program = compiler.createProgram([entryPoint], { ...options, types: [] });
+  const { checker } = program.getProject();
+  const allFiles = program.getSourceFileNames().map((name) => program.getSourceFile(name));
+  const sourceFiles = allFiles.filter((file) => !file.isDeclarationFile);
   const nodes = sourceFiles.flatMap((file) => [...walk(file)]);
 
   const externalTypes = nodes.flatMap((node) => findExternalTypes(node, checker));
   const reservedNames = collectPropertyNames(externalTypes, checker);
   for (const node of nodes) {
-    if (ts.isStringLiteralLike(node)) reservedNames.add(node.text);
+    if (ts.isStringLiteralLikeNode(node)) reservedNames.add(node.text);
     const use = findPropertyUse(node, checker);
     if (use && !isDeclaredByPlayer(use.property)) reservedNames.add(use.name);
   }
@@ -56,18 +57,18 @@ function findExternalTypes(node, checker) {
 
 /** Return whether a type is `any` or `unknown`, or a container of these such as `any[]` or `Promise<any>`. */
 function isUntyped(type, checker) {
-  return [type, ...listTypeParts(type, checker)].some(({ flags }) => flags & (ts.TypeFlags.Any | ts.TypeFlags.Unknown));
+  return [type, ...listTypeParts(type, checker)].some(({ flags }) => flags & (TypeFlags.Any | TypeFlags.Unknown));
 }
 
 /** Return the types of a function type's parameters. Any other type has none. */
 function listParameterTypes(type, checker) {
-  const parameters = type.getNonNullableType().getCallSignatures().flatMap((signature) => signature.parameters);
+  const parameters = type.getNonNullableType().getCallSignatures().flatMap((signature) => signature.getParameters());
   return parameters.map((parameter) => checker.getTypeOfSymbol(parameter));
 }
 
 /** Return whether a call goes to a function such as `unpack<T>(packed): T`, which returns any type that is asked for. */
 function letsCallerChooseType(call, checker) {
-  const declaration = checker.getResolvedSignature(call)?.declaration;
+  const declaration = checker.getResolvedSignature(call).declaration?.resolve();
   if (!declaration?.typeParameters) return false;
   const parameterNodes = declaration.parameters.flatMap((parameter) => [...walk(parameter)]);
   const namesInParameters = new Set(parameterNodes.filter(ts.isIdentifier).map((identifier) => identifier.text));
@@ -91,9 +92,9 @@ function collectPropertyNames(rootTypes, checker) {
 
 /** Return the members of a union or an intersection, or the element types of an array, a tuple, a map or a record. */
 function listTypeParts(type, checker) {
-  if (type.isUnionOrIntersection()) return type.types;
-  if (type.objectFlags & ts.ObjectFlags.Reference) return checker.getTypeArguments(type);
-  return checker.getIndexInfosOfType(type).map((index) => index.type);
+  if (type.isUnionType() || type.isIntersectionType()) return type.getTypes();
+  if (type.isTypeReference()) return checker.getTypeArguments(type);
+  return checker.getIndexInfosOfType(type).map((index) => index.valueType);
 }
 
 /** Yield a syntax node and all its descendants. */
@@ -138,5 +139,6 @@ function findPropertyUse(node, checker) {
 
 function isDeclaredByPlayer(property) {
   const declarations = property?.declarations ?? [];
-  return declarations.length > 0 && declarations.every((declaration) => !declaration.getSourceFile().isDeclarationFile);
+  const files = declarations.map((declaration) => declaration.resolve().getSourceFile());
+  return files.length > 0 && files.every((file) => !file.isDeclarationFile);
 }

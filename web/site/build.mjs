@@ -5,10 +5,9 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
 
-const ROOT = fileURLToPath(new URL(".", import.meta.url));
+const ROOT = import.meta.dirname;
 const OUTPUT_FOLDER = join(ROOT, "../../emulators/export/site");
 
 const BANNER = "/* Generated from web/site/src by `npm run build`. Do not edit. */\n";
@@ -27,6 +26,7 @@ async function buildTests() {
     outdir: join(ROOT, "build"),
     bundle: true,
     platform: "node",
+    target: "node26",
     format: "esm",
     outExtension: { ".js": ".mjs" },
     external: ["playwright-core", "axe-core"],

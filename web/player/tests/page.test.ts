@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { test } from "node:test";
 import type { AxeResults } from "axe-core";
 
@@ -239,7 +238,7 @@ test("the footer has five buttons, and keys alone choose from the More menu", { 
 });
 
 test("axe finds nothing, light or dark, on a phone or a projector", { skip }, async () => {
-  const axeSource = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+  const axeSource = readFileSync(new URL(import.meta.resolve("axe-core/axe.min.js")), "utf8");
   const cases = [
     { file: `${deadlockPage}#step=12`, width: 390, height: 800, colorScheme: "light" },
     { file: deadlockPage, width: 390, height: 800, colorScheme: "dark" },

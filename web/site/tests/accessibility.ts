@@ -1,14 +1,9 @@
 /** Checks the accessibility of a page with axe-core. */
 
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
-import { join } from "node:path";
 import type { Frame, Page } from "playwright-core";
 
-export const AXE = readFileSync(
-  createRequire(join(process.cwd(), "x.js")).resolve("axe-core/axe.min.js"),
-  "utf8",
-);
+export const AXE = readFileSync(new URL(import.meta.resolve("axe-core/axe.min.js")), "utf8");
 
 /** Return each rule that some parts of a page break, with an element. Frames are not checked. */
 export async function findBarriers(page: Page | Frame, parts = "html"): Promise<string[]> {
