@@ -26,7 +26,7 @@ PROJECT = Path(__file__).resolve().parents[1]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "teaching-framework-wine")
 DRIVE = CACHE / "prefix" / "drive_c"
 PYTHON = DRIVE / "Python" / "python.exe"
-VERSION = "3.12"
+VERSION = "3.14"  # the newest that conda-forge has for Windows
 
 WHEELS = (
     "pip",

@@ -20,12 +20,9 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.10", "3.15"]
+        python: ["3.15"]
         include:
-          - { system: ubuntu-latest, python: "3.11" }
-          - { system: ubuntu-latest, python: "3.12" }
-          - { system: ubuntu-latest, python: "3.13" }
-          - { system: ubuntu-latest, python: "3.14" }
+          - { system: ubuntu-latest, python: "3.14" }  # the oldest that is supported
     defaults:
       run:
         shell: bash
@@ -38,7 +35,6 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
-          allow-prereleases: true
 
       - name: Install what Qt, the tests of the window and isolated grading need
         if: runner.os == 'Linux'
@@ -79,9 +75,13 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
+      - uses: actions/setup-python@v6  # reads .python-version
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       # The check runs as root, and git trusts only the owner of a checkout.
       - run: sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - run: sudo bash .ci/run all slow
+      - run: sudo env "PATH=$PATH" bash .ci/run all slow
 
   same-as-linux:
     name: The same recording and grades under Wine
@@ -89,6 +89,7 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
       - uses: mamba-org/setup-micromamba@v2
       - name: Install Wine and a display
         run: |

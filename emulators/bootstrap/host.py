@@ -73,8 +73,6 @@ def is_traced() -> bool:
         if frame.f_globals.get("__name__") == "bdb":
             return True
         frame = frame.f_back
-    if sys.version_info >= (3, 12):
-        monitoring = sys.monitoring
-        tools = (monitoring.DEBUGGER_ID, monitoring.COVERAGE_ID, monitoring.PROFILER_ID)
-        return any(monitoring.get_tool(tool) for tool in tools)
-    return False
+    monitoring = sys.monitoring
+    tools = (monitoring.DEBUGGER_ID, monitoring.COVERAGE_ID, monitoring.PROFILER_ID)
+    return any(monitoring.get_tool(tool) for tool in tools)

@@ -51,18 +51,14 @@ def module_command(python: str, module: str) -> list[str]:
     local_modules = {file.stem for file in Path().glob("*.py")}
     if local_modules.isdisjoint({module, *sys.stdlib_module_names}):
         return [python, "-m", module]
-    # Python 3.10 has only `-I`, which also hides the packages that a user has installed.
-    has_safe_path = sys.version_info >= (3, 11) and Path(python).absolute() == Path(sys.executable)
-    return [python, "-P" if has_safe_path else "-I", "-m", module]
+    return [python, "-P", "-m", module]
 
 
 def suggest_venv_elsewhere() -> str:
     """Return advice on how to create an environment outside the project and run this in it."""
     venv = _find_folder_for_venv() / "venv-teaching"
     python = venv / PYTHON_IN_VENV
-    packages = list(PACKAGE_GROUPS["run"])
-    if sys.version_info >= (3, 11):
-        packages.remove("tomli")  # the standard library has tomllib instead
+    packages = PACKAGE_GROUPS["run"]
     steps = chain_commands(
         format_command_line([*module_command(BASE_PYTHON, "venv"), venv]),
         format_command_line([*module_command(str(python), "pip"), "install", *packages]),

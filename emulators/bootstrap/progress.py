@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Callable, Collection, Iterator
-from typing import TypeVar
+from typing import Self, TypeVar
 
 from emulators.bootstrap.status_line import show_status_line
 
@@ -49,7 +49,7 @@ class Progress:
         self._start_time = time.monotonic()
         self._cleanup = contextlib.ExitStack()
 
-    def __enter__(self) -> Progress:  # noqa: PYI034  (Python 3.10 has no typing.Self)
+    def __enter__(self) -> Self:
         self._cleanup.enter_context(show_status_line(self.__str__))
         _active.append(self)
         self._cleanup.callback(_active.remove, self)

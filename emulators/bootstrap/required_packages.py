@@ -7,7 +7,8 @@ import os
 import sys
 
 FRAMEWORK_ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-MIN_PYTHON_VERSION = (3, 10)
+MIN_PYTHON_VERSION = (3, 14)
+"""That of Pyodide, in which the website runs the same code: see handout/site_python.py."""
 _DARWIN_NEEDED_BY_QT = {"6.8": (21, 0), "6.10": (22, 0), "6.12": (23, 4)}
 """The kernels of macOS 12, 13 and 14.4. The tags of Qt's wheels admit older systems than the
 libraries inside them do, so pip would install a Qt that refuses to start."""
@@ -29,20 +30,19 @@ def _cryptography_requirement() -> str:
 
 
 AUTO_INSTALLED_PACKAGES = {
-    "greenlet": ("greenlet>=3.2.4", 1, "a run"),
-    "msgspec": ("msgspec>=0.20", 0, "a run"),
-    "tomli": ("tomli>=2.0", 0, "a run"),
+    "greenlet": ("greenlet>=3.5", 1, "a run"),
+    "msgspec": ("msgspec>=0.23", 0, "a run"),
     "PyQt6": (_qt_requirement(), 90, "the window"),
-    "zmq": ("pyzmq>=26.2", 1, "real networks"),
-    "pytest": ("pytest>=8.3", 2, "tests"),
+    "zmq": ("pyzmq>=27.3", 1, "real networks"),
+    "pytest": ("pytest>=9.2", 2, "tests"),
     "cryptography": (_cryptography_requirement(), 5, "this program"),
-    "tqdm": ("tqdm>=4.66", 0, "this program"),
+    "tqdm": ("tqdm>=4.70", 0, "this program"),
     "openpyxl": ("openpyxl>=3.1", 1, "workbooks"),
-    "yaml": ("PyYAML>=6.0.3", 1, "Gradescope exports"),
-    "markdown_it": ("markdown-it-py>=3.0", 1, "lecture texts"),
-    "mdit_py_plugins": ("mdit-py-plugins>=0.4.2", 0, "lecture texts"),
-    "psutil": ("psutil>=6.0", 1, "limits on memory and processes"),
-    "blessed": ("blessed>=1.25", 0, "keys in the terminal"),
+    "yaml": ("PyYAML>=6.0.5", 1, "Gradescope exports"),
+    "markdown_it": ("markdown-it-py>=4.4", 1, "lecture texts"),
+    "mdit_py_plugins": ("mdit-py-plugins>=0.8", 0, "lecture texts"),
+    "psutil": ("psutil>=7.2", 1, "limits on memory and processes"),
+    "blessed": ("blessed>=1.53", 0, "keys in the terminal"),
     "pynput": ("pynput>=1.8.2", 1, "a presenter remote"),
 }
 """The packages that are installed when they are first imported.
@@ -51,10 +51,10 @@ Each module name maps to the pip requirement, its size in MB, and what it is nee
 requirements.txt and pyproject.toml express the bounds for Macs with markers.
 """
 ON_REQUEST_PACKAGES = {
-    "numpy": ("numpy>=2.1", 17, "growth rates"),
-    "scipy": ("scipy>=1.14.1", 35, "growth rates"),
-    "matplotlib": ("matplotlib>=3.9.2", 25, "figures"),
-    "PIL": ("pillow>=11.0", 7, "animations"),
+    "numpy": ("numpy>=2.6", 17, "growth rates"),
+    "scipy": ("scipy>=1.18", 35, "growth rates"),
+    "matplotlib": ("matplotlib>=3.11", 25, "figures"),
+    "PIL": ("pillow>=13.1", 7, "animations"),
 }
 """Packages that an import must not install, because other packages probe whether they exist.
 
@@ -62,7 +62,7 @@ The entries have the same form as in `AUTO_INSTALLED_PACKAGES`.
 """
 ALL_PACKAGES = {**AUTO_INSTALLED_PACKAGES, **ON_REQUEST_PACKAGES}
 PACKAGE_GROUPS = {
-    "run": ["greenlet", "msgspec", "tomli"],
+    "run": ["greenlet", "msgspec"],
     "window": ["PyQt6"],
     "real": ["zmq"],
     "grading": [
@@ -95,7 +95,7 @@ class SetupError(Exception):
 
 
 def requirement_for(module: str) -> str:
-    """Return the pip requirement that provides a module, such as ``pyzmq>=26.2`` for ``zmq``."""
+    """Return the pip requirement that provides a module, such as ``pyzmq>=27.3`` for ``zmq``."""
     requirement, _size, _purpose = ALL_PACKAGES[module]
     return requirement
 
@@ -108,9 +108,7 @@ def missing_requirements(group: str) -> "list[str]":
 
 
 def is_installed(module: str) -> bool:
-    """Return whether a package can be imported, or is not needed by this version of Python."""
-    if module == "tomli" and sys.version_info >= (3, 11):  # which has tomllib instead
-        return True
+    """Return whether a package can be imported."""
     return find_installed_spec(module) is not None
 
 

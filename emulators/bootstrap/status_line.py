@@ -16,7 +16,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Any, TextIO
+from typing import Any, Self, TextIO
 
 SILENCE_SECONDS = 1.0
 """Seconds without output after which the line appears."""
@@ -42,7 +42,7 @@ class _StatusLine:
         self._closed = threading.Event()
         self._cleanup = contextlib.ExitStack()
 
-    def __enter__(self) -> _StatusLine:  # noqa: PYI034  (Python 3.10 has no typing.Self)
+    def __enter__(self) -> Self:
         """Patch the output streams and `input`, and start the thread that draws the line."""
         self.watch(sys.__stdout__)
         self.watch(self._terminal)

@@ -55,11 +55,8 @@ _PIP_OPTIONS = (
     "--prefer-binary",  # an older wheel is better than a newer version that has to be compiled
     "--target=",  # overrides a target in pip's configuration
 )
-_RUN_PIP = (
-    "import sys; sys.path = [folder for folder in sys.path if folder]; "
-    "import runpy; runpy.run_module('pip', run_name='__main__', alter_sys=True)"
-)
-"""Like `-m pip`, but no file in the current folder shadows a module. Python 3.10 has no `-P`."""
+_RUN_PIP = ("-P", "-m", "pip")
+"""With `-P`, no file in the current folder shadows a module."""
 _PIP_REDIRECT_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
 """Environment variables that would make pip install somewhere outside the environment."""
 _LARGE_DOWNLOAD = re.compile(
@@ -171,11 +168,10 @@ def _is_venv_usable() -> bool:
     An environment is unusable if, for example, it came in a zip file or its base Python is gone.
     """
     try:
-        config = _read_venv_config()
-        version = config.get("version") or config.get("version_info", "")  # the key varies by tool
-        if _is_too_old(version):
+        version = _read_venv_version()
+        if version is not None and version < MIN_PYTHON_VERSION:
             return False
-        base_python_folder = config.get("home", "")
+        base_python_folder = _read_venv_config().get("home", "")
         if not os.path.isdir(base_python_folder) or not os.access(VENV_PYTHON, os.X_OK):
             return False
         if VENV_PYTHON.is_symlink() or os.name == "nt":
@@ -196,21 +192,19 @@ def _read_venv_config() -> dict[str, str]:
     return config
 
 
-def _is_too_old(version: str) -> bool:
-    """Return whether a Python version such as "3.9.2" is older than the minimum.
-
-    Return False if the text does not contain a usable version number.
-    """
-    numbers = re.findall(r"\d+", version)
-    major_and_minor = tuple(int(number) for number in numbers[:2])
-    is_known = major_and_minor not in ((), (0,))  # neither a text without numbers, nor just "0"
-    return is_known and major_and_minor < MIN_PYTHON_VERSION
+def _read_venv_version() -> tuple[int, int] | None:
+    """Return the major and minor version of the Python of `.venv`, if known. Raises `OSError`."""
+    config = _read_venv_config()
+    version = config.get("version") or config.get("version_info", "")  # the key varies by tool
+    match = re.match(r"(\d+)\.(\d+)", version)
+    return (int(match[1]), int(match[2])) if match else None
 
 
 def _create_venv(requirements: list[str], purpose: str) -> None:
     """Create `.venv` and install packages in it. If that fails, a new `.venv` is removed again.
 
-    An existing `.venv` is switched to the running Python, and keeps its packages.
+    An existing `.venv` is switched to the running Python. It keeps its packages, unless they were
+    installed for another version.
     """
     problem = install_problems.explain_unusable_folder(VENV.parent)
     if problem:
@@ -240,13 +234,11 @@ def _set_up_interpreter() -> None:
 
     for old_interpreter in VENV_PYTHON.parent.glob("python*"):
         old_interpreter.unlink()
-    uses_symlinks = os.name != "nt"
-    is_in_environment = sys.prefix != sys.base_prefix
-    if sys.version_info < (3, 11) and uses_symlinks and is_in_environment:
-        # `venv` links to `sys._base_executable`, which here is the Python of the active
-        # environment. Point it to the real one, or `.venv` breaks when that environment is removed.
-        vars(sys)["_base_executable"] = os.path.realpath(sys.executable)
-    venv.create(VENV, symlinks=uses_symlinks)
+    with contextlib.suppress(OSError):  # A new environment has no settings yet.
+        # Windows has one folder of packages for all versions, but a compiled package fits only one.
+        if os.name == "nt" and _read_venv_version() != sys.version_info[:2]:
+            shutil.rmtree(VENV / "Lib")
+    venv.create(VENV, symlinks=os.name != "nt")
 
 
 # -- running pip
@@ -305,10 +297,10 @@ def _install_most(installer: _Command, requirements: list[str]) -> tuple[list[st
 
 def _find_installer(python: str) -> _Command:
     """Return a command that installs the packages after it for `python`. Raises `SetupError`."""
-    own_pip = [python, "-c", _RUN_PIP]
+    own_pip = [python, *_RUN_PIP]
     # A new `.venv` has no pip yet. Since version 22.3, that of another Python can install for it.
     outer_python = sys.executable if python != sys.executable else install_problems.BASE_PYTHON
-    outer_pip = [outer_python, "-c", _RUN_PIP, "--python", python]
+    outer_pip = [outer_python, *_RUN_PIP, "--python", python]
     for pip in (own_pip, outer_pip):
         if _is_working(pip):
             return [*pip, "install", *_PIP_OPTIONS]
@@ -447,7 +439,7 @@ def _is_satisfied(requirement: str) -> bool:
 
 
 def _package_name(requirement: str) -> str:
-    """Return a requirement without its version and markers: ``pyzmq`` for ``pyzmq>=26.2``."""
+    """Return a requirement without its version and markers: ``pyzmq`` for ``pyzmq>=27.3``."""
     return re.split(r"[<>=;!~ ]", requirement)[0]
 
 
@@ -485,7 +477,7 @@ def _quote_failure(requirements: list[str], output: str) -> str:
 def _describe_failure(requirements: list[str], output: str, python: str) -> str:
     """Return the quoted failure, and a command that shows more of it if this Python has pip."""
     failure = _quote_failure(requirements, output)
-    if not _is_working([sys.executable, "-c", _RUN_PIP]):
+    if not _is_working([sys.executable, *_RUN_PIP]):
         return failure
     # A new `.venv` is about to be removed, and the Python that has created it must stay as it is.
     action = "install" if python == sys.executable else "download"

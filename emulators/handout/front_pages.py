@@ -24,7 +24,7 @@ DEFAULT_TITLE = "Distributed systems"
 _README = """# {title}
 
 This course uses Exercise Runner. You write what one device does, and the framework runs many copies
-of it on a simulated network. You need only Python 3.10 or newer. On Windows, type `python` instead
+of it on a simulated network. You need only Python 3.14 or newer. On Windows, type `python` instead
 of `python3`. Where the lectures and the manual put `$` before a command, do not type the `$`.
 
 | To | Type |

@@ -17,21 +17,15 @@ from types import SimpleNamespace
 from zipfile import ZipFile
 
 import pytest
+import tomllib
 from packaging.requirements import Requirement
 
-from emulators.bootstrap import qt_plugins, virtualenv
+from emulators.bootstrap import dependencies, qt_plugins, virtualenv
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.bootstrap.install_problems import PYTHON_IN_VENV
-from emulators.bootstrap.required_packages import OPTIONAL_REQUIREMENTS
-
-if sys.version_info >= (3, 11):
-    import tomllib
-else:
-    import tomli as tomllib
-
-from emulators.bootstrap import dependencies
 from emulators.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
+    OPTIONAL_REQUIREMENTS,
     PACKAGE_GROUPS,
 )
 from tests.framework.command_line import PING
@@ -121,11 +115,7 @@ def project(tmp_path):
     return Project(tmp_path)
 
 
-RUN = " ".join(
-    AUTO_INSTALLED_PACKAGES[name][0]
-    for name in PACKAGE_GROUPS["run"]
-    if sys.version_info < (3, 11) or name != "tomli"
-)
+RUN = " ".join(AUTO_INSTALLED_PACKAGES[name][0] for name in PACKAGE_GROUPS["run"])
 
 
 @pytest.mark.slow
@@ -256,7 +246,7 @@ def test_a_package_whose_installation_was_interrupted_is_installed_again(project
         process.send_signal(signal.SIGINT)
         process.communicate()
     assert project.start("zmq")[:2] == (0, f"ran in {project.venv}\n")
-    assert project.installed()[1:] == ["pyzmq>=26.2"] * 2
+    assert project.installed()[1:] == ["pyzmq>=27.3"] * 2
 
 
 def through_a_zip(folder):
@@ -289,6 +279,17 @@ def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(proje
     change(project.venv)
     assert project.start()[:2] == (0, f"ran in {project.venv}\n")
     assert (project.venv / "mine.txt").exists()
+
+
+@pytest.mark.slow
+def test_an_environment_of_an_unsupported_python_gets_new_packages(project):
+    project.start()
+    settings = project.venv / "pyvenv.cfg"
+    settings.write_text(re.sub(r"version = .*", "version = 3.11.2", settings.read_text()))
+    if os.name == "nt":
+        (project.venv / "Lib" / "site-packages" / "old.py").touch()
+    assert project.start("old")[:2] == (0, f"no old\nran in {project.venv}\n")
+    assert "3.11.2" not in settings.read_text()
 
 
 @pytest.mark.slow
@@ -407,8 +408,7 @@ def load_packages_on(monkeypatch, platform, release, machine):
 )
 def test_all_lists_of_packages_say_the_same(monkeypatch, platform, release, machine, bounds):
     computer = {"sys_platform": platform, "platform_release": release, "platform_machine": machine}
-    # With this version and system, the lists leave out neither tomli nor pynput.
-    computer |= {"python_version": "3.10", "platform_system": "any"}
+    computer["platform_system"] = "any"  # so that the lists do not leave out pynput
 
     def bounds_in(lines):
         requirements = [Requirement(line) for line in lines if line]
@@ -440,7 +440,7 @@ def test_all_lists_of_packages_say_the_same(monkeypatch, platform, release, mach
 
 
 def test_an_advised_installation_keeps_an_upper_bound():
-    advice = virtualenv.format_pip_command("PyQt6>=6.7,<6.10", "pyzmq>=26.2")
+    advice = virtualenv.format_pip_command("PyQt6>=6.7,<6.10", "pyzmq>=27.3")
     assert advice.endswith(format_command_line(["PyQt6>=6.7,<6.10", "pyzmq"]))
 
 
@@ -470,9 +470,9 @@ def test_one_package_that_cannot_be_built_costs_no_other(monkeypatch, capsys):
         return None
 
     monkeypatch.setattr(virtualenv, "_run_installer", pip)
-    requirements = ["pyzmq>=26.2", *OPTIONAL_REQUIREMENTS, "tqdm>=4.66"]
+    requirements = ["pyzmq>=27.3", *OPTIONAL_REQUIREMENTS, "tqdm>=4.70"]
     assert virtualenv._install_most([], requirements) == ([], "")
-    assert installed == ["pyzmq>=26.2", "tqdm>=4.66"]
+    assert installed == ["pyzmq>=27.3", "tqdm>=4.70"]
     quote = "pynput could not be installed. The installer said:\n  error: no compiler\n"
     assert capsys.readouterr().err == quote
 
