@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-import os
 import textwrap
 from collections.abc import Callable
 from functools import partial
+from itertools import takewhile
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.stepping.step_navigation import TerminalStepper
@@ -127,7 +127,8 @@ def complete_command(terminal: TerminalStepper, line: str) -> str:
     else:
         candidates = []
     matches = [candidate for candidate in candidates if candidate.startswith(prefix)]
-    return os.path.commonprefix(matches).removeprefix(prefix)  # noqa: RUF071  (not paths)
+    columns = takewhile(lambda letters: len(set(letters)) == 1, zip(*matches, strict=False))
+    return "".join(letters[0] for letters in columns).removeprefix(prefix)
 
 
 def _list_names_of_device(terminal: TerminalStepper, question: str) -> list[str]:

@@ -211,9 +211,8 @@ def test_a_fault_of_ours_is_neither_the_submissions_nor_the_suites(tmp_path, mon
         """Nothing is ever known."""
         submission.runs(seeds=1).satisfy("none")
 
-    monkeypatch.setattr(
-        "emulators.runs.config.RunConfig.emulator_options", partial({}.pop, "nothing")
-    )
+    fault = staticmethod(partial({}.pop, "nothing"))
+    monkeypatch.setattr("emulators.runs.config.RunConfig.emulator_options", fault)
     (verdict,) = verdicts(handed_in(tmp_path), get_cases(test_it))
     assert verdict.outcome is Outcome.FRAMEWORK_ERROR
     assert "please report it" in verdict.hint
