@@ -13,9 +13,10 @@ from __future__ import annotations
 import ctypes
 import sys
 import sysconfig
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
+from itertools import pairwise
 from types import FrameType, GeneratorType
 from typing import Any
 
@@ -58,14 +59,20 @@ def stack_values(frame: FrameType, count: int) -> list[Any]:
 
 
 def loop_iterators(frame: FrameType) -> list[Any]:
-    """Return the iterators of the loops in which a frame is suspended, or raise `NotComparable`."""
+    """Return the iterators of the loops in which a frame is suspended, or raise `NotComparable`.
+
+    Python 3.15 loops over a list or a tuple without one. That gives the sequence and the index.
+    """
     values = stack_values(frame, analysis_of(frame.f_code).depth_below_call(frame.f_lasti))
-    # A running generator has no state but that of its frame, which is on the same call stack.
-    return [
-        value
-        for value in values
-        if isinstance(value, Iterator) and not (type(value) is GeneratorType and value.gi_running)
-    ]
+    iterators: list[Any] = []
+    for below, value in pairwise([EMPTY_SLOT, *values]):
+        # A running generator has no state but that of its frame, which is on the same call stack.
+        is_running = type(value) is GeneratorType and value.gi_running
+        if isinstance(value, Iterator) and not is_running:
+            iterators.append(value)
+        elif type(value) is int and isinstance(below, Sequence):
+            iterators.append((below, value))
+    return iterators
 
 
 def _read_word(address: int) -> int:

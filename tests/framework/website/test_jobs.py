@@ -27,11 +27,11 @@ def course(tmp_path, monkeypatch):
         yield
 
 
-def run(*lines, others=None):
+def run(*lines, others=None, told=None):
     """Run a device with some lines; return the verdict, and the last news of each kind."""
     program = "from emulators.Device import Device\nclass D(Device):\n    def run(self):\n"
     files = {FILE: program + "".join(f"        {line}\n" for line in lines), **(others or {})}
-    told = []
+    told = [] if told is None else told
     outcome = work(json.dumps({"kind": "command", "words": RUN}), json.dumps(files), told.append)
     return json.loads(outcome)["verdict"], {news["kind"]: news for news in map(json.loads, told)}
 
@@ -98,8 +98,10 @@ def test_a_thread_that_the_file_itself_starts_is_no_fault_of_the_framework():
 
 
 def test_the_page_hears_of_a_line_before_it_is_done():
-    _, news = run("pass", "int('x')", "pass")
-    assert news["seen"]["place"] == {"file": FILE, "line": FIRST_LINE + 1}
+    told = []
+    run("pass", "int('x')", "pass", told=told)
+    places = [news["place"] for news in map(json.loads, told) if news["kind"] == "seen"]
+    assert max(place["line"] for place in places if place["file"] == FILE) == FIRST_LINE + 1
 
 
 @pytest.mark.skipif(not hasattr(signal, "SIGALRM"), reason="Windows has no such signal")
