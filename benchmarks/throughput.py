@@ -32,7 +32,7 @@ TURNS = 7
 ROUND_SECONDS = 0.1
 MAX_LATENCY_SECONDS = 0.05
 
-SimPyProcess = Generator[simpy.Event, object, None]
+SimPyProcess = Generator[simpy.Event, object]
 
 
 def run_on_greenlets(network_type: str, devices: int, messages: int) -> int:

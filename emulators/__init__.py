@@ -6,7 +6,7 @@ same run. In the repository, README.md in this folder says what each package doe
 
 import sys
 
-if sys.version_info < (3, 14):  # noqa: UP036  (explains that this Python is too old)
+if sys.version_info < (3, 14):
     from emulators.bootstrap.dependencies import ensure
 
     ensure()

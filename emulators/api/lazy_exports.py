@@ -23,7 +23,7 @@ class _ImportRecord:
         self._module_name = module_name
         self._attribute_name = attribute_name
 
-    def __getattr__(self, name: str) -> "_ImportRecord":
+    def __getattr__(self, name: str) -> _ImportRecord:
         """Record the second half of ``from module import name``."""
         return _ImportRecord(self._module_name, name)
 
@@ -60,7 +60,7 @@ def lazy_exports() -> tuple[Callable[[str], object], Callable[[], list[str]]]:
         module_name, attribute_name = origins[name]
         try:
             return getattr(sys.modules[module_name], attribute_name)
-        except (KeyError, AttributeError):
+        except KeyError, AttributeError:
             pass  # the module, or the submodule of that name, has not been imported yet
         module = __import__(module_name, fromlist=[attribute_name])
         return getattr(module, attribute_name)

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Iterable
 from math import inf
 from traceback import walk_tb
 from types import CodeType, FrameType
-from typing import Any, TypeVar
+from typing import Any
 
 from emulators.base.errors import Failure, StudentError, UsageError, describe, location_of_error
 from emulators.base.source_locations import (
@@ -51,7 +51,6 @@ _VALIDATING_PATHS = (
 _ENTRY_POINT_PATHS = ("Device.py", "Medium.py", "simulation/port.py")
 """Parts that a device calls, and whose arguments are checked there or by `_ARGUMENT_CHECKS`."""
 
-_Function = TypeVar("_Function", bound=Callable[..., Any])
 _callers_of_programs: set[CodeType] = set()
 """The code objects of the functions that are decorated with `calls_program`."""
 
@@ -72,7 +71,7 @@ class FrameworkFault(Exception):
         return self.failure.error is not None  # Only `observer_failure` sets it.
 
 
-def calls_program(function: _Function) -> _Function:
+def calls_program[Function: Callable[..., Any]](function: Function) -> Function:
     """Mark a function that only calls a program's code, so the program is blamed for its errors."""
     _callers_of_programs.add(function.__code__)
     return function

@@ -10,10 +10,7 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import wraps
-from typing import Any, ParamSpec, TypeVar
-
-_Arguments = ParamSpec("_Arguments")
-_Result = TypeVar("_Result")
+from typing import Any
 
 
 class _ThreadCache(threading.local):
@@ -37,17 +34,17 @@ def assume_files_unchanged() -> Iterator[None]:
         _cache.results = outer_results
 
 
-def cached_while_files_unchanged(
-    function: Callable[_Arguments, _Result],
-) -> Callable[_Arguments, _Result]:
+def cached_while_files_unchanged[**Arguments, Result](
+    function: Callable[Arguments, Result],
+) -> Callable[Arguments, Result]:
     """Decorate a function so that its results are cached within `assume_files_unchanged`.
 
     Callers share the results, and must not modify them. Calls with keywords are not cached.
     """
 
     @wraps(function)
-    def call_with_cache(*args: _Arguments.args, **kwargs: _Arguments.kwargs) -> _Result:
-        results: dict[tuple[object, ...], _Result] | None = _cache.results
+    def call_with_cache(*args: Arguments.args, **kwargs: Arguments.kwargs) -> Result:
+        results: dict[tuple[object, ...], Result] | None = _cache.results
         if results is None or kwargs:
             return function(*args, **kwargs)
         key = (function, *args)

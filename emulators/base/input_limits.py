@@ -211,7 +211,7 @@ def parse_literal(text: str, otherwise: Any, where: str) -> Any:
     too_deep = f"{where}: the value is nested too deeply: the limit is {MAX_NESTING} levels"
     try:
         value = ast.literal_eval(text)
-    except (RecursionError, MemoryError):
+    except RecursionError, MemoryError:
         raise UsageError(too_deep) from None
     except (ValueError, SyntaxError, TypeError) as error:
         if "nested" in str(error):  # the parser's "too many nested parentheses"

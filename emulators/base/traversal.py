@@ -5,17 +5,13 @@ from __future__ import annotations
 import operator
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Sequence
-from typing import TypeVar
-
-_Node = TypeVar("_Node", bound=Hashable)
-_Item = TypeVar("_Item")
 
 
-def find_reachable(
-    starts: Iterable[_Node], successors: Callable[[_Node], Iterable[_Node]]
-) -> list[_Node]:
+def find_reachable[Node: Hashable](
+    starts: Iterable[Node], successors: Callable[[Node], Iterable[Node]]
+) -> list[Node]:
     """Return `starts` and all nodes that they lead to, each once, in breadth-first order."""
-    reached: dict[_Node, None] = {}
+    reached: dict[Node, None] = {}
     pending = deque(starts)
     while pending:
         node = pending.popleft()
@@ -25,10 +21,10 @@ def find_reachable(
     return list(reached)
 
 
-def common_prefix_length(
-    first: Sequence[_Item],
-    second: Sequence[_Item],
-    differ: Callable[[_Item, _Item], object] = operator.ne,
+def common_prefix_length[Item](
+    first: Sequence[Item],
+    second: Sequence[Item],
+    differ: Callable[[Item, Item], object] = operator.ne,
 ) -> int:
     """Return the number of items with which two sequences begin before they `differ`."""
     for index, (left, right) in enumerate(zip(first, second, strict=False)):

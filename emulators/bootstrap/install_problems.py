@@ -42,7 +42,7 @@ def _is_noexec(path: Path) -> bool:
     """Return whether a path is on a file system that is mounted without permission to execute."""
     try:
         return bool(os.statvfs(path).f_flag & os.ST_NOEXEC)
-    except (OSError, AttributeError):  # only Linux reports this flag
+    except OSError, AttributeError:  # only Linux reports this flag
         return False
 
 

@@ -5,11 +5,10 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Callable, Collection, Iterator
-from typing import Self, TypeVar
+from typing import Self
 
 from emulators.bootstrap.status_line import show_status_line
 
-Item = TypeVar("Item")
 _BAR_WIDTH = 12
 _MIN_SECONDS_FOR_ESTIMATE = 1
 _MAX_REMAINING_RATIO = 1e9
@@ -125,7 +124,7 @@ def current_progress() -> Progress | None:
     return _active[-1] if _active else None
 
 
-def with_progress(title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:
+def with_progress[Item](title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:
     """Yield the items, and show in the status line how many of them have been processed."""
     with Progress(title, len(items), unit) as progress:
         for item in items:

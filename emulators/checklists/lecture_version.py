@@ -116,7 +116,7 @@ def _parse_imports(file: Path, digest: str, course_roots: tuple[str, ...]) -> tu
     try:
         imports = imports_of(relative_name, file.read_bytes(), file, root_folders)
         files = {entry.file for entry in imports if not entry.name.startswith("emulators/")}
-    except (UsageError, OSError, ValueError):  # the check will report what is wrong with the file
+    except UsageError, OSError, ValueError:  # the check will report what is wrong with the file
         return ()
     return tuple(files)
 

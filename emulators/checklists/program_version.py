@@ -62,7 +62,7 @@ class ProgramVersion:
         try:
             lines = decode_source_leniently(self.contents[file]).split("\n")
             return lines[number - 1].rstrip()
-        except (SyntaxError, ValueError, LookupError):
+        except SyntaxError, ValueError, LookupError:
             return ""
 
     def copy_to(self, folder: Path) -> Path:

@@ -103,7 +103,7 @@ def dispatch_command(
             if other_commands := _find_commands_with_flag(error.option):
                 problem += f": it belongs to {' and to '.join(other_commands)}"
             raise UsageError(problem + error.advice) from None
-        except (UsageError, OSError, MemoryError):
+        except UsageError, OSError, MemoryError:
             raise  # these have messages of their own, and are not blamed on the course
         except Exception as error:
             from emulators.course.course_errors import describe_course_error

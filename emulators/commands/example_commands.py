@@ -79,7 +79,7 @@ def _locate_exercise_file(lecture: Lecture) -> str:
 def _read_algorithm_names(file: str) -> list[str]:
     try:
         return find_algorithms(file)
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return []
 
 

@@ -12,7 +12,7 @@ import tempfile
 from collections.abc import Callable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
-from typing import Any, ParamSpec, Protocol, TypeVar
+from typing import Any, Protocol
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.base.user_paths import anchor_path, keeping_users_folder
@@ -31,35 +31,30 @@ from emulators.options.declaration import Option, options_of
 from emulators.options.values import ensure_list
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file
 
-_Options = ParamSpec("_Options")
-_Request = TypeVar("_Request", bound=Request)
-_Result = TypeVar("_Result", bound=CommandResult)
-_Result_co = TypeVar("_Result_co", bound=CommandResult, covariant=True)
-
 ProgramArgument = type | str | int | Request | None
 """A device class, its name, the number of a lecture, or a whole request."""
 
 
-class CommandFunction(Protocol[_Options, _Result_co]):
+class CommandFunction[**Options, Result: CommandResult](Protocol):
     """The type of a function that takes a program, followed by the options of a request."""
 
     def __call__(
-        self, program: ProgramArgument = None, /, *args: _Options.args, **options: _Options.kwargs
-    ) -> _Result_co:
+        self, program: ProgramArgument = None, /, *args: Options.args, **options: Options.kwargs
+    ) -> Result:
         """Run the command. Raises `UsageError` for invalid input."""
 
 
-def make_command_function(
-    request_class: Callable[_Options, _Request], handler: Callable[[_Request], _Result]
-) -> CommandFunction[_Options, _Result]:
+def make_command_function[**Options, RequestT: Request, Result: CommandResult](
+    request_class: Callable[Options, RequestT], handler: Callable[[RequestT], Result]
+) -> CommandFunction[Options, Result]:
     """Return a function that builds a request from its arguments, and passes that to `handler`.
 
     The function gets the handler's name and docstring, and the request's fields as its keywords.
     """
 
     def call(
-        program: ProgramArgument = None, /, *args: _Options.args, **keywords: _Options.kwargs
-    ) -> _Result:
+        program: ProgramArgument = None, /, *args: Options.args, **keywords: Options.kwargs
+    ) -> Result:
         if args:  # `ParamSpec` requires this parameter, but requests take only keywords
             raise UsageError(
                 "after the program, pass each option as a keyword argument, as in seed=1"

@@ -260,7 +260,7 @@ class Course(Mapping[int, Lecture]):
         try:
             course_algorithms = set(find_algorithms(course_template))
             framework_algorithms = find_algorithms(framework_template)
-        except (OSError, SyntaxError):
+        except OSError, SyntaxError:
             return False
         return bool(course_algorithms) and course_algorithms.isdisjoint(framework_algorithms)
 

@@ -63,7 +63,7 @@ class CostLaw(NamedTuple):
             return None
         try:
             return float(self.formula(float(devices)))
-        except (ArithmeticError, TypeError, ValueError):
+        except ArithmeticError, TypeError, ValueError:
             return None
 
 

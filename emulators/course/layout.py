@@ -93,7 +93,7 @@ class LectureLayout:
             return None
         try:
             return tuple(dict.fromkeys(int(partner) for partner in partners))
-        except (TypeError, ValueError):  # A student may keep something else in `neighbors`.
+        except TypeError, ValueError:  # A student may keep something else in `neighbors`.
             return None
 
     def channels(self, devices: Sequence[Device]) -> tuple[tuple[int, int], ...] | None:

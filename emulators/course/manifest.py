@@ -47,7 +47,7 @@ class ProvidedFile(NamedTuple):
         try:
             compressed = base64.b64decode(self.packed)
             text = zlib.decompressobj().decompress(compressed, MAX_MERGE_BYTES)
-        except (ValueError, zlib.error):
+        except ValueError, zlib.error:
             return None
         return text if content_digest(text) == self.digest else None
 
@@ -152,7 +152,7 @@ def decode_manifest(content: bytes, file: object, remedy: str) -> Manifest:
         handed_out = _require_printable(data["handed_out"])
         if handed_out and not re.fullmatch(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d", handed_out):
             raise ValueError(handed_out)
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+    except ValueError, LookupError, TypeError, AttributeError, RecursionError:
         raise UsageError(f"{file} is damaged: {remedy}") from None
     check_limit(len(files), MAX_PROVIDED_FILES, f"files in {file}")
     for name in files:

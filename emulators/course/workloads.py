@@ -115,6 +115,6 @@ def _are_suggestions(value: object) -> bool:
 def _has_valid_placeholders(text: str, values: Mapping[str, object]) -> bool:
     try:
         fields = list(Formatter().parse(text))
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     return all(name in values and not spec for _, name, spec, _ in fields if name is not None)

@@ -152,7 +152,7 @@ def is_valid_header(fields: dict[str, Any]) -> bool:
         recorded_options(fields["options"])
         for action in fields["actions"]:
             Action.parse(action)
-    except (msgspec.ValidationError, BadValue, UsageError):
+    except msgspec.ValidationError, BadValue, UsageError:
         return False
     if has_large_number([fields["options"], fields["actions"]]):
         return False

@@ -104,7 +104,7 @@ def encode_lines(lines: list[RecordingLine]) -> bytes:
     """
     try:
         data = _encoder.encode_lines(lines)
-    except (TypeError, ValueError, RecursionError, msgspec.MsgspecError):
+    except TypeError, ValueError, RecursionError, msgspec.MsgspecError:
         lines_to_convert = lines
     else:
         # The encoder silently writes NaN and infinity as null.

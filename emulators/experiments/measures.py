@@ -310,5 +310,5 @@ def _aggregate(combine: Callable[[Sequence[float]], float], numbers: Sequence[fl
         return math.nan
     try:
         return combine(numbers)
-    except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
+    except OverflowError, ValueError:  # from fmean, for huge numbers or opposite infinities
         return math.nan

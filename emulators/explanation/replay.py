@@ -128,7 +128,7 @@ def trace(
             repeat(tracer)
         except Untraceable:
             raise
-        except (Exception, Killed):
+        except Exception, Killed:
             # After the end of the run, an error comes from a check, and the history is complete.
             if not (tracer.is_cut or tracer.is_closed):
                 raise

@@ -11,7 +11,7 @@ import json
 import zlib
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -72,8 +72,6 @@ _STORED_DEVICE_FIELDS = (
     "color",
     "shape",
 )
-
-_StructT = TypeVar("_StructT", bound=Struct)
 
 
 # -- loading
@@ -177,7 +175,7 @@ def _strip_program_details(step: Step) -> Step:
     return _copy_fields(replace(step, devices=devices), _STORED_STEP_FIELDS)
 
 
-def _copy_fields(value: _StructT, field_names: Iterable[str]) -> _StructT:
+def _copy_fields[StructT: Struct](value: StructT, field_names: Iterable[str]) -> StructT:
     """Return a copy of a struct in which all but the named fields have their defaults."""
     fields = {name: getattr(value, name) for name in field_names}
     return type(value)(**fields)

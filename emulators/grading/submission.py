@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial, wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from emulators.base.errors import UsageError
 from emulators.course.property_registry import promised
@@ -56,10 +56,8 @@ if TYPE_CHECKING:  # Few suites need the model checker, which takes a while to i
 
 BOTH_TYPES = ("sync", "async")
 
-_Method = TypeVar("_Method", bound=Callable[..., Any])
 
-
-def _apply_defaults(method: _Method) -> _Method:
+def _apply_defaults[Method: Callable[..., Any]](method: Method) -> Method:
     """Decorate `runs` so that `Submission.defaults` fills in the keywords that a call omits."""
 
     @wraps(method)
@@ -69,7 +67,7 @@ def _apply_defaults(method: _Method) -> _Method:
         all_options = {**submission.defaults, **options}
         return method(submission, *arguments, **all_options)
 
-    return cast("_Method", call_with_defaults)
+    return cast("Method", call_with_defaults)
 
 
 @dataclass(frozen=True)

@@ -121,7 +121,7 @@ def read_site_lectures(folder: Path) -> list[int] | None:
         return None
     try:
         return [int(entry["number"]) for entry in json.loads(course_file.read_bytes())["lectures"]]
-    except (OSError, ValueError, LookupError, TypeError):
+    except OSError, ValueError, LookupError, TypeError:
         raise UsageError(
             f"cannot tell which lectures {folder} has; name them with --lectures"
         ) from None

@@ -130,7 +130,7 @@ def _file_uses_calls(file: str | None) -> bool:
     try:
         status = os.stat(file)
         return _check_file_cached(file, status.st_mtime_ns, status.st_size)
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return False
 
 

@@ -27,7 +27,7 @@ def classes_in(file: Path) -> dict[str, ast.ClassDef]:
 def _classes_or_empty(file: Path) -> dict[str, ast.ClassDef]:
     try:
         return classes_in(file)
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return {}
 
 

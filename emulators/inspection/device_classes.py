@@ -261,7 +261,7 @@ def docstring_title(path: Path | str) -> str:
         if first_token.type != tokenize.STRING:
             return ""
         docstring = ast.literal_eval(parse_expression(first_token.string))
-    except (OSError, SyntaxError, ValueError, tokenize.TokenError):
+    except OSError, SyntaxError, ValueError, tokenize.TokenError:
         return ""
     if not isinstance(docstring, str):  # a bytes literal
         return ""

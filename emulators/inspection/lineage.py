@@ -31,7 +31,7 @@ def lineage_names(file: Path | str, name: str) -> list[str]:
     """Return the name of a class and those of its bases, nearer ones first. No file is executed."""
     try:
         lineage = _LineageSearch().lineage_of(os.fspath(file), name)
-    except (OSError, SyntaxError, RecursionError):  # reported when the file is loaded
+    except OSError, SyntaxError, RecursionError:  # reported when the file is loaded
         return [name]
     return list(dict.fromkeys([name, *lineage]))
 

@@ -16,11 +16,9 @@ import warnings
 from collections.abc import Callable
 from functools import lru_cache
 from importlib.util import decode_source
-from typing import TypeVar
 
 from emulators.base.input_limits import MAX_TEXT_BYTES, MB, read_at_most
 
-_Result = TypeVar("_Result")
 _UNNAMED = "<unknown>"
 _CONFLICT_MARKER = re.compile(r"(<{7}|>{7})(\s|$)")
 _UTF8_BOM = b"\xef\xbb\xbf"
@@ -62,7 +60,7 @@ def first_undecodable_line(source: bytes) -> int:
         decode_source(source)
     except UnicodeDecodeError as error:
         offset = error.start
-    except (SyntaxError, ValueError, LookupError):  # in the lines that may declare an encoding
+    except SyntaxError, ValueError, LookupError:  # in the lines that may declare an encoding
         offset = 0
     if offset < 0:  # neither a null byte nor an error
         return 0
@@ -154,15 +152,15 @@ def raise_if_merge_conflict(source: bytes | str, name: str, error: SyntaxError) 
             raise SyntaxError(problem, (name, number, None, line)) from None
 
 
-def _run_parser(
-    parser: Callable[..., _Result], source: bytes | str, name: str, mode: str = "exec"
-) -> _Result:
+def _run_parser[Result](
+    parser: Callable[..., Result], source: bytes | str, name: str, mode: str = "exec"
+) -> Result:
     """Call `ast.parse` or `symtable.symtable` silently, and turn each failure into SyntaxError."""
     try:
         with _parser_lock, warnings.catch_warnings():
             warnings.simplefilter("ignore")
             return parser(source, name, mode)
-    except (RecursionError, MemoryError):
+    except RecursionError, MemoryError:
         raise SyntaxError("the code is nested too deeply", (name, None, None, None)) from None
     except (SyntaxError, ValueError) as error:  # ValueError: a lone surrogate in a string
         bad_line = first_undecodable_line(source) if isinstance(source, bytes) else 0

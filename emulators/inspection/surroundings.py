@@ -104,7 +104,7 @@ def _lacks_keyword(function: Any, name: str) -> bool:
         return False
     try:
         parameters = inspect.signature(function).parameters.values()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return False
     for parameter in parameters:
         is_named = parameter.name == name and parameter.kind is not parameter.POSITIONAL_ONLY

@@ -6,12 +6,9 @@ import ast
 from collections.abc import Iterator
 from functools import cached_property, lru_cache
 from types import CodeType, FunctionType, MethodType
-from typing import TypeVar
 
 from emulators.base.source_locations import is_program_file
 from emulators.inspection.source import current_source_text, syntax_tree_or_empty
-
-_Node = TypeVar("_Node", bound=ast.AST)
 
 
 class ParsedFile:
@@ -65,9 +62,9 @@ parse_text = lru_cache(maxsize=16)(ParsedFile)
 # -- nodes
 
 
-def find_nodes(kind: type[_Node], *roots: ast.AST | None) -> list[_Node]:
+def find_nodes[Node: ast.AST](kind: type[Node], *roots: ast.AST | None) -> list[Node]:
     """Return the nodes of the class `kind` in some syntax trees, outer ones first."""
-    nodes: list[_Node] = []
+    nodes: list[Node] = []
     for root in roots:
         if root is not None:
             nodes += [node for node in _nodes_in(root) if isinstance(node, kind)]

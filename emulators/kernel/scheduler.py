@@ -347,9 +347,9 @@ class Scheduler:
         _started_coroutines.add(coroutine)
         try:
             function()
-        except (Killed, SystemExit):
+        except Killed, SystemExit:
             pass  # these end the task, but are not errors
-        except (KeyboardInterrupt, ReplayDiverged):  # these end the whole run
+        except KeyboardInterrupt, ReplayDiverged:  # these end the whole run
             self._retire(task)
             raise
         except BaseException as raised:

@@ -16,7 +16,7 @@ from math import inf
 from queue import SimpleQueue
 from time import monotonic
 from types import TracebackType
-from typing import Generic, Protocol, TypeVar
+from typing import Protocol
 
 from emulators.monitor.protocol_actions import (
     DoneAction,
@@ -70,13 +70,11 @@ class SerializableState(Protocol):
         """Set the state from bytes that `serialize` has returned."""
 
 
-S = TypeVar("S", bound=SerializableState)
-R = TypeVar("R")
 _Mailbox = SimpleQueue["EnterAction | DoneAction | MonitorError"]
 """The queue on which a thread waits for the protocol's answers to its ticket."""
 
 
-class DistributedMonitor(Generic[S]):
+class DistributedMonitor[S: SerializableState]:
     """A monitor whose shared state several processes use, one at a time.
 
     `addresses` lists all processes as ``host:port``, in the same order everywhere, and `index` is
@@ -151,7 +149,7 @@ class DistributedMonitor(Generic[S]):
 
     # -- the public interface
 
-    def execute(self, predicate: Callable[[S], bool] | None, task: Callable[[S], R]) -> R:
+    def execute[R](self, predicate: Callable[[S], bool] | None, task: Callable[[S], R]) -> R:
         """Wait until the predicate is true, then run ``task(state)`` with exclusive access.
 
         A predicate of None is always true. The task's result is returned once a majority of the

@@ -279,7 +279,7 @@ class TokenRecovery:
         if not self._has_enough_replies(token_is_found=newest.holds, now=now):
             return
         for reply in replies:  # merge the requests that the processes know of
-            protocol.rn = list(map(max, protocol.rn, reply.rn))
+            protocol.rn = list(map(max, protocol.rn, reply.rn, strict=False))
         if newest.holds and newest.sender != protocol.index:
             # Another process still has the token, and may keep it.
             self._replies = None  # ends the poll

@@ -173,7 +173,7 @@ class Codec:
         if all_immutable(map(type, fields.values())):  # hot path: usually nothing needs packing
             try:
                 return self._encode((class_name, fields))
-            except (OverflowError, UnicodeEncodeError):
+            except OverflowError, UnicodeEncodeError:
                 pass  # a huge integer or an invalid string, which needs an extension type
         packed_fields = {name: self._pack_field(name, value) for name, value in fields.items()}
         return self._encode((class_name, packed_fields))

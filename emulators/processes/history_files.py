@@ -204,7 +204,7 @@ def read_history_part(path: Path) -> HistoryPart:
     content = input_limits.read_bytes(path, "part", input_limits.MAX_LINE_BYTES)
     try:
         part = msgspec.msgpack.decode(content, type=HistoryPart)
-    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+    except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
         part = None
     if part is None or part.format != _PART_FORMAT:
         raise UsageError(f"{path} is not a partial recording; --hosts with --record FILE makes one")

@@ -253,7 +253,7 @@ class PipeWriter:
             with self._lock:
                 self._pipe.write(len(data).to_bytes(_LENGTH_BYTES, "big") + data)
                 self._pipe.flush()
-        except (OSError, ValueError):  # ValueError means that our own end is closed
+        except OSError, ValueError:  # ValueError means that our own end is closed
             return False
         return True
 
@@ -267,7 +267,7 @@ def read_message(pipe: IO[bytes], kinds: Any) -> Any:
         prefix = pipe.read(_LENGTH_BYTES)
         length = int.from_bytes(prefix, "big")
         data = pipe.read(length)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     if len(prefix) < _LENGTH_BYTES or len(data) < length:
         return None

@@ -319,7 +319,7 @@ class RealTiming(ProcessTiming):
             else:
                 self.scheduler.catch_up(frame.sent)
                 self._setup.rendezvous.receive_greeting(sender, frame)
-        except (MalformedMessage, msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        except MalformedMessage, msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
             self.transport.dropped["frames that are not messages of this exercise"] += 1
 
     def _check_frame(self, sender: int, frame: MessageFrame) -> None:

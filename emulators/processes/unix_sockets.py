@@ -195,7 +195,7 @@ class SocketTransport:
         """
         try:
             bytes_sent = channel.socket.send(frame)
-        except (BlockingIOError, InterruptedError):
+        except BlockingIOError, InterruptedError:
             bytes_sent = 0
         except OSError:
             self._close_outgoing(destination)
@@ -210,7 +210,7 @@ class SocketTransport:
         """Send some of the buffered bytes of a channel whose socket has become writable."""
         try:
             bytes_sent = channel.socket.send(memoryview(channel.unsent)[:_CHUNK_BYTES])
-        except (BlockingIOError, InterruptedError):
+        except BlockingIOError, InterruptedError:
             return
         except OSError:
             self._close_outgoing(destination)
@@ -296,7 +296,7 @@ class SocketTransport:
         """
         try:
             data = channel.socket.recv(_CHUNK_BYTES)
-        except (BlockingIOError, InterruptedError):
+        except BlockingIOError, InterruptedError:
             return
         except OSError:
             data = b""
@@ -324,7 +324,7 @@ class SocketTransport:
         """
         try:
             hello = _decode_hello(frame)
-        except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+        except msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
             hello = None
         if hello is None or not hmac.compare_digest(hello.secret, self._secret):
             self.dropped["connections from unknown peers"] += 1

@@ -139,7 +139,7 @@ def errors_as_mistakes(*authored: object) -> Iterator[None]:
     """
     try:
         yield
-    except (UsageError, CannotTell, MemoryError):
+    except UsageError, CannotTell, MemoryError:
         raise
     except PROPERTY_ERRORS as error:
         files = {code.co_filename for code in user_code_objects(*authored)}

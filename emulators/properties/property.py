@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.phrases import remove_addresses
 from emulators.base.time_units import seconds
@@ -27,20 +27,17 @@ from emulators.properties.violation import Violation
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-_Value = TypeVar("_Value")
-_Function = TypeVar("_Function", bound=Callable[..., object])
 
-
-class _Computed(Generic[_Value]):
+class _Computed[Value]:
     """An attribute that is computed at each access.
 
     Unlike a `property`, it lets a subclass assign an instance attribute of the same name.
     """
 
-    def __init__(self, compute: Callable[[], _Value]) -> None:
+    def __init__(self, compute: Callable[[], Value]) -> None:
         self._compute = compute
 
-    def __get__(self, instance: object, owner: type) -> _Value:
+    def __get__(self, instance: object, owner: type) -> Value:
         return self._compute()
 
 
@@ -127,7 +124,7 @@ class Property(PropertyInterface):
         self.violation = None
         self._round = 0
 
-    def summary(self, index: int, function: Callable[[Any], _Value]) -> _Value:
+    def summary[Value](self, index: int, function: Callable[[Any], Value]) -> Value:
         """Return `function(self.device[index])`, computed only once for each state of the device.
 
         Use it when several properties derive the same thing from a device. Do not change the
@@ -343,7 +340,7 @@ def frozen(value: Any, depth: int = 3) -> Hashable:
     return value  # type: ignore[no-any-return]
 
 
-def when_quiet(function: _Function) -> _Function:
+def when_quiet[Function: Callable[..., object]](function: Function) -> Function:
     """Decorate a function of the devices that has to be true only when the network is quiet.
 
     The network is quiet when no message is in transit to a running device, and no device can act

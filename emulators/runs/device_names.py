@@ -100,5 +100,5 @@ def _name_in_appearance(
         appearance = get_appearance(device) or {}
         name = appearance.get("name")
         return format_phrase(name) if name else ""
-    except (Exception, SystemExit, GeneratorExit):  # The window reports this beside the device.
+    except Exception, SystemExit, GeneratorExit:  # The window reports this beside the device.
         return ""

@@ -162,7 +162,7 @@ def _find_module_that_template_imports(name: str, lecture: int) -> str | None:
         return None
     try:
         statements = import_statements(template_text(course, lecture))
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return None
     for statement in statements:
         if not isinstance(statement, ast.ImportFrom):

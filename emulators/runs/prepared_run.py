@@ -214,7 +214,7 @@ class Run:
             self.emulator.run()
         except KeyboardInterrupt:
             self.interrupted = True
-        except (ReplayDiverged, UsageError):
+        except ReplayDiverged, UsageError:
             # In a replay, both mean that the run has diverged, which the comparison below reports.
             # (A `UsageError` comes from a recorded action of the user that is no longer possible.)
             # Without a replay the caller must see them, such as a search whose schedule diverged.

@@ -91,7 +91,7 @@ def _parse_path_key(text: str) -> Hashable:
     try:
         key: Hashable = ast.literal_eval(text)
         hash(key)  # raises for a list, for example
-    except (ValueError, SyntaxError, TypeError, MemoryError, RecursionError):
+    except ValueError, SyntaxError, TypeError, MemoryError, RecursionError:
         return replace_unprintable(text)
     return key
 

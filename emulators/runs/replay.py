@@ -257,7 +257,9 @@ def _json_matches(recorded: Any, actual: Any) -> bool:
             return False
         return all(_json_matches(value, actual[key]) for key, value in recorded.items())
     if isinstance(recorded, list) and isinstance(actual, list):
-        return len(recorded) == len(actual) and all(map(_json_matches, recorded, actual))
+        return len(recorded) == len(actual) and all(
+            map(_json_matches, recorded, actual, strict=False)
+        )
     return bool(recorded == actual)
 
 

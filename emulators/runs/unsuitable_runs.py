@@ -18,7 +18,7 @@ def describe_role_only(config: RunConfig) -> str:
     try:
         path = exercise_file(config)
         system = roles_in(lecture, path).get(config.algorithm)
-    except (OSError, SyntaxError, ValueError, UsageError):  # reported when the file is loaded
+    except OSError, SyntaxError, ValueError, UsageError:  # reported when the file is loaded
         return ""
     if system is None:  # `system` names the algorithm to which the role belongs
         return ""

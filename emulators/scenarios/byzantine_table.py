@@ -33,7 +33,7 @@ def _read_values(value: Any) -> FieldValues:
     pairs = value.items() if isinstance(value, Mapping) else value
     try:
         field_values = tuple((str(name), tuple(candidates)) for name, candidates in pairs)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise InvalidValue(allowed) from None
     for _, candidates in field_values:
         if any(type(candidate) not in (bool, int, float, str) for candidate in candidates):

@@ -140,7 +140,7 @@ def _read_edges(value: Any) -> tuple[Edge, ...]:
 def _read_edge(pair: Any) -> Edge:
     try:
         first, second = map(read_index, pair)
-    except (InvalidValue, TypeError, ValueError):
+    except InvalidValue, TypeError, ValueError:
         raise UsageError(f"{short_repr(pair)} is not a pair of devices such as [0, 1]") from None
     if first == second:
         raise UsageError(f"{short_repr(pair)}: a device has no channel to itself")

@@ -80,7 +80,7 @@ def track_memory_growth() -> Iterator[Callable[[], int]]:
             # Both the function and the file are needed. Under Wine, only the file exists.
             pread = os.pread
             statm = stack.enter_context(_STATM_PATH.open("rb", buffering=0))
-        except (OSError, AttributeError):
+        except OSError, AttributeError:
             measure = _portable_memory_meter()
         else:
             measure = partial(_read_resident_bytes, pread, statm)
@@ -120,7 +120,7 @@ def _read_resident_bytes(pread: Callable[[int, int, int], bytes], statm: FileIO)
         fields = pread(statm.fileno(), _STATM_MAX_BYTES, 0).split()
         resident_pages = int(fields[1])
         return resident_pages * os.sysconf("SC_PAGE_SIZE")
-    except (OSError, ValueError, IndexError):  # another thread may be closing the file just now
+    except OSError, ValueError, IndexError:  # another thread may be closing the file just now
         return 0
 
 

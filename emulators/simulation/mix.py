@@ -7,13 +7,12 @@ run without that edge case, the function returns the usual choice and draws no r
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from emulators.base.time_units import seconds, ticks
 from emulators.kernel.thread_state import thread_state
 from emulators.scenarios import corners
 
-_Value = TypeVar("_Value")
 _EQUAL_TIMES_INTERVAL = ticks(0.5)
 """With `equal_times`, all clients act at multiples of this many ticks."""
 
@@ -52,7 +51,7 @@ def pause(usual: float) -> float:
     return seconds(ticks(usual) + to_next_multiple)
 
 
-def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
+def value[Value](usual: Value, equal: Any = ..., empty: Any = ...) -> Value:
     """Return the value for a request. The result is often `equal` in the edge case
     `equal_values`, and often `empty` in `empty_values`.
 
@@ -65,7 +64,7 @@ def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
     elif has(corners.EQUAL_VALUES) and _draw_chance(times_in_ten=7):
         default = "a" if isinstance(usual, str) else 1
         chosen = default if equal is ... else equal
-    return cast(_Value, chosen)
+    return cast(Value, chosen)
 
 
 def node(usual: int, among: Sequence[int]) -> int:

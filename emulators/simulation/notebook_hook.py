@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
     from emulators.EmulatorStub import EmulatorStub
 
-record: "Callable[[EmulatorStub], None]"
+record: Callable[[EmulatorStub], None]
 """Starts to record a simulation that is about to run."""
-html: "Callable[[EmulatorStub], str]"
+html: Callable[[EmulatorStub], str]
 """Returns the recorded run of a simulation as HTML for a notebook cell."""

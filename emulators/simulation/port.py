@@ -236,7 +236,7 @@ class Port:
         envelope = (arrives, serial, self.index, destination, cls, fields, is_plain, now)
         try:
             target = self.reachable[destination]
-        except (KeyError, TypeError):  # no such neighbor, or not even a possible index
+        except KeyError, TypeError:  # no such neighbor, or not even a possible index
             transport.report_undeliverable(envelope)
             self.finished_sends += 1
             return

@@ -6,7 +6,7 @@ The properties themselves are in `emulators.properties`, which lies above this p
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.simulation.observers import Observers
 
@@ -19,15 +19,12 @@ if TYPE_CHECKING:
         def stopped_by(self) -> str: ...
 
 
-RunT = TypeVar("RunT", bound="_FinishedRun", contravariant=True)  # noqa: PLC0105
-"""The class of run that a property is written for."""
-
 _INCONCLUSIVE_STOPS = ("interrupted", "departed", "fault")
 """Reasons to stop that say nothing about the program: Ctrl-C, a replay that departs from its
 recording, and a bug in the framework."""
 
 
-class PropertyChecker(Protocol[RunT]):
+class PropertyChecker[RunT: _FinishedRun](Protocol):
     """The interface of a property: an observer that is also called before and after a run."""
 
     name: str
@@ -60,7 +57,7 @@ def declared_faulty_devices(judges: Iterable[object]) -> set[int]:
     return set(indices)
 
 
-class PropertyCheckers(Generic[RunT]):
+class PropertyCheckers[RunT: _FinishedRun]:
     """The properties of one run. It begins each of `judges`, and adds it to the `observers`."""
 
     def __init__(

@@ -15,7 +15,7 @@ from array import array
 from collections.abc import Callable, Iterable
 from enum import Enum, auto
 from types import CodeType, FrameType
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from emulators.base.blame import is_caller_of_program
 from emulators.base.clock import running_time
@@ -68,7 +68,6 @@ _CPU = 0
 _REAL = 1
 """The indices into `suite_totals`, and into the lists of times that have the same layout."""
 
-_Function = TypeVar("_Function", bound=Callable[..., Any])
 _callers_of_suites: set[CodeType] = set()
 _runners_of_programs: set[CodeType] = set()
 
@@ -83,13 +82,13 @@ def program_real_time() -> float:
     return running_time() - suite_totals[_REAL]
 
 
-def calls_suite(function: _Function) -> _Function:
+def calls_suite[Function: Callable[..., Any]](function: Function) -> Function:
     """Decorator: whatever the function calls is the work of the suite, wherever it is defined."""
     _callers_of_suites.add(function.__code__)
     return function
 
 
-def runs_program(function: _Function) -> _Function:
+def runs_program[Function: Callable[..., Any]](function: Function) -> Function:
     """Decorator: the function runs the program, so its time is not charged to a calling suite."""
     _runners_of_programs.add(function.__code__)
     return function

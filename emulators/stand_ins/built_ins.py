@@ -115,7 +115,7 @@ class BuiltIns:
         """
         try:
             return builtins.input(prompt)
-        except (EOFError, ValueError):  # there is no input, or the stream is closed
+        except EOFError, ValueError:  # there is no input, or the stream is closed
             if _current_device_index() is None:
                 return ""
             raise EOFError(

@@ -174,18 +174,18 @@ class datetime(dt.datetime, metaclass=_DateType):  # noqa: N801
     @classmethod
     def fromtimestamp(cls, timestamp: float, tz: dt.tzinfo | None = None) -> datetime:
         """Return the date and time for seconds since 1970."""
-        aware = super().fromtimestamp(timestamp, tz or dt.timezone.utc)
+        aware = super().fromtimestamp(timestamp, tz or dt.UTC)
         return aware.replace(tzinfo=tz)  # without `tz` the result is naive, as Python's is
 
     def timestamp(self) -> float:
         """Return this date and time in seconds since 1970."""
-        aware = self if self.tzinfo is not None else self.replace(tzinfo=dt.timezone.utc)
+        aware = self if self.tzinfo is not None else self.replace(tzinfo=dt.UTC)
         return dt.datetime.timestamp(aware)
 
     def astimezone(self, tz: dt.tzinfo | None = None) -> datetime:
         """Return the same time in another time zone."""
-        aware = self if self.tzinfo is not None else self.replace(tzinfo=dt.timezone.utc)
-        return dt.datetime.astimezone(aware, tz or dt.timezone.utc)
+        aware = self if self.tzinfo is not None else self.replace(tzinfo=dt.UTC)
+        return dt.datetime.astimezone(aware, tz or dt.UTC)
 
     @classmethod
     def now(cls, tz: dt.tzinfo | None = None) -> datetime:

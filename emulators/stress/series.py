@@ -101,7 +101,7 @@ class Extremes(NamedTuple):
 
     def combine(self, other: Extremes) -> Extremes:
         """Return the greater value of each field."""
-        return Extremes(*map(max, self, other))
+        return Extremes(*map(max, self, other, strict=False))
 
 
 @dataclass

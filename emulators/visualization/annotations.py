@@ -89,7 +89,7 @@ def parse_annotations(appearance: object, devices: int | None = None) -> tuple[M
         elif value is not None:
             try:
                 annotations += _parse_entry(key, value, bold=bool(appearance.get("bold")))
-            except (TypeError, ValueError, AttributeError):
+            except TypeError, ValueError, AttributeError:
                 example = _KINDS[key].example
                 raise InvalidAnnotationError(f'"{key}" must look like {example}') from None
     if devices is not None:

@@ -44,7 +44,7 @@ class WorkerProcess:
         assert self.process.stdout is not None
         try:
             return pickle.load(self.process.stdout)
-        except (EOFError, OSError, ValueError, pickle.UnpicklingError):
+        except EOFError, OSError, ValueError, pickle.UnpicklingError:
             return f"a process exited with status {self.process.wait()}"
 
     def close(self) -> None:

@@ -53,7 +53,7 @@ def _label_table(message: Any) -> str:
     routes = "1 route" if count == 1 else f"{count} routes"
     try:
         _next_hop, distance = message.table[0]
-    except (LookupError, TypeError, ValueError):  # There is no such row, or it has another form.
+    except LookupError, TypeError, ValueError:  # There is no such row, or it has another form.
         return f"Table ({routes})"
     return f"Table ({routes}, {_format_hops(distance)} to 0)"
 

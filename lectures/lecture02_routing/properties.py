@@ -345,7 +345,7 @@ def _describe_row_error(
         return f"device {device} has no row for device {destination}, which is {position}"
     try:
         next_hop, distance = row
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return (
             f"the row of device {device} for device {destination} is {words.format_value(row)}, "
             "not a next hop and a distance"

@@ -120,7 +120,7 @@ def _is_merge_and_tick(old_stamp: Any, message_stamp: Any, new_stamp: Any, devic
     try:
         expected_stamp = [max(entries) for entries in zip(old_stamp, message_stamp, strict=True)]
         expected_stamp[device] += 1
-    except (IndexError, TypeError, ValueError):
+    except IndexError, TypeError, ValueError:
         return False
     return list(new_stamp) == expected_stamp
 

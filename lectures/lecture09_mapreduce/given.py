@@ -91,7 +91,7 @@ class BaseMapReduceClient(Device):
         try:
             for filename in self.result_files:
                 counts.update(read_counts(results_folder, filename))
-        except (OSError, ValueError):  # a student's reducers may use a different format
+        except OSError, ValueError:  # a student's reducers may use a different format
             print(f"Client {self.index}: the results are in {filenames}")
             return
         most_common = ", ".join(f"{word} {count}" for word, count in counts.most_common(3))

@@ -60,7 +60,7 @@ def _parse_any_format(text: str) -> list[tuple[str, int]]:
     try:
         counts = dict(json.loads(text))
         return [(str(word), int(count)) for word, count in counts.items()]
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return _parse_lines(text)
 
 

@@ -71,7 +71,7 @@ def _describe_chain(message: Any) -> str:
         return "1 block"
     try:
         return f"{len(chain)} ending in {_name_block(chain[-1], parent=chain[-2])}"
-    except (AttributeError, LookupError, TypeError):  # The student's blocks have another form.
+    except AttributeError, LookupError, TypeError:  # The student's blocks have another form.
         return words.plural(len(chain), "block")
 
 

@@ -114,7 +114,7 @@ def blame_join(run: GradedRun) -> list[about.Subject]:
 
     try:
         link_subjects = blame_broken_link(run)
-    except (Missing, TypeError):  # The routing data has a form that we cannot read.
+    except Missing, TypeError:  # The routing data has a form that we cannot read.
         return subjects
     if link_subjects:
         # The node with the broken link may have ignored a notification about the new node.
@@ -150,7 +150,7 @@ def blame_get(
         holders = _list_holders(run, guid)
         owner = find_owner(ring, guid, bits)
         link_subjects = blame_broken_link(run, announcements)
-    except (Missing, TypeError, ValueError):  # The nodes' state has a form that we cannot read.
+    except Missing, TypeError, ValueError:  # The nodes' state has a form that we cannot read.
         return [about.ignored(hops[-1])] if hops else []
 
     route_subjects = blame_route(ring, owner, hops)

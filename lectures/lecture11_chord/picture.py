@@ -40,7 +40,7 @@ def _list_finger_devices(device: object) -> list[int] | None:
     try:
         # A finger is a pair of a device index and a chord id.
         return [int(finger[0]) for finger in fingers] if fingers else None
-    except (TypeError, ValueError, LookupError):  # The student stores fingers in another form.
+    except TypeError, ValueError, LookupError:  # The student stores fingers in another form.
         return None
 
 

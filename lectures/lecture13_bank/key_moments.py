@@ -27,7 +27,7 @@ def _summarize_record(record: object) -> _RecordSummary | None:
         return None
     try:
         in_transit = {source: sum(amounts) for source, amounts in record.channels.items()}
-    except (AttributeError, TypeError):
+    except AttributeError, TypeError:
         return None
     return _RecordSummary(record.balance, in_transit, is_complete=not record.open)
 

@@ -267,7 +267,7 @@ class AnswerRule(_ValueAgeRule):
     def _merge_knowledge(self, node: int, sender_knowledge: Knowledge) -> None:
         """Merge a message's vector clock into that of a node, and advance the node's own entry."""
         # This is the hot path. For each device, take the later of the two entries.
-        knowledge = list(map(max, self.device_knowledge[node], sender_knowledge))
+        knowledge = list(map(max, self.device_knowledge[node], sender_knowledge, strict=False))
         latest_request, _ = knowledge[GATEWAY]
         knowledge[node] = (latest_request, len(self.received_values[node]))
         self.device_knowledge[node] = tuple(knowledge)

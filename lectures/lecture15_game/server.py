@@ -81,7 +81,7 @@ def every(rounds: float) -> Callable[[Any], Any]:
 class Request:
     """A request that has been sent. Its `answer` is None until the reply arrives."""
 
-    def __init__(self, server: "Server", timeout: float) -> None:
+    def __init__(self, server: Server, timeout: float) -> None:
         self.server = server
         self.timeout = timeout
         self.answer: Any = None

@@ -244,5 +244,5 @@ def _read_match_index(leader: ServerState, follower: int) -> int:
     """Return a leader's `match_index` for a follower, or 0 if it keeps that in another form."""
     try:
         return int(leader.match_index[follower])
-    except (TypeError, LookupError):
+    except TypeError, LookupError:
         return 0

@@ -59,7 +59,7 @@ def _label_append_entries(message: Any) -> str:
         return f"Heartbeat, term {message.term}"
     try:
         commands = [_format_command(entry) for entry in entries]
-    except (AttributeError, LookupError):  # A copy of the message may leave entries out.
+    except AttributeError, LookupError:  # A copy of the message may leave entries out.
         commands = ["…"]
     if len(commands) > _MAX_LISTED_ENTRIES:
         commands = [commands[0], "…", commands[-1]]

@@ -134,7 +134,7 @@ def read_state(server: Any) -> ServerState:
         snapshot_index = server.snapshot_index
         applied_commands = server.applied_commands
         commit_index = max(server.commit_index, snapshot_index, _get_last_applied(applied_commands))
-    except (AttributeError, TypeError):
+    except AttributeError, TypeError:
         _raise_missing(server)
     if not isinstance(term, int):
         _raise_missing(server)

@@ -101,7 +101,7 @@ def _list_tagged_elements(value: Any) -> list[str]:
         if any(isinstance(pair, str) for pair in pairs):
             return []  # A string of two letters would unpack like a pair.
         elements = [element for element, _tag in pairs]
-    except (LookupError, TypeError, ValueError):
+    except LookupError, TypeError, ValueError:
         return []
     if all(isinstance(element, str) for element in elements):
         return elements

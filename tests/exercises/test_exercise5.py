@@ -241,7 +241,8 @@ def test_a_vector_clock_is_smaller_exactly_where_there_is_a_path(pictures, seed)
         assert past == {
             other.name
             for other in points
-            if other is not point and all(map(operator.le, other.vector, point.vector))
+            if other is not point
+            and all(map(operator.le, other.vector, point.vector, strict=False))
         }
 
 

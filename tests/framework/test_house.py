@@ -54,7 +54,7 @@ def project_files():
     command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     try:
         output = subprocess.check_output(command, cwd=ROOT, text=True, stderr=subprocess.DEVNULL)
-    except (OSError, subprocess.CalledProcessError):
+    except OSError, subprocess.CalledProcessError:
         pytest.skip("git is missing, as under Wine, or this is no checkout")
     return sorted(name for name in set(output.split("\0")) if (ROOT / name).is_file())
 

@@ -80,7 +80,7 @@ class Point:
     device: int
     kind: str
     number: tuple | None = None
-    cause: "Point | None" = None
+    cause: Point | None = None
     name: str = ""
     lamport: int = 0
     vector: tuple = ()

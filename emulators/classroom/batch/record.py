@@ -149,7 +149,7 @@ def load_record(path: Path, key: str) -> GradingRecord | None:
         if version != FORMAT_VERSION or stored_key != key:
             return None
         return GradingRecord(**fields)
-    except (OSError, ValueError, TypeError, KeyError):
+    except OSError, ValueError, TypeError, KeyError:
         return None
 
 
@@ -246,7 +246,7 @@ def parse_untrusted_why(data: Any) -> Why | None:
         # The list of names has a higher limit than the other lists.
         fields["names"] = [_truncate(name) for name in why.names[:_MAX_NAMES]]
         return Why.from_dict(fields)
-    except (msgspec.MsgspecError, ValueError):
+    except msgspec.MsgspecError, ValueError:
         return None
 
 

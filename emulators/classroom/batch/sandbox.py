@@ -101,6 +101,6 @@ class ProcessLimits:
             new_limit = limit if hard_limit == resource.RLIM_INFINITY else min(limit, hard_limit)
             try:
                 resource.setrlimit(kind, (new_limit, new_limit))  # The soft and the hard limit.
-            except (ValueError, OSError):
+            except ValueError, OSError:
                 unsupported.append(name)
         return unsupported

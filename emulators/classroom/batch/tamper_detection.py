@@ -129,7 +129,7 @@ def find_changes(before: Snapshot) -> list[str]:
 
 def _are_same_objects(first: list[Any], second: list[Any]) -> bool:
     """Compare two lists by the identity of their items, so that no `__eq__` is called."""
-    return len(first) == len(second) and all(map(is_, first, second))
+    return len(first) == len(second) and all(map(is_, first, second, strict=False))
 
 
 def _run_probes(probes: list[Probe]) -> set[str]:

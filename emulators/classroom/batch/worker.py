@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any, BinaryIO, NoReturn, TypeVar
+from typing import Any, BinaryIO, NoReturn
 
 import msgspec
 
@@ -60,8 +60,6 @@ _MAX_REPORTED_CHANGES = 10
 _TRACING_TIMEOUT = 30.0
 """Real seconds that the tracing of one run may take."""
 _NOT_TRACED = Why(problem="The run could not be traced within the limits of grading.")
-
-_Result = TypeVar("_Result")
 
 
 def main() -> int:
@@ -280,14 +278,14 @@ def _trace_failures(
             yield verdict.case.name, why
 
 
-def _run_student_code(
-    function: Callable[[], _Result], confinement: Confinement, timeout: float | None = None
-) -> _Result | None:
+def _run_student_code[Result](
+    function: Callable[[], Result], confinement: Confinement, timeout: float | None = None
+) -> Result | None:
     """Call a function that runs student code in a new thread, where it cannot reach our frames.
 
     Return its result, or None if it raises or does not return within `timeout` seconds.
     """
-    results: list[_Result | None] = []
+    results: list[Result | None] = []
     finished = threading.Event()
 
     def call() -> None:

@@ -61,7 +61,7 @@ def _parse_message(line: bytes, secret: str) -> _WorkerMessage | None:
     """Parse a line of a worker's output. Return None if it is malformed or lacks the secret."""
     try:
         claimed_secret, kind, value = json.loads(line)
-    except (ValueError, TypeError, RecursionError):
+    except ValueError, TypeError, RecursionError:
         return None
     return _WorkerMessage(kind, value) if claimed_secret == secret else None
 

@@ -70,7 +70,7 @@ def read_code_cells(content: bytes) -> list[str]:
     try:
         cells = json.loads(content)["cells"]
         texts = ["".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"]
-    except (ValueError, LookupError, TypeError, RecursionError):
+    except ValueError, LookupError, TypeError, RecursionError:
         raise Unreadable("is a damaged notebook") from None
     # End each line with a line feed, and replace the characters that UTF-8 cannot encode.
     texts = [re.sub(r"\r\n?", "\n", text).removesuffix("\n") + "\n" for text in texts]

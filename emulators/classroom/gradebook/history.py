@@ -70,7 +70,7 @@ def read_file_hashes(results: Path) -> dict[str, str | None]:
     """Return the hash of the files that each student had handed in at the last grading."""
     try:
         return {name: basis.files for name, basis in _read_history(results / _HISTORY_FILE).items()}
-    except (OSError, ValueError, msgspec.DecodeError):
+    except OSError, ValueError, msgspec.DecodeError:
         return {}
 
 
@@ -103,9 +103,9 @@ class GradeHistory:
         self._current: dict[str, _Basis] = {}
         try:
             self._previous = _read_history(self._file)
-        except (FileNotFoundError, NotADirectoryError):
+        except FileNotFoundError, NotADirectoryError:
             pass
-        except (OSError, ValueError, msgspec.DecodeError):
+        except OSError, ValueError, msgspec.DecodeError:
             warn(f"{self._file} cannot be read, so the reasons for changed grades are incomplete")
 
     def add_submission(self, hand_in: HandIn, job: GradingJob) -> None:

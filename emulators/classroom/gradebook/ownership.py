@@ -42,7 +42,7 @@ def read_owner(results: Path) -> Owner | None:
     """Return the class of a folder of results, with absolute paths. Earlier releases wrote none."""
     try:
         owner = msgspec.convert(json.loads((results / OWNER_FILE).read_bytes()), type=Owner)
-    except (OSError, ValueError, msgspec.ValidationError):
+    except OSError, ValueError, msgspec.ValidationError:
         return None
     owner.download = os.path.realpath(results / owner.download)
     owner.decisions = os.path.realpath(results / owner.decisions)

@@ -130,7 +130,7 @@ def _find_other_lecture_in_results(lecture: int, folder: Path) -> str | None:
     for file in [folder / OWNER_FILE, *folder.glob("*.json")]:
         try:
             stored_lecture = json.loads(file.read_bytes())["lecture"]
-        except (OSError, ValueError, LookupError, TypeError):
+        except OSError, ValueError, LookupError, TypeError:
             continue  # the file is not a result
         if stored_lecture == lecture:
             return None

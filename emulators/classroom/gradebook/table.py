@@ -120,7 +120,7 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
     """
     try:
         rows = read_table(path).rows if path.is_file() else []
-    except (OSError, UsageError):
+    except OSError, UsageError:
         return []
     # The table keeps the bytes that it cannot decode, in a form that cannot be printed.
     printable_rows = ([replace_unprintable(cell) for cell in row] for row in rows)

@@ -87,7 +87,7 @@ def _read_provided_folders(path: Path, system: System) -> list[str]:
         return []
     except OSError as error:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
-    except (zipfile.BadZipFile, ValueError, NotImplementedError):
+    except zipfile.BadZipFile, ValueError, NotImplementedError:
         raise refusal from None
 
     if not all(_is_feedback_entry(name, system) for name in names):

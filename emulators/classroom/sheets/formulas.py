@@ -81,7 +81,7 @@ def _find_inputs(formula: str, own_sheet: str) -> list[_ColumnRange] | None:
                 return None
             if token.subtype == Token.RANGE:
                 inputs.append(_parse_reference(token.value, own_sheet))
-    except (TokenizerError, ValueError, IndexError):
+    except TokenizerError, ValueError, IndexError:
         return None
     return inputs
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import argparse
 from collections.abc import Collection, Iterable
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.usage_error import UsageError, warn
 from emulators.options.declaration import options_of
@@ -16,10 +16,10 @@ from emulators.options.declaration import options_of
 if TYPE_CHECKING:
     from emulators.commands.request import Request
 
-_Request = TypeVar("_Request", bound="Request")
 
-
-def build_request(options: argparse.Namespace, request_class: type[_Request]) -> _Request:
+def build_request[RequestT: Request](
+    options: argparse.Namespace, request_class: type[RequestT]
+) -> RequestT:
     """Create a request from parsed options. Raises `UsageError` if they are invalid.
 
     Options without a value are left out, so that the defaults of `request_class` apply.

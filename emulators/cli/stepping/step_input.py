@@ -71,7 +71,7 @@ def _read_line(stream: TextIO) -> str:
     try:
         with hide_status_line():
             return stream.readline(MAX_ARGUMENT_LENGTH)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
 
 

@@ -53,7 +53,7 @@ def _find_piped_streams() -> Iterator[tuple[str, Any]]:
 def _is_pipe(stream: Any) -> bool:
     try:
         mode = os.fstat(stream.fileno()).st_mode
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 

@@ -54,7 +54,7 @@ def find_borrowed_class(lecture: int, file: Path, name: str, algorithm: str) -> 
         inherited_names = trace_lineage(base.file, base.definition.name).names
         has_mixin = not empty_names.union(inherited_names).issuperset(lineage.names)
         return None if has_mixin or any(map(_has_patch, lineage.files)) else base
-    except (OSError, SyntaxError, RecursionError):  # reported when the file is loaded
+    except OSError, SyntaxError, RecursionError:  # reported when the file is loaded
         return None
 
 

@@ -70,7 +70,7 @@ def detect_template(lecture: int, file: Path) -> str:
             has_old_import = "emulators.Device" in modules
             if not has_old_import and not _has_code_of_original_only(lecture, source):
                 return CURRENT_TEMPLATE
-    except (OSError, SyntaxError, ValueError, RecursionError):
+    except OSError, SyntaxError, ValueError, RecursionError:
         return CURRENT_TEMPLATE
     return ORIGINAL
 

@@ -52,7 +52,7 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
         if read_source(template) == read_source(file):
             return None
         return ProvidedCode(current_course(), lecture, template)
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return None
 
 

@@ -100,5 +100,5 @@ def _match_stubs(file: Path, algorithm: str) -> list[Stub]:
 def _list_definitions(file: Path, algorithm: str) -> list[tuple[str, ast.ClassDef | FunctionNode]]:
     try:
         return list(reachable_definitions(classes_in(file), algorithm))
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return []

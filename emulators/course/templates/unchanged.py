@@ -131,7 +131,7 @@ def is_unchanged_class(file: Path, name: str, template: Path | None = None) -> b
         as_written = classes_in(file)
         trimmed = _classes_without_unused_additions(file, template)
         template_classes = {} if template is None else classes_in(template)
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return False
     earlier = earlier_templates_for_file(template or file)
     # `earlier.given` names the classes that earlier templates provided in full.
@@ -153,7 +153,7 @@ def has_provided_mistake(file: Path, name: str) -> bool:
     """Return whether a class still has a method that an earlier template provided with a bug."""
     try:
         definition = classes_in(file).get(name)
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return False
     earlier = earlier_templates_for_file(file)
     if definition is None:
@@ -186,7 +186,7 @@ def _find_duplicated_class(
     try:
         definition = _classes_without_unused_additions(file, template).get(name)
         template_classes = _provided_classes(template)
-    except (OSError, SyntaxError, ValueError):
+    except OSError, SyntaxError, ValueError:
         return ""
     if definition is None or name in template_classes:
         return ""

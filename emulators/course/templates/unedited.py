@@ -75,7 +75,7 @@ def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) ->
 def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:
     try:
         entries = _decode_entries(manifest_path.read_bytes())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     entry = entries.get(f"exercises/{name}")
     return None if entry is None else entry.text

@@ -121,7 +121,7 @@ def _is_well_formed(name: str, text: bytes) -> bool:
             tomllib.loads(text.decode())
         elif name.endswith(".json"):
             json.loads(text)
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+    except SyntaxError, ValueError, RecursionError, MemoryError:
         return False
     return True
 
@@ -133,7 +133,7 @@ def _check_names(base: bytes, own: bytes, new: bytes, merged: bytes) -> None:
         lost_names = _undefined_names(merged) & (_global_names(own) | _global_names(new))
         # Names that the student has changed, and that the new version no longer defines.
         moved_names = _changed_names(base, own) & (_defined_names(base) - _defined_names(new))
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         return  # Only the merged file is valid Python, so there is nothing to compare it with.
     if lost_names:
         raise Unmergeable(f"merged with yours, it would use {min(lost_names)} without defining it")

@@ -102,7 +102,7 @@ def read_handout(path: Path) -> UpdateSource:
             raise UsageError(f"there is no folder or zip archive {path}")
         with zipfile.ZipFile(path) as archive:
             return _read_listed_files(path, _archive_reader(path, archive))
-    except (UsageError, MemoryError):
+    except UsageError, MemoryError:
         raise
     except OSError as error:
         reason = error.strerror or error

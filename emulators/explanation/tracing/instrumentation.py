@@ -118,7 +118,7 @@ def instrument_original(
         if compile_program_file(path, tree) != original_code:
             return None
         file = instrument(read_source(path), str(path), tree, counts_ticks=False)
-    except (OSError, SyntaxError, ValueError):  # it has been deleted, or is being edited
+    except OSError, SyntaxError, ValueError:  # it has been deleted, or is being edited
         return None
     _files_by_original_code[original_code] = file
     return file

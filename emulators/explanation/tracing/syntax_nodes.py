@@ -8,15 +8,13 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Sequence
-from typing import Any, TypeVar
-
-_Node = TypeVar("_Node", bound=ast.AST)
+from typing import Any
 
 LOAD = ast.Load()
 STORE = ast.Store()
 
 
-def copy_node(node: _Node, /, **changes: Any) -> _Node:
+def copy_node[Node: ast.AST](node: Node, /, **changes: Any) -> Node:
     """Return a shallow copy of a node, in which the fields in `changes` are replaced."""
     node_class = type(node)
     duplicate = node_class.__new__(node_class)
@@ -24,7 +22,7 @@ def copy_node(node: _Node, /, **changes: Any) -> _Node:
     return duplicate
 
 
-def make_node(node_class: type[_Node], anchor: Any, /, **fields: Any) -> _Node:
+def make_node[Node: ast.AST](node_class: type[Node], anchor: Any, /, **fields: Any) -> Node:
     """Return a new syntax node that has the line number of the node `anchor`."""
     node = node_class(**fields)
     line = anchor.lineno

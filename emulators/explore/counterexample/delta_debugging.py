@@ -13,7 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from emulators.explore import budget
 
@@ -26,15 +26,14 @@ class HasDevice(Protocol):
         """The index of the device that the item belongs to."""
 
 
-Item = TypeVar("Item", bound=HasDevice)
-Trial = tuple[tuple[int, ...], Sequence[Item]]
+type Trial[Item: HasDevice] = tuple[tuple[int, ...], Sequence[Item]]
 """The size of a counterexample, as a key for comparisons, and its items."""
 
 _INITIAL_CHUNK_COUNT = 4
 """Into how many chunks a counterexample is divided at first. Later chunks are smaller."""
 
 
-def minimize(
+def minimize[Item: HasDevice](
     first: Trial[Item],
     replay: Callable[[list[Item]], Trial[Item] | None],
     changes: Iterable[Callable[[list[Item]], Iterator[list[Item]]]],
@@ -66,7 +65,7 @@ def minimize(
     return best
 
 
-def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
+def shorter_variants[Item: HasDevice](best: list[Item]) -> Iterator[list[Item]]:
     """Yield variants of `best` with items left out, until a whole pass no longer shortens it.
 
     Between two yields, the caller overwrites `best` in place if it accepts the variant. The first
@@ -83,7 +82,9 @@ def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
             return
 
 
-def _variants_without_last_items(device: int, best: list[Item]) -> Iterator[list[Item]]:
+def _variants_without_last_items[Item: HasDevice](
+    device: int, best: list[Item]
+) -> Iterator[list[Item]]:
     """Yield variants of `best` without the last items of one device.
 
     The first variant drops all the items of the device. The caller accepts a variant by overwriting
@@ -101,7 +102,9 @@ def _variants_without_last_items(device: int, best: list[Item]) -> Iterator[list
             count //= 2
 
 
-def _variants_without_chunks(best: list[Item], chunk_size: int) -> Iterator[list[Item]]:
+def _variants_without_chunks[Item: HasDevice](
+    best: list[Item], chunk_size: int
+) -> Iterator[list[Item]]:
     """Yield variants of `best` without a chunk of consecutive items, in ever smaller chunks.
 
     The caller accepts a variant by overwriting `best` in place. The same position is then tried
@@ -118,7 +121,7 @@ def _variants_without_chunks(best: list[Item], chunk_size: int) -> Iterator[list
         chunk_size //= 2
 
 
-def regrouped_variants(best: list[Item]) -> Iterator[list[Item]]:
+def regrouped_variants[Item: HasDevice](best: list[Item]) -> Iterator[list[Item]]:
     """Yield variants of `best` that bring the items of one device together.
 
     Each variant moves one item to just after the previous item of the same device. The variants are
@@ -133,7 +136,7 @@ def regrouped_variants(best: list[Item]) -> Iterator[list[Item]]:
             yield variant
 
 
-def _previous_index_of_device(items: list[Item], index: int) -> int | None:
+def _previous_index_of_device[Item: HasDevice](items: list[Item], index: int) -> int | None:
     """Return the index of the closest earlier item of the same device, or None.
 
     Item 0 is never returned, because it stands for the construction of the devices.

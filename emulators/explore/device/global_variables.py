@@ -194,9 +194,11 @@ class SharedVariableStore:
         # Most steps assign nothing, and comparing identities is the fastest way to see that.
         if self._values_by_number:
             previous_values = self._values_by_number[self.current_number]
-            if all(map(operator.is_, values, previous_values)):
+            if all(map(operator.is_, values, previous_values, strict=False)):
                 return self.current_number
-        key = tuple(map(_comparison_key, self._variables, values, self._initial_values))
+        key = tuple(
+            map(_comparison_key, self._variables, values, self._initial_values, strict=False)
+        )
         if key not in self._numbers:
             self._numbers[key] = len(self._values_by_number)
             self._values_by_number.append(values)

@@ -197,7 +197,7 @@ def _attribute_or_missing(device: Device, name: str) -> Any:
     """Return an attribute of a device, or `MISSING` if reading it fails in any way."""
     try:
         return read_attribute(device, name)
-    except (Exception, SystemExit, Unresponsive):
+    except Exception, SystemExit, Unresponsive:
         return MISSING
 
 

@@ -85,7 +85,7 @@ def _vacuity_reason(checker: Property, devices: Mapping[int, Any]) -> str:
     """Ask a property why it has had nothing to check. Return "" if it gives no reason."""
     try:
         return str(call_guarded(checker, checker.not_judged, devices) or "")
-    except (PropertyMistake, CannotTell):  # The method may work only once a run is over.
+    except PropertyMistake, CannotTell:  # The method may work only once a run is over.
         return ""
 
 
@@ -96,5 +96,5 @@ def always_exempt_devices(judge: Property) -> Mapping[int, str]:
     """
     try:
         return dict(call_guarded(judge, judge.exempt, {}))
-    except (PropertyMistake, CannotTell):
+    except PropertyMistake, CannotTell:
         return {}

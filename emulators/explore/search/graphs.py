@@ -6,12 +6,9 @@ None of them is recursive, because a path may be much longer than Python's recur
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
-from typing import TypeVar
-
-Node = TypeVar("Node", bound=Hashable)
 
 
-def strong_components(
+def strong_components[Node: Hashable](
     nodes: Iterable[Node], successors: Callable[[Node], Iterable[Node]]
 ) -> Iterator[list[Node]]:
     """Yield the strongly connected components that `nodes` reach, in reverse topological order.
@@ -53,7 +50,7 @@ def strong_components(
                 lowlink[node] = min(lowlink[node], index[child])
 
 
-def _pop_through(stack: list[Node], last: Node) -> list[Node]:
+def _pop_through[Node: Hashable](stack: list[Node], last: Node) -> list[Node]:
     """Pop nodes up to and including `last`, and return them in that order."""
     popped = [stack.pop()]
     while popped[-1] != last:
@@ -69,7 +66,7 @@ def bottom_components(nodes: Iterable[int], graph: dict[int, list[int]]) -> Iter
             yield component
 
 
-def nodes_not_reaching(
+def nodes_not_reaching[Node: Hashable](
     goals: Iterable[Node], nodes: Collection[Node], successors: Callable[[Node], Iterable[Node]]
 ) -> list[Node]:
     """Return the nodes from which no path leads to one of the goals, in their given order."""

@@ -113,7 +113,7 @@ def _stop_search_if_worker_is_gone() -> Iterator[None]:
     """Turn the error from a closed pipe to a worker into `SearchStopped`."""
     try:
         yield
-    except (EOFError, OSError):
+    except EOFError, OSError:
         raise SearchStopped("gone") from None
 
 

@@ -52,7 +52,7 @@ def read_hidden_cases(lecture: int) -> HiddenCases:
         if assignment is None:
             return HiddenCases()
         return HiddenCases(**ast.literal_eval(assignment[1]))
-    except (OSError, SyntaxError, TypeError, ValueError):
+    except OSError, SyntaxError, TypeError, ValueError:
         # The suite's author may have used the name for something else.
         return HiddenCases()
 

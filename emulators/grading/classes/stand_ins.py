@@ -7,7 +7,7 @@ missing algorithm, so its behavior decides, and never its name.
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.student_program import StudentProgram
@@ -18,7 +18,6 @@ ClassTrial = Callable[[str, str], float]
 """Takes an algorithm and a student's class, and returns the share of its points that it earns."""
 _Shares = Mapping[str, Mapping[str, float]]
 """The results of such trials, as ``shares[algorithm][class_name]``."""
-_Submission = TypeVar("_Submission", bound=StudentProgram)
 
 
 class _Assignment(NamedTuple):
@@ -28,9 +27,9 @@ class _Assignment(NamedTuple):
     class_by_algorithm: dict[str, str]
 
 
-def assign_stand_ins(
-    submission: _Submission, cases: Sequence[CurrentCase], trial: ClassTrial
-) -> _Submission:
+def assign_stand_ins[Program: StudentProgram](
+    submission: Program, cases: Sequence[CurrentCase], trial: ClassTrial
+) -> Program:
     """Return the submission with classes of the student in place of its missing algorithms.
 
     `trial(algorithm, class_name)` returns the share of an algorithm's points that a class earns.

@@ -115,7 +115,7 @@ def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifact
             repetition = _record_run(run, file, recorder)
             with contextlib.closing(Recorded(file)) as recorded:
                 recording = None if recorded.is_truncated else file
-        except (OSError, UsageError):  # The disk is full, or the folder is read-only.
+        except OSError, UsageError:  # The disk is full, or the folder is read-only.
             # Do without the file. The recorder may have seen a part of the run, so start afresh.
             return _repeat_run(run, file=None, with_page=with_page)
     if not take_fingerprint(repetition).matches(take_fingerprint(run, is_over=not run.story)):

@@ -36,7 +36,7 @@ def create_working_folder(folder: Path, course: Course, lecture: int) -> None:
         return
     try:
         prepare(folder, {})
-    except (OSError, UsageError):
+    except OSError, UsageError:
         raise
     except Exception as error:  # `prepare` is the instructor's code.
         raise UsageError(describe_course_error(error) or describe(error)) from None

@@ -14,7 +14,7 @@ import os
 from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from fractions import Fraction
 from pathlib import Path
 from typing import Any
@@ -244,7 +244,7 @@ def build_classroom50_result(report: Report) -> dict[str, Any]:
         "commit": os.getenv("COMMIT_URL", ""),
         "release": os.getenv("RELEASE_URL", ""),
         "review": os.getenv("REVIEW_URL") or os.getenv("COMMIT_URL", ""),
-        "datetime": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "datetime": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
         "score": sum(test["score"] for test in tests),
         "max-score": sum(test["max-score"] for test in tests),
         "tests": tests,

@@ -8,7 +8,6 @@ from __future__ import annotations
 import ast
 from collections import defaultdict
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 from emulators.course.catalog import current_course
 from emulators.course.templates.detection import count_added_statements
@@ -21,11 +20,9 @@ MIN_ADDED_STATEMENTS = 4
 
 _MAX_PROGRAM_BYTES = 200_000
 
-Author = TypeVar("Author")
-
 
 @dataclass
-class _Copies(Generic[Author]):
+class _Copies[Author]:
     """Who has handed in one and the same program."""
 
     authors: list[Author] = field(default_factory=list)
@@ -38,7 +35,7 @@ class _Copies(Generic[Author]):
         return len(self.authors) > 1 and not is_one_team
 
 
-class EqualFiles(Generic[Author]):
+class EqualFiles[Author]:
     """Compares the files of a class one at a time, and stores only a fingerprint of each."""
 
     def __init__(self, lecture: int) -> None:
@@ -57,7 +54,7 @@ class EqualFiles(Generic[Author]):
             if count_added_statements(self._lecture, tree) < MIN_ADDED_STATEMENTS:
                 return
             fingerprint = fingerprint_program(tree, self._template_shapes)
-        except (SyntaxError, ValueError, RecursionError, MemoryError):
+        except SyntaxError, ValueError, RecursionError, MemoryError:
             self.skipped_count += 1
         else:
             self._copies[fingerprint].authors.append(author)

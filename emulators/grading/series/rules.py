@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import TypeVar
 
 from emulators.base.errors import UsageError
 from emulators.grading.execution.builtin_checks import BUILTIN_CHECKS
@@ -19,8 +18,6 @@ from emulators.grading.outcome import CouldNotRun, Failed
 from emulators.properties.property import Property
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.stress.model import resolve_check_names
-
-_Check = TypeVar("_Check", bound=Judgement)
 
 
 @dataclass
@@ -32,13 +29,13 @@ class RuleTracker:
     excuse: str | None = None
     """The suite's reason for counting a failure only as a broken rule, if it has given one."""
 
-    def check(
+    def check[Check: Judgement](
         self,
-        satisfy: Callable[[Sequence[_Check | str]], None],
-        guarantees: Sequence[_Check],
-        rules: Sequence[_Check],
+        satisfy: Callable[[Sequence[Check | str]], None],
+        guarantees: Sequence[Check],
+        rules: Sequence[Check],
         config: RunConfig,
-        fallback: Sequence[_Check] = (),
+        fallback: Sequence[Check] = (),
     ) -> None:
         """Call `satisfy` with all checks, and again without the rules if one of them is broken.
 
@@ -100,11 +97,11 @@ def list_violation_names(check: Judgement, config: RunConfig) -> list[str]:
     return [getattr(check, "__name__", "")]
 
 
-def _remove_rules(
-    checks: Sequence[_Check], rule_names: set[str], config: RunConfig
-) -> list[_Check | str]:
+def _remove_rules[Check: Judgement](
+    checks: Sequence[Check], rule_names: set[str], config: RunConfig
+) -> list[Check | str]:
     """Return the checks with names such as ``all`` expanded, and without those that are rules."""
-    remaining: list[_Check | str] = []
+    remaining: list[Check | str] = []
     for check in checks:
         if not isinstance(check, str):
             remaining.append(check)

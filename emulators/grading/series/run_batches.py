@@ -87,7 +87,7 @@ class EconomicalRunner:
             return None
         try:
             run = self._perform_run(short_config)
-        except (NotPassed, CannotTell, PropertyMistake):
+        except NotPassed, CannotTell, PropertyMistake:
             # The lower limits may be the cause, for example by cutting a scripted scenario short.
             return None
         if run.hangs:

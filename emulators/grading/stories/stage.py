@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
 from random import Random
-from typing import Any, NoReturn, TypeVar, cast
+from typing import Any, NoReturn, cast
 
 from emulators.base.phrases import listed
 from emulators.base.time_units import seconds as ticks_to_seconds
@@ -31,7 +31,6 @@ TextSource = str | Callable[[Devices], str]
 """A text, or a function of the devices that returns it when the case fails."""
 SubjectSource = Subjects | Callable[[Devices], Subjects]
 """What a failure is about, or a function of the devices that returns it when the case fails."""
-_Result = TypeVar("_Result")
 
 
 class Stage:
@@ -130,9 +129,9 @@ class Stage:
 
     # -- waiting and expecting
 
-    def wait(
-        self, seconds: float, until: Callable[[Devices], _Result] | None = None
-    ) -> _Result | None:
+    def wait[Result](
+        self, seconds: float, until: Callable[[Devices], Result] | None = None
+    ) -> Result | None:
         """Let time pass, without expecting anything.
 
         With the condition `until`, stop as soon as that holds, and return its value. If it does not
@@ -153,7 +152,7 @@ class Stage:
                 return result
             self._runner.suspend(end, condition=lambda: self._evaluate(until) is not None)
 
-    def _evaluate(self, condition: Callable[[Devices], _Result]) -> _Result | None:
+    def _evaluate[Result](self, condition: Callable[[Devices], Result]) -> Result | None:
         """Return the value of a condition if it holds, and otherwise None."""
         self._runner.is_in_condition = True
         try:
@@ -162,15 +161,15 @@ class Stage:
         finally:
             self._runner.is_in_condition = False
 
-    def until(
+    def until[Result](
         self,
-        find: Callable[[Devices], _Result | None],
+        find: Callable[[Devices], Result | None],
         within: float,
         expected: str,
         otherwise: TextSource = "",
         hint: str = "",
         about: SubjectSource = (),
-    ) -> _Result:
+    ) -> Result:
         """Wait until the condition `find` holds, and return its value, as in
         `leader = story.until(find_leader, 5, "a leader is elected")`.
 
@@ -197,9 +196,9 @@ class Stage:
             self.tell(expected)
         return result
 
-    def reach(
-        self, find: Callable[[Devices], _Result | None], within: float, situation: str
-    ) -> _Result | None:
+    def reach[Result](
+        self, find: Callable[[Devices], Result | None], within: float, situation: str
+    ) -> Result | None:
         """Wait for the situation that the story is meant to test, which a correct program might
         never reach. Return the value of the condition `find`, or None after `within` seconds.
 
@@ -545,9 +544,9 @@ def _resolve_selection(which: MessagePredicate | None, what: str) -> tuple[Messa
     return which, _to_clause(what)
 
 
-def _as_awaited(condition: Callable[[Devices], _Result]) -> Callable[[Devices], _Result]:
+def _as_awaited[Result](condition: Callable[[Devices], Result]) -> Callable[[Devices], Result]:
     if only_asserts(condition):
-        return cast("Callable[[Devices], _Result]", partial(is_true_yet, condition))
+        return cast("Callable[[Devices], Result]", partial(is_true_yet, condition))
     return condition
 
 

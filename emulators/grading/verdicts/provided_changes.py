@@ -33,7 +33,7 @@ def describe_provided_changes(
     """
     try:
         parts = _list_forbidden_changes(submission, cases, solution_edits)
-    except (NotPassed, OSError, SyntaxError, RecursionError):  # Each case says what is wrong.
+    except NotPassed, OSError, SyntaxError, RecursionError:  # Each case says what is wrong.
         return ""
     if not parts:
         return ""
@@ -52,7 +52,7 @@ def list_solution_edits(course: Course, lecture: int) -> list[str]:
         solution = read_source(course.solution_path(lecture))
         provided = ProvidedCode(course, lecture, course.template_path(lecture))
         return provided.changed_parts(provided.parse_parts(solution))
-    except (OSError, SyntaxError):
+    except OSError, SyntaxError:
         return []
 
 
@@ -67,7 +67,7 @@ def runs_only_provided_code(submission: Submission, case: Case) -> bool:
         if provided is None:
             return False
         file = provided.parse_parts(read_source(submission.file))
-    except (NotPassed, OSError, SyntaxError, RecursionError):
+    except NotPassed, OSError, SyntaxError, RecursionError:
         return False
 
     def find_statements(name: str) -> list[ast.stmt]:

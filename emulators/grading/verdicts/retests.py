@@ -85,7 +85,7 @@ def retest_with_provided_harness(
         return verdict
     try:
         parts = changed_harness_parts(submission.lecture, submission.file, submission.rests_on)
-    except (CouldNotRun, OSError, SyntaxError):  # The case has passed without loading the file.
+    except CouldNotRun, OSError, SyntaxError:  # The case has passed without loading the file.
         return verdict
     if not parts:
         return verdict

@@ -9,7 +9,6 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from emulators.base import clock
 from emulators.base.cannot_tell import CannotTell
@@ -33,7 +32,6 @@ STEPS_PER_TURN = 500
 
 _FailureTest = Callable[[Sequence[Operation]], bool]
 """Returns whether some operations are known to have no valid order."""
-_Item = TypeVar("_Item")
 
 
 @dataclass(frozen=True)
@@ -202,9 +200,9 @@ def _shrink_history(
     return sorted(updates + reads, key=lambda operation: operation.start)
 
 
-def _minimize(
-    items: list[_Item], fails: Callable[[list[_Item]], bool], deadline: float
-) -> list[_Item]:
+def _minimize[Item](
+    items: list[Item], fails: Callable[[list[Item]], bool], deadline: float
+) -> list[Item]:
     """Return a small sublist of `items` for which `fails` is still true.
 
     This is delta debugging: it tries to remove ever smaller chunks. After `deadline`, a value of

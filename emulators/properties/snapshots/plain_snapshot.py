@@ -146,7 +146,9 @@ class _AttributeSnapshot:
         function, old_items = self.recipe
         if function is not list.copy:
             return False
-        has_same_start = all(map(is_, old_items, value))  # `map` stops at the end of the shorter.
+        has_same_start = all(
+            map(is_, old_items, value, strict=False)
+        )  # `map` stops at the end of the shorter.
         if not has_same_start:
             return False
         return all(map(is_deeply_immutable, value[len(old_items) :]))
@@ -267,7 +269,7 @@ class PlainSnapshot:
         self._finished = device._finished
         self._values: list[Any] | dict[str, Any]
         if names:  # Only these attributes matter. Without names, all of them do.
-            self._values = list(map(variables.get, names, _MISSING))
+            self._values = list(map(variables.get, names, _MISSING, strict=False))
             recipes = {name: variables[name] for name in names if name in variables}
         else:
             self._values = variables.copy()
@@ -304,7 +306,7 @@ class PlainSnapshot:
         variables = device.__dict__
         names = self.names
         try:
-            values = list(map(variables.get, names, _MISSING)) if names else variables
+            values = list(map(variables.get, names, _MISSING, strict=False)) if names else variables
             # The second test finds changes within collections, by comparing them with copies.
             return values == self._values and self._originals == self._copies
         except Exception:  # The `__eq__` of a student's class may raise anything.

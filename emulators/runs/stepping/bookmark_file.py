@@ -90,7 +90,7 @@ def has_bookmarks(path: Path) -> bool:
         with path.open("rb") as file:
             header_line = read_header_line(file).removeprefix(BOM_UTF8)
         return bool(msgspec.json.decode(header_line).get("bookmarks"))
-    except (OSError, msgspec.MsgspecError, UnicodeDecodeError):
+    except OSError, msgspec.MsgspecError, UnicodeDecodeError:
         return False
 
 

@@ -538,7 +538,7 @@ class AttackInjector:
         arrives, serial, sender, destination, cls, fields, is_plain, sent = envelope
         try:
             fields = replace_part(fields, fault.path, new_value)
-        except (KeyError, TypeError):  # in this run, the message has no such part
+        except KeyError, TypeError:  # in this run, the message has no such part
             return envelope
         self._record_start(fault_number)
         corrupted = (arrives, serial, sender, destination, cls, fields, is_plain, sent)

@@ -216,7 +216,7 @@ class MessageForger(Observer):
                 fields = _with_part(fields, path, value)
             for path in forgery.shortened:
                 fields = replace_part(fields, path, lambda items: items[:-1])
-        except (KeyError, TypeError):  # this run has no such message, or it has no such part
+        except KeyError, TypeError:  # this run has no such message, or it has no such part
             return None
         return fields | addresses
 

@@ -32,7 +32,7 @@ def suggest_requests(run: Simulation) -> SuggestionsByDevice:
         for name, request in accepted_requests(port.device, workload).items():
             try:
                 values = suggest_values(request, port.device, times_requested[name])
-            except (Exception, Unresponsive):  # The program lacks what the lecture reads.
+            except Exception, Unresponsive:  # The program lacks what the lecture reads.
                 continue
             suggestions.setdefault(index, []).append(SuggestedRequest(name, request, values))
     return suggestions

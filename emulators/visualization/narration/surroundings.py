@@ -116,7 +116,7 @@ class SurroundingsReader:
 
         try:
             return self._student_calls.call(type(devices[0]), "hash", build_tree)
-        except (Exception, Unresponsive):  # Reading a chain calls the student's hash function.
+        except Exception, Unresponsive:  # Reading a chain calls the student's hash function.
             return ()
 
 

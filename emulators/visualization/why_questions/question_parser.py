@@ -172,7 +172,7 @@ def _parse_path(text: str) -> ValuePath:
             key = node.attr if isinstance(node, ast.Attribute) else _parse_key(node.slice)
             path.insert(0, key)
             node = node.value
-    except (SyntaxError, ValueError):
+    except SyntaxError, ValueError:
         raise _make_syntax_error(text) from None
     if not isinstance(node, ast.Name):
         raise _make_syntax_error(text)
@@ -190,7 +190,7 @@ def _parse_key(node: ast.expr) -> Hashable:
     try:
         key: Hashable = ast.literal_eval(node)
         hash(key)  # rejects lists, sets and dictionaries
-    except (TypeError, RecursionError):
+    except TypeError, RecursionError:
         raise ValueError from None
     return key
 

@@ -219,7 +219,7 @@ class RunForm(QWidget):
             return False
         try:
             algorithm = self._build_basic_config(self._work).declared_algorithm
-        except (UsageError, SyntaxError, OSError):
+        except UsageError, SyntaxError, OSError:
             return False
         return algorithm.workload is not None
 

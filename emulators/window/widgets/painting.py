@@ -128,7 +128,7 @@ def _paint_figure(painter: QPainter, kind: str, coordinates: list[float]) -> Non
 
 
 def _to_points(coordinates: list[float]) -> list[QPointF]:
-    return list(map(QPointF, coordinates[::2], coordinates[1::2]))
+    return list(map(QPointF, coordinates[::2], coordinates[1::2], strict=False))
 
 
 def _resolve_color(name: str, theme: Theme) -> str:

@@ -11,13 +11,13 @@ import signal
 import stat
 import subprocess
 import sys
+import tomllib
 import venv
 from pathlib import Path
 from types import SimpleNamespace
 from zipfile import ZipFile
 
 import pytest
-import tomllib
 from packaging.requirements import Requirement
 
 from emulators.bootstrap import dependencies, qt_plugins, virtualenv

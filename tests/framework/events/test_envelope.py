@@ -69,7 +69,7 @@ class Point(NamedTuple):
 @dataclass
 class Block:
     number: int
-    previous: "Block | None" = None
+    previous: Block | None = None
     content: list = field(default_factory=list)
 
     def __post_init__(self):
@@ -112,7 +112,7 @@ def same(one, other):
     if type(one) is not type(other):
         return False
     if isinstance(one, (list, tuple, deque)):
-        return len(one) == len(other) and all(map(same, one, other))
+        return len(one) == len(other) and all(map(same, one, other, strict=False))
     if isinstance(one, dict):
         return len(one) == len(other) and all(same(one[key], other[key]) for key in one)
     return one == other

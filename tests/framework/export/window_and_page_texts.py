@@ -87,7 +87,7 @@ def _stops(steps, rows):
     types = ["", *sorted({row.type for row in rows} - {""})]
     for stops in map(StepFilter._make, product((False, True), (False, True), (-1, 0, 2), types)):
         events = (rows[step.event] if step.event >= 0 else None for step in steps)
-        yield stops._asdict(), list(map(stops.stops_at, steps, events))
+        yield stops._asdict(), list(map(stops.stops_at, steps, events, strict=False))
 
 
 def write(folder):

@@ -121,7 +121,7 @@ def run_with_proof(folder, loop):
     try:
         with capture_output(), watchdog.Watchdog(Stalled()):
             program["Node"]().run(lambda: proof.start(sys._getframe(1)))
-    except (Unresponsive, StopIteration):
+    except Unresponsive, StopIteration:
         pass
     finally:
         sys.settrace(outer_trace)

@@ -79,7 +79,7 @@ def in_new_york(monkeypatch):
         lambda: moment.utcnow(),
         lambda: moment.today(),
         lambda: moment.fromtimestamp(time.time()),
-        lambda: moment.now(dt.timezone.utc),
+        lambda: moment.now(dt.UTC),
         lambda: moment.now().astimezone(),
         lambda: time.strftime("%Y-%m-%d %H:%M", time.localtime()),
         lambda: moment.fromtimestamp(time.mktime(time.localtime())),

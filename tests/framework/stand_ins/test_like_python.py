@@ -311,7 +311,7 @@ def parameters(function):
     """Return the names by which arguments can be passed, each with whether it has to be."""
     try:
         found = inspect.signature(function).parameters.values()
-    except (TypeError, ValueError):  # Python does not know those of all its functions in C
+    except TypeError, ValueError:  # Python does not know those of all its functions in C
         return {}
     named = (
         parameter

@@ -108,7 +108,7 @@ def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
     for trial, _ in runs(run, ["partition"], longest_outage=20):
         Trial(trial.config, ProgramCode(), observers=[trace := Trace()]).build().run()
         times = [event.time for event in trace.of("partition", "heal")]
-        longest = max(longest, 0, *map(int.__sub__, times[1::2], times[::2]))
+        longest = max(longest, 0, *map(int.__sub__, times[1::2], times[::2], strict=False))
     assert ticks(10) < longest <= ticks(20)
 
 

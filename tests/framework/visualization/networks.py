@@ -166,7 +166,7 @@ def crossed_marks(picture):
     """Return the names of the marks through which the arrow of a message goes."""
     curves = shapes(picture, kind="curve", opacity=1, dash="")
     arrows = [curve for curve in curves if curve.width > 0.25]
-    ways = [Curve(*map(Point, arrow.at[::2], arrow.at[1::2])) for arrow in arrows]
+    ways = [Curve(*map(Point, arrow.at[::2], arrow.at[1::2], strict=False)) for arrow in arrows]
     lines = [(way.at(part / 12), way.at((part + 1) / 12)) for way in ways for part in range(12)]
     areas = picture.iter_annotation_areas()
     return [name for box, _, name in areas if any(crosses(ln, box.inflate(-0.2)) for ln in lines)]

@@ -198,5 +198,5 @@ def read_results(run):
     try:
         texts = reader.read_result_texts(find_result_files(run))
         return [parse_counts(text) for text in texts]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return []

@@ -178,7 +178,7 @@ def satisfy_allowing_slow_workers(runs, *checks, rules=()):
         # The rules are passed as plain checks, so that a run that is too short breaks none.
         watched_runs.satisfy(*rules, *checks, each=True)
         return
-    except (Failed, CouldNotRun):
+    except Failed, CouldNotRun:
         needs_more_time = any(busy_flags)
         if not needs_more_time and not rules:
             raise
@@ -260,7 +260,7 @@ def counts_ordinary_jobs_correctly(submission):
     """Return whether a program passes `require_correct_counts`."""
     try:
         require_correct_counts(submission.quietly())
-    except (Failed, CouldNotRun):
+    except Failed, CouldNotRun:
         return False
     return True
 

@@ -43,7 +43,7 @@ def has_attackers(submission):
         if submission.has_constant("FRACTION_OF_ATTACKERS"):
             return True
         return bool(find_attackers_among_ten(submission))
-    except (NotPassed, CannotTell, UsageError):  # The cases for BlockchainNetwork report this.
+    except NotPassed, CannotTell, UsageError:  # The cases for BlockchainNetwork report this.
         return False
 
 

@@ -55,7 +55,7 @@ def choose_sizes(submission, sizes):
         if min(sizes) == 2 or not inspect_roles(submission, min(sizes)).attackers:
             return sizes
         min_size = find_size_with_two_honest_miners(submission, sizes)
-    except (CannotTell, UsageError):  # The runs of the case will report this.
+    except CannotTell, UsageError:  # The runs of the case will report this.
         return sizes
     large_sizes = [size for size in sizes if size >= min_size]
     return large_sizes or [min_size]
@@ -86,7 +86,7 @@ def excusing_a_lone_attacker(submission):
     """
     try:
         yield
-    except (Failed, CouldNotRun):
+    except Failed, CouldNotRun:
         if 0 in find_attackers_among_ten(submission):
             raise NotAsked("the only miner of two devices is an attacker") from None
         raise

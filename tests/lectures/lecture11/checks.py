@@ -120,7 +120,7 @@ def blame_lost_put(run, guid, last_hop):
     try:
         ring = read_ring(run)
         owner = find_owner(ring, guid, read_address_bits(run))
-    except (Missing, TypeError, ValueError):  # The verdict does not depend on a readable ring.
+    except Missing, TypeError, ValueError:  # The verdict does not depend on a readable ring.
         return [about.message(last_hop)]
     return blame_route(ring, owner, list_arrivals(run, "PutMessage", guid))
 

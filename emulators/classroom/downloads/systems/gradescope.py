@@ -49,7 +49,7 @@ def _read_metadata(file: DownloadFile) -> dict[str, Any]:
         metadata = yaml.load(file.read(), loader)
     except Unreadable as error:
         raise UsageError(f"{METADATA_FILE} {error}: export the submissions again") from None
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         metadata = None
     if not isinstance(metadata, dict):
         raise UsageError(f"{METADATA_FILE} is damaged: export the submissions again")
