@@ -115,11 +115,6 @@ def _install_python():
     subprocess.run(
         ["micromamba", "create", *options, "--prefix", python_folder, *packages], check=True
     )
-    # micromamba puts pip where Python would look for it on Linux.
-    shutil.copytree(
-        python_folder / "lib" / f"python{VERSION}", python_folder / "Lib", dirs_exist_ok=True
-    )
-    shutil.rmtree(python_folder / "lib")
 
 
 def _build_prng_library():
