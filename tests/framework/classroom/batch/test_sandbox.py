@@ -410,8 +410,14 @@ def test_packages_that_were_installed_for_the_user_are_found_in_isolation(tmp_pa
     [
         (f"{STUCK_PREFIX}/course/tests/lectures/test_lecture1.py, line 3, in story", True),
         (f"{STUCK_PREFIX}/tmp/submission/exercise1.py, line 3, in run", False),
-        ('Timeout!\n File "/course/tests/lectures/a.py"\n File "/tmp/submission/b.py"', True),
-        ('Timeout!\n File "/tmp/submission/b.py"\n File "/course/tests/lectures/a.py"', False),
+        (
+            'Timeout (0:00:15)!\n File "/course/tests/lectures/a.py"\n File "/tmp/submission/b.py"',
+            True,
+        ),
+        (
+            'Timeout (0:00:15)!\n File "/tmp/submission/b.py"\n File "/course/tests/lectures/a.py"',
+            False,
+        ),
     ],
 )
 def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
