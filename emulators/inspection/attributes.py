@@ -7,6 +7,7 @@ An object stores them in its ``__dict__`` and in the slots of its classes. Prope
 
 from __future__ import annotations
 
+import builtins
 import sys
 from collections.abc import Callable, Mapping
 from functools import lru_cache
@@ -30,6 +31,10 @@ Slots = Mapping[str, MemberDescriptorType]
 """Descriptors of slots, by the names of their attributes."""
 IMMUTABLE_TYPES: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
 """Types whose values cannot change: they are shared instead of copied."""
+FROZEN_DICT_TYPES: tuple[type[Mapping[Any, Any]], ...] = (
+    (vars(builtins)["frozendict"],) if sys.version_info >= (3, 15) else ()
+)
+"""`frozendict`, if this Python has it. It is no subclass of `dict`."""
 
 Label = str | Callable[[Any], str | None]
 """A lecture's short text for the instances of a class: a template, or a function of the fields."""

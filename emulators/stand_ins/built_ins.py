@@ -14,6 +14,7 @@ from contextlib import ExitStack
 from typing import Any
 
 from emulators.EmulatorStub import active_emulator
+from emulators.inspection.attributes import FROZEN_DICT_TYPES
 from emulators.stand_ins import debuggers
 from emulators.stand_ins.open_files import open_for_program
 
@@ -139,6 +140,8 @@ class BuiltIns:
 
             digest = blake2b(value, digest_size=8).digest()
             return hash64(int.from_bytes(digest, "big", signed=True))
+        if type(value) in FROZEN_DICT_TYPES:
+            value = frozenset(value.items())
         if type(value) in (tuple, frozenset):
             # The items may be strings, so replace each item with its reproducible hash first.
             container_type = type(value)

@@ -52,7 +52,12 @@ from types import (
 from typing import Any
 
 from emulators.bootstrap.file_locations import PACKAGE_DIR
-from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, has_hidden_c_state
+from emulators.inspection.attributes import (
+    FROZEN_DICT_TYPES,
+    IMMUTABLE_TYPES,
+    attributes_of,
+    has_hidden_c_state,
+)
 from emulators.inspection.code_analysis import NotComparable, analysis_of
 from emulators.inspection.value_stack import EMPTY_SLOT, stack_values
 from emulators.kernel.scheduler import Scheduler, Task
@@ -489,6 +494,7 @@ _BUILTIN_ENCODE_FUNCTIONS: dict[Any, EncodeFunction] = {
     frozenset: _encode_collection,
     collections.deque: _encode_deque,
     dict: _encode_dict,
+    **dict.fromkeys(FROZEN_DICT_TYPES, _encode_dict),
     collections.OrderedDict: _encode_dict,
     collections.Counter: _encode_dict,
     collections.defaultdict: _encode_defaultdict,

@@ -14,6 +14,7 @@ from typing import Any
 
 from emulators.events.copies import Memo
 from emulators.inspection.attributes import (
+    FROZEN_DICT_TYPES,
     IMMUTABLE_TYPES,
     attributes_of,
     is_written_in_python,
@@ -55,6 +56,9 @@ class MutableStateSnapshot:
             seen.add(id(part))
             if isinstance(part, (tuple, frozenset)):
                 pending.extend(part)
+                continue
+            if isinstance(part, FROZEN_DICT_TYPES):
+                pending += [*part.keys(), *part.values()]
                 continue
             state = _capture_state(part)
             if state is not None:

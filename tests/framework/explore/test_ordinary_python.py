@@ -1,5 +1,7 @@
 """Ordinary Python does not stand in the way of a search, and what devices share is still found."""
 
+import sys
+
 import pytest
 
 from emulators.explore.answer import HOLDS, UNKNOWN, VIOLATED
@@ -36,6 +38,9 @@ SHARED = [
     ("random.seed(1)", "random.random()"),
     ("DICE = random.Random(1)", "DICE.random()"),
 ]
+if sys.version_info >= (3, 15):
+    HARMLESS.append(("TIMEOUTS = frozendict(vote=1)", "TIMEOUTS"))
+    SHARED.append(("VOTES = frozendict(yes=[])", "VOTES['yes'].append(1)"))
 
 
 @pytest.mark.sampled(every=3)

@@ -177,6 +177,8 @@ SHORTCUTS = {
         sent="lambda: self.number", after="self.largest = max(read() for read in heard)"
     ),
 }
+if sys.version_info >= (3, 15):
+    SHORTCUTS["FROZEN"] = through("FROZEN['a']", top="FROZEN = frozendict(a=[])")
 HARMLESS = {
     "constants in a table of statistics": program(
         top="class Role: pass\nIDLE = Role(); UNSET = object(); STATS = [0, IDLE, UNSET]",

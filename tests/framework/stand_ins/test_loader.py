@@ -349,6 +349,12 @@ def test_a_run_is_the_same_where_every_import_is_lazy(tmp_path):
 # -- hashes
 
 
+@pytest.mark.skipif(sys.version_info < (3, 15), reason="no frozendict before 3.15")
+def test_the_hash_of_a_frozendict_is_as_reproducible_as_that_of_its_items(tmp_path):
+    source = "hashes = {hash(frozendict(a='b')), hash(frozenset({('a', 'b')}))}"
+    assert len(loaded(tmp_path, exercise1=source).hashes) == 1
+
+
 def test_equal_values_have_equal_hashes_and_a_hash_of_ones_own_is_kept(tmp_path):
     source = """
 equal = [(1, 1.0), (1, True), ("ab", "a" + "b"), ((1, "a"), (1.0, "a")), (None, None)]
