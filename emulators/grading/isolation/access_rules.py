@@ -76,7 +76,11 @@ UNAUDITED_FUNCTIONS = (
     "subprocess._fork_exec",
     "_interpreters.create",  # Its event does not reach the hooks.
     "_posixshmem.shm_open",
-    "_remote_debugging.RemoteUnwinder",
+    "_remote_debugging.RemoteUnwinder",  # These look into other processes.
+    "_remote_debugging.GCMonitor",
+    "_remote_debugging.get_child_pids",
+    "_remote_debugging.get_gc_stats",
+    "_remote_debugging.is_python_process",
     "_dbm.open",  # `shelve` uses these.
     "_gdbm.open",
     "dbm.ndbm.open",

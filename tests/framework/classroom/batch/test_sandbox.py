@@ -156,6 +156,8 @@ REFUSED = {
     "test_lecture1.py": f"open({str(SUITES / 'test_lecture1.py')!r})",
 }
 """What no exercise needs, after a part of the words in which it is noted."""
+if sys.version_info >= (3, 15):
+    REFUSED["get_child_pids"] = "__import__('_remote_debugging').get_child_pids(os.getpid())"
 if sys.platform != "win32":
     REFUSED["os.fork"] = "os.fork()"
     REFUSED["os.mkfifo"] = "os.mkfifo('pipe')"
