@@ -234,7 +234,7 @@ def _set_up_interpreter() -> None:
 
     for old_interpreter in VENV_PYTHON.parent.glob("python*"):
         old_interpreter.unlink()
-    with contextlib.suppress(OSError):  # A new environment has no settings yet.
+    with contextlib.suppress(FileNotFoundError):  # A new environment has no settings yet.
         # Windows has one folder of packages for all versions, but a compiled package fits only one.
         if os.name == "nt" and _read_venv_version() != sys.version_info[:2]:
             shutil.rmtree(VENV / "Lib")
