@@ -10,7 +10,13 @@ instead of a traceback.
 import os
 import sys
 
-from emulators.bootstrap.file_locations import PROJECT_DIR, format_command_line
+from emulators.bootstrap.file_locations import (
+    PROJECT_DIR,
+    RUNNER_SCRIPT,
+    chain_commands,
+    format_command_line,
+    is_pytest_program,
+)
 from emulators.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
     GROUP_PURPOSES,
@@ -87,6 +93,12 @@ def _check_version(version: "tuple[int, int]") -> None:
         python = "python" if os.name == "nt" else "python3"
     if sys.argv[0] in ("-m", "-c", "-", ""):  # an old Python does not tell us the module or code
         command = f"the same command, starting with {python}"
+    elif is_pytest_program():  # it belongs to the old Python, so the new one cannot run it
+        venv_python = os.path.join(".venv", "Scripts" if os.name == "nt" else "bin", "python")
+        command = chain_commands(
+            format_command_line([python, RUNNER_SCRIPT, "setup", "grading"]),
+            format_command_line([venv_python, "-m", "pytest", *sys.argv[1:]]),
+        )
     else:
         command = format_command_line([python, *sys.argv])
     raise SetupError(

@@ -103,6 +103,14 @@ def strip_users_folder(path: str) -> str:
 # -- command lines for hints
 
 
+def is_pytest_program() -> bool:
+    """Return whether this process was started as `pytest`, or as `python -m pytest`."""
+    folder, name = os.path.split(sys.argv[0])
+    if os.path.splitext(name)[0] == "__main__":
+        name = os.path.basename(folder)
+    return name in ("pytest", "pytest.exe", "py.test", "py.test.exe", "pytest-3")
+
+
 def command(*arguments: object) -> str:
     """Return the command line that calls this program with arguments, to print it in a hint."""
     words = _add_course_option(list(arguments))

@@ -14,10 +14,10 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any, NoReturn
 
 from emulators.bootstrap import host
+from emulators.bootstrap.file_locations import is_pytest_program
 from emulators.bootstrap.status_line import hide_status_line
 
 # Constants of the Windows API.
@@ -106,12 +106,7 @@ def is_pytest_command(arguments: tuple[str, ...]) -> bool:
 
     A script or an editor that calls `pytest.main()` must not be restarted.
     """
-    program = Path(sys.argv[0])
-    if program.stem == "__main__":  # as with `python -m pytest`
-        program_name = program.parent.name
-    else:
-        program_name = program.name.removesuffix(".exe")
-    return program_name in ("pytest", "py.test", "pytest-3") and arguments == tuple(sys.argv[1:])
+    return is_pytest_program() and arguments == tuple(sys.argv[1:])
 
 
 def _start(command: list[str], **options: Any) -> subprocess.Popen[bytes]:

@@ -338,6 +338,7 @@ def test_starts_at_the_same_time_install_once(project):
         (["go.py", "--lecture", "0"], r"python\S* go.py --lecture 0"),
         (["go.py", "my file"], r"python\S* go.py .my file."),
         (["-m", "--lecture", "0"], r"the same command, starting with python\S*"),
+        (["bin/pytest", "-q"], r"python\S* \S+ setup grading.*\.venv\S+python -m pytest -q.*"),
     ],
 )
 def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys, arguments, advice):
