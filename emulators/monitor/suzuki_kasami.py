@@ -508,9 +508,8 @@ class Protocol:
         if self.holds and body.age > self.newest.age:
             self.drop_stale_token()
         self.newest = body
-        self.rn = list(
-            map(max, self.rn, body.ln, strict=False)
-        )  # whatever was served was also requested
+        # Whatever was served was also requested.
+        self.rn = list(map(max, self.rn, body.ln, strict=False))
         # A queued process has an open request, even if that request never reached us.
         for index in body.queue:
             open_request = min(body.ln[index] + 1, MAX_FIELD_VALUE)
@@ -527,9 +526,8 @@ class Protocol:
     def take_regenerated_token(self, body: TokenState) -> None:
         """Become the holder of a token with the state `body`, which begins a new epoch."""
         self.newest = body
-        self.rn = list(
-            map(max, self.rn, body.ln, strict=False)
-        )  # whatever was served was also requested
+        # Whatever was served was also requested.
+        self.rn = list(map(max, self.rn, body.ln, strict=False))
         self.holds = True
         self._request_sent_at = None
         self._unconfirmed_token = None

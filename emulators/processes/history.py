@@ -140,9 +140,7 @@ class DeviceHistory(Observer):
             message_id = (subject[SENDER], number)
         if kind == "receive" and message_id in self._sender_clocks:
             sender_clock = self._sender_clocks.pop(message_id)
-            self.clock = list(
-                map(max, self.clock, sender_clock, strict=False)
-            )  # the elementwise maximum
+            self.clock = list(map(max, self.clock, sender_clock, strict=False))
         if device is not None and kind in CLOCKED_KINDS:
             self.clock[self._index] += 1
         line = encode_lines([event_to_line(event)])

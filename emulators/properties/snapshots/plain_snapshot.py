@@ -146,9 +146,7 @@ class _AttributeSnapshot:
         function, old_items = self.recipe
         if function is not list.copy:
             return False
-        has_same_start = all(
-            map(is_, old_items, value, strict=False)
-        )  # `map` stops at the end of the shorter.
+        has_same_start = all(map(is_, old_items, value, strict=False))
         if not has_same_start:
             return False
         return all(map(is_deeply_immutable, value[len(old_items) :]))

@@ -428,6 +428,5 @@ def _are_same_nodes(parts: Mapping[Any, StateNode], others: Mapping[Any, StateNo
 
 def _are_same(objects: Iterable[Any], others: Iterable[Any]) -> bool:
     """Return whether two sequences hold identical objects, as far as both reach."""
-    return all(
-        map(operator.is_, objects, others, strict=False)
-    )  # `map` is faster, and this is the hot path.
+    # `map` is faster than a generator, and this is the hot path.
+    return all(map(operator.is_, objects, others, strict=False))
