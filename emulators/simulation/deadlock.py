@@ -258,7 +258,7 @@ class DeadlockDetector:
             state = self._serialize_state(with_loops=True)
             if state is None:
                 # A loop cannot be read, such as one over a generator. Among short waits, it would
-                # need some hundred equal items to seem endless.
+                # need dozens of equal items to seem endless.
                 state = self._serialize_state(with_loops=False)
         if state is None:
             return None

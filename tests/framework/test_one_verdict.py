@@ -86,6 +86,14 @@ class CancelsTimer(OneBlocks):
         super().wait()
 
 
+class HasCounter(OtherTimesOut):
+    def wait(self):
+        import itertools
+
+        self.numbers = itertools.count()
+        super().wait()
+
+
 class SendsLate(Device):
     time_unit = "seconds"
 
@@ -126,6 +134,15 @@ class PollsInGenerator(OneBlocks):
 class RepeatsRounds(SendsLate):
     def hesitate(self):
         for _ in [None] * 200:
+            self.medium.wait_for_next_round()
+        self.send()
+
+
+class RepeatsLazily(SendsLate):
+    def hesitate(self):
+        import itertools
+
+        for _ in itertools.repeat(None, 200):
             self.medium.wait_for_next_round()
         self.send()
 
@@ -292,7 +309,15 @@ def test_devices_that_have_done_their_work_and_keep_polling_are_not_deadlocked(
 @pytest.mark.parametrize("run", ["sync", "async"])
 @pytest.mark.parametrize(
     "algorithm",
-    ["SendsLate", "SleepsFirst", "BacksOff", "RepeatsRounds", "CountsInClosure", "WaitsTwice"],
+    [
+        "SendsLate",
+        "SleepsFirst",
+        "BacksOff",
+        "RepeatsRounds",
+        "RepeatsLazily",
+        "CountsInClosure",
+        "WaitsTwice",
+    ],
 )
 def test_waiting_long_is_no_deadlock(waiting, run, algorithm):
     assert last_line(command(*COMMANDS[run].split(), *waiting, algorithm)).startswith("Finished")
@@ -312,6 +337,7 @@ def test_a_search_finds_a_deadlock_beside_draws_and_timers_that_change_nothing(w
             ["sync", "async", "stepping"], ["OtherTimesOut", "CancelsTimer", "PollsInGenerator"]
         ),
         ("async", "OtherSleeps"),
+        ("sync", "HasCounter"),
     ],
 )
 def test_a_plain_run_finds_a_deadlock_however_the_other_device_polls(waiting, run, algorithm):

@@ -166,7 +166,7 @@ def test_a_run_that_is_killed_leaves_a_recording_that_replays_as_far_as_it_goes(
         run.process.send_signal(getattr(signal, name))
         run.rest()
     again = replayed(file)
-    assert (again.status, again.err) == (0, "")
+    assert (again.status, again.err) == (0, ""), again.out
     assert len(lines(file)) > 2
 
 
