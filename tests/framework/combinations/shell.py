@@ -12,7 +12,6 @@ import gc
 import importlib
 import os
 import re
-import select
 import shlex
 import signal
 import sys
@@ -95,11 +94,13 @@ class Shell:
             is_long = words[0] != RUNNER or words[1] == "grade" or (fresh and "explore" in typed)
             become_command(words, fresh, CPU_SECONDS_OF_LONG_COMMANDS if is_long else CPU_SECONDS)
 
-        handle = os.pidfd_open(child)
+        old_handler = signal.signal(signal.SIGALRM, lambda *_: os.kill(child, signal.SIGKILL))
+        signal.setitimer(signal.ITIMER_REAL, WALL_SECONDS)
         try:
-            select.select([handle], [], [], WALL_SECONDS)
+            os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
         finally:
-            os.close(handle)
+            signal.setitimer(signal.ITIMER_REAL, 0)
+            signal.signal(signal.SIGALRM, old_handler)
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(child, signal.SIGKILL)  # only this command, and what it has started
         _, wait_status = os.waitpid(child, 0)

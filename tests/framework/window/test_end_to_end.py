@@ -194,10 +194,9 @@ def test_from_the_start_window_through_a_run(person):
     done = [(event["e"], event["m"]) for event in events[-2:]]
     assert done == [("pick", transit[1]), ("lose", transit[2])]
 
-    handle = os.pidfd_open(process)
+    window_process = psutil.Process(process)
     person.press("ctrl+w")
-    assert select.select([handle], [], [], PATIENCE)[0], "the window's process does not end"
-    os.close(handle)
+    window_process.wait(PATIENCE)
     assert person.shows(START)
     person.program.send_signal(signal.SIGINT)
     out, err = person.program.communicate(timeout=PATIENCE)
