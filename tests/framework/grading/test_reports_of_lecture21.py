@@ -40,7 +40,7 @@ def test_foreign_release_is_shown_if_attempts_have_their_own_class(tmp_path):
 
 
 def test_wrong_result_is_shown_if_the_groups_cannot_be_copied(tmp_path):
-    nesting = "        self.nested = []\n        for _ in range(3000):\n"
+    nesting = "        self.nested = []\n        for _ in range(100_000):\n"
     nesting += "            self.nested = [self.nested]\n"
     edits = {"        self.attempts = 0\n": f"        self.attempts = 0\n{nesting}"}
     text = report(edited(21, tmp_path, CLEARS_LOCKS | edits), "conflicting_transactions")
