@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import io
 import itertools
-import operator
 import pickle
 from contextlib import suppress
 from types import (
@@ -65,10 +64,8 @@ class _StatePickler(pickle.Pickler):
     def persistent_id(self, value: Any) -> object:
         """Return what to write instead of an opaque value, or None to pickle it as usual."""
         # Python cannot pickle these two, although they tell how far they have got.
-        if type(value) is itertools.count:
+        if type(value) in (itertools.count, itertools.repeat):
             return repr(value)
-        if type(value) is itertools.repeat:
-            return id(value), operator.length_hint(value)
         may_have_closure = self.with_closures and isinstance(value, FunctionType)
         if may_have_closure and is_program_file(value.__code__.co_filename):
             data = []  # A closure may count, in a variable of the function around it.

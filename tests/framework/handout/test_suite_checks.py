@@ -136,8 +136,9 @@ def test_a_faulty_case_is_named_with_its_line_even_if_hidden(course, body, text)
 def test_a_mutant_gets_the_seeds_of_a_student_not_its_own(course, seeds, stored, is_caught):
     add_mutant(course, seed=stored)
     only_third = "lambda run: tight(run) if run.config.seed == 3 else None"
-    body = f"submission.runs(devices=(4,), seeds={seeds}).satisfy({only_third})"
-    assert (check(course, body) == "") is is_caught
+    body = f"runs = submission.runs(devices=(4,), seeds={seeds}); runs.satisfy({only_third})"
+    warnings = check(course, body)
+    assert (warnings == "") if is_caught else ("does not catch mutant" in warnings)
 
 
 @pytest.mark.parametrize(
