@@ -15,7 +15,7 @@ from emulators.course.declaration import Lecture
 from emulators.course.roles import algorithms_and_parts, default_algorithm
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.hidden_summary import read_hidden_cases
-from emulators.grading.cases.suites import load_cases
+from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
 from emulators.handout.site_tasks import SiteCase, SiteTask, build_lecture_tasks, get_lecture_text
 from emulators.inspection.source import cached_syntax_tree
 
@@ -93,9 +93,12 @@ def build_outline(lecture: Lecture, program: ProgramVersion) -> Outline:
         algorithms, _ = algorithms_and_parts(lecture, program.file)
 
     cases, note = _load_cases_with_note(lecture.number)
+    hand_marked = {}
+    with contextlib.suppress(UsageError):  # The note says that the suite does not load.
+        hand_marked = load_hand_marked_tasks(lecture.number)
     if preferred_algorithm := default_algorithm(lecture, algorithms):
         algorithms = [preferred_algorithm, *algorithms]  # the first one is the default
-    tasks = build_lecture_tasks(lecture, text, cases, tree, algorithms)
+    tasks = build_lecture_tasks(lecture, text, cases, hand_marked, tree, algorithms)
     return Outline(get_lecture_text(lecture, text, tree), tasks, note)
 
 

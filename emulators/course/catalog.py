@@ -29,7 +29,7 @@ from emulators.inspection.device_classes import docstring_title, find_algorithms
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.course.settings import CourseSettings
+    from emulators.course.settings import CourseSettings, LecturePoints
 
 _cached_realpath = cache(os.path.realpath)
 
@@ -107,9 +107,12 @@ class Course(Mapping[int, Lecture]):
         """The template that the course's settings name, if any: ``ours`` or ``original``."""
         return self._settings.template if self._settings else None
 
-    def get_points(self, number: int) -> Mapping[str, float]:
-        """Return the points that the course's settings give to a lecture's tasks and cases."""
-        return self._settings.points.get(number, {}) if self._settings else {}
+    def get_points(self, number: int) -> LecturePoints:
+        """Return what the course's settings say about the points of a lecture's tasks and cases."""
+        from emulators.course.settings import LecturePoints
+
+        tables = self._settings.points if self._settings else {}
+        return tables.get(number, LecturePoints())
 
     # -- files
 

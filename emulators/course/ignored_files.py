@@ -10,6 +10,7 @@ PRIVATE_FILES = (
     "grades*.toml",
     "/retake.*",
     "*.results/",
+    "*.marks/",
     "*-before[0-9]*.*",
     "*-filled.*",
     "/worksheet.csv",

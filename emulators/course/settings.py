@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -13,6 +13,15 @@ from emulators.base.usage_error import UsageError
 MAX_POINTS = 10_000
 
 
+class LecturePoints(NamedTuple):
+    """A table such as ``[points.1]``. It names tasks, as in ``task 2``, and single cases."""
+
+    points: Mapping[str, float] = {}
+    """The points that differ from those in the lecture's suite."""
+    required: Sequence[str] = ()
+    """What is a bonus in the suite, but not in this course."""
+
+
 class CourseSettings(NamedTuple):
     """The contents of course.toml. If `lectures` is None, the course has all available lectures."""
 
@@ -20,8 +29,7 @@ class CourseSettings(NamedTuple):
     lectures: list[int] | None = None
     locate: bool = True
     """Whether ``grade --locate`` and its buttons are offered."""
-    points: Mapping[int, Mapping[str, float]] = {}
-    """For each lecture, the points of those tasks and cases that differ from its suite."""
+    points: Mapping[int, LecturePoints] = {}
     template: str | None = None
     """The template by whose tasks all files are graded. If None, it is detected for each file."""
 
@@ -33,6 +41,8 @@ def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     """
     values = read_toml(file, "settings of a course")
     unknown_keys = values.keys() - CourseSettings._fields
+    if "required" in unknown_keys:
+        raise UsageError(f"{file}: required belongs in the table of a lecture, such as [points.4]")
     if unknown_keys:
         key = next(iter(unknown_keys))
         raise UsageError(
@@ -57,12 +67,19 @@ def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     return CourseSettings(title, values.get("lectures"), locate, points, template)
 
 
-def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int, dict[str, float]]:
+def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int, LecturePoints]:
     if not isinstance(tables, dict) or not all(type(table) is dict for table in tables.values()):
         raise UsageError(f"{file}: points need a table for each lecture, such as [points.1]")
+    points_by_lecture = {}
     for number, table in tables.items():
         if number not in map(str, lectures):
             raise UsageError(f"{file}: [points.{number}] must name a lecture, as [points.1] does")
+        # With a number, the key is the name of a case.
+        required = [] if type(table.get("required", 0)) in (int, float) else table.pop("required")
+        if not isinstance(required, list) or not all(isinstance(key, str) for key in required):
+            raise UsageError(
+                f'{file}, [points.{number}]: required must be a list, as in required = ["task 3"]'
+            )
         for key, points in table.items():
             if key in CourseSettings._fields and type(points) not in (int, float):
                 raise UsageError(
@@ -72,4 +89,5 @@ def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int
                 raise UsageError(
                     f'{file}, [points.{number}]: "{key}" must be a number from 0 to {MAX_POINTS:,}'
                 )
-    return {int(number): table for number, table in tables.items()}
+        points_by_lecture[int(number)] = LecturePoints(table, required)
+    return points_by_lecture

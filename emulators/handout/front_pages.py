@@ -14,8 +14,9 @@ from emulators.course import manual, roles
 from emulators.course.catalog import Course, using_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.course.ignored_files import GITIGNORE, GITIGNORE_FILE, PRIVATE_FILES
+from emulators.course.settings import LecturePoints
 from emulators.course.templates.detection import detect_template, has_original_template
-from emulators.grading.cases.suites import load_cases
+from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
 
 LECTURE_INDEX = "docs/lectures/README.md"
 LECTURE_TEXT_PATH = re.compile(r"docs/lectures/\d+\.md")
@@ -111,13 +112,23 @@ def _format_course_settings(course: Course, numbers: Sequence[int], with_hidden:
     if not course.allows_locate:
         lines.append("locate = false")
     lines.append(f'template = "{course.declared_template or _identify_templates(course, numbers)}"')
-    for number in filter(course.get_points, numbers):
-        # Each case is listed, because the hidden ones have a share in the points of their task.
-        lines += ["", f"[points.{number}]"]
-        for case in load_cases(number):
-            if not case.given and (with_hidden or not case.hidden):
-                lines.append(f"{json.dumps(case.name, ensure_ascii=False)} = {case.points}")
+    for number in numbers:
+        if course.get_points(number) != LecturePoints():
+            lines += ["", f"[points.{number}]", *_format_points(course, number, with_hidden)]
     return "\n".join(lines) + "\n"
+
+
+def _format_points(course: Course, number: int, with_hidden: bool) -> Iterator[str]:
+    """Yield the lines of a lecture's table of points."""
+    # Each case is listed, because the hidden ones have a share in the points of their task.
+    cases = load_cases(number) if course.suite_path(number).is_file() else []
+    cases = [case for case in cases if not case.given and (with_hidden or not case.hidden)]
+    if course.get_points(number).required:
+        required_names = [case.name for case in cases if not case.bonus]
+        yield f"required = {json.dumps(required_names, ensure_ascii=False)}"
+    points_by_key = {case.name: case.points for case in cases} | load_hand_marked_tasks(number)
+    for key, points in points_by_key.items():
+        yield f"{json.dumps(key, ensure_ascii=False)} = {points}"
 
 
 def _identify_templates(course: Course, numbers: Sequence[int]) -> str:

@@ -30,7 +30,7 @@ from emulators.export.repeated_run import run_again
 from emulators.export.run_data import story_to_data
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.hidden_summary import HiddenCases, read_hidden_cases
-from emulators.grading.cases.suites import collect_cases, load_suite
+from emulators.grading.cases.suites import collect_cases, load_hand_marked_tasks, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import (
     DEFAULT_TITLE,
@@ -181,7 +181,9 @@ def _build_lecture(number: int, handout: Mapping[str, bytes], example_path: str)
         algorithms=algorithms,
         parts=parts,
         in_rounds=[name for name, algorithm in lecture.algorithms.items() if algorithm.in_rounds],
-        tasks=build_lecture_tasks(lecture, text, cases, tree, default_first),
+        tasks=build_lecture_tasks(
+            lecture, text, cases, load_hand_marked_tasks(number), tree, default_first
+        ),
         given=_collect_given_code(template_path, text_path, handout),
         watch=example_path,
         hidden=str(hidden_cases) if hidden_cases.cases else "",
@@ -251,13 +253,14 @@ def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> li
 def _build_entry(lecture: _SiteLecture, picture: str | None) -> dict[str, Any]:
     """Return a `LectureEntry` of web/site/src/course/course.ts."""
     cases = [case for task in lecture.tasks for case in task.cases]
+    hand_points = sum(task.hand_points for task in lecture.tasks)
     return {
         "number": lecture.number,
         "title": lecture.title,
         "file": lecture.file,
         "summary": summarize(lecture.text),
         "picture": picture,
-        "points": sum(case.points for case in cases if not case.bonus),
+        "points": hand_points + sum(case.points for case in cases if not case.bonus),
         "tasks": [_outline_task(task) for task in lecture.tasks],
     }
 

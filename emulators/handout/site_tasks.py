@@ -9,13 +9,14 @@ from __future__ import annotations
 import ast
 import itertools
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 
 import msgspec
 
 from emulators.course.declaration import Lecture
 from emulators.grading.cases.case import Case
+from emulators.grading.reports.text_report import describe_hand_marked_tasks
 from emulators.handout.task_texts import TaskText, capitalize_sentence, parse_tasks
 from emulators.handout.template_lines import TemplateLines
 
@@ -50,12 +51,23 @@ class SiteTask(msgspec.Struct):
     cases: list[SiteCase]
     algorithm: str
     line: int
+    hand_points: float = 0
 
 
 @dataclass
 class _TaskWithCases:
     wording: TaskText
     cases: list[Case]
+    hand_marked: dict[str, float] = field(default_factory=dict)
+    """The points of the task itself or of its steps, if they are marked by hand."""
+
+    @property
+    def text(self) -> str:
+        """The text of the task, after a sentence on what is marked by hand."""
+        if not self.hand_marked:
+            return self.wording.text
+        sentence = capitalize_sentence(describe_hand_marked_tasks(self.hand_marked))
+        return f"**{sentence}.**\n\n{self.wording.text}".rstrip()
 
     @property
     def mentioned_names(self) -> list[str]:
@@ -71,6 +83,8 @@ class _TaskWithCases:
     @property
     def is_bonus(self) -> bool:
         """Whether the task is optional. Its cases decide that; without any, its text does."""
+        if self.hand_marked:
+            return False
         if not self.cases:
             return self.wording.bonus
         return all(case.bonus for case in self.main_cases)
@@ -80,12 +94,14 @@ def build_lecture_tasks(
     lecture: Lecture,
     text: str,
     cases: Sequence[Case],
+    hand_marked: Mapping[str, float],
     template: ast.Module,
     algorithms: Sequence[str],
 ) -> list[SiteTask]:
     """Return the tasks of a lecture. There is at least one, even without a `text` or `cases`.
 
     `algorithms` are the classes of the template that can be run, with the default one first.
+    `hand_marked` has the points of the tasks that are marked by hand.
     """
     # A task is shown without the rest of the text, so its links to sections must name the file.
     text = text.replace("](#", f"]({lecture.number:02}.md#")
@@ -96,7 +112,9 @@ def build_lecture_tasks(
         if not instructions and template.body:
             instructions = "Read the program, change it, and run it."
         task_texts = [TaskText("1", lecture.title, text=instructions)]
-    tasks = build_site_tasks(lecture.number, task_texts, cases, template, algorithms, description)
+    tasks = build_site_tasks(
+        lecture.number, task_texts, cases, hand_marked, template, algorithms, description
+    )
     return list(tasks)
 
 
@@ -118,6 +136,7 @@ def build_site_tasks(
     lecture: int,
     texts: Sequence[TaskText],
     cases: Sequence[Case],
+    hand_marked: Mapping[str, float],
     template: ast.Module,
     algorithms: Sequence[str],
     description: str,
@@ -129,20 +148,23 @@ def build_site_tasks(
     """
     template_lines = TemplateLines(template)
     fallback_text = "" if texts else description
-    for task in _assign_cases(texts, cases, fallback_text):
+    tasks = _assign_cases(texts, cases, fallback_text)
+    _add_hand_marked_tasks(tasks, hand_marked)
+    for task in tasks:
         algorithm = _choose_algorithm(task, lecture, algorithms)
         yield SiteTask(
             label=task.wording.label,
             title=task.wording.title,
             level=task.wording.level,
             bonus=task.is_bonus,
-            text=task.wording.text,
+            text=task.text,
             hints=task.wording.hints,
             cases=_build_checklist(task.cases),
             algorithm=algorithm,
             line=template_lines.find_next_task_line(
                 algorithm, task.main_cases, task.mentioned_names
             ),
+            hand_points=sum(task.hand_marked.values()),
         )
 
 
@@ -197,6 +219,17 @@ def _assign_cases(
         if not task.wording.label:
             task.wording = task.wording._replace(label=next(free_labels))
     return tasks
+
+
+def _add_hand_marked_tasks(tasks: list[_TaskWithCases], hand_marked: Mapping[str, float]) -> None:
+    """Note in each task what is marked by hand. A task that the text lacks is appended."""
+    for name, points in hand_marked.items():
+        label, _, _ = name.removeprefix("task ").partition(".")
+        task = next((task for task in tasks if task.wording.label == label), None)
+        if task is None:
+            task = _TaskWithCases(TaskText(label, "Set by your instructor"), [])
+            tasks.append(task)
+        task.hand_marked[name] = points
 
 
 def _find_task(case: Case, tasks: Sequence[_TaskWithCases]) -> _TaskWithCases | None:

@@ -1,7 +1,11 @@
-"""Gives the cases of a suite the points that course.toml sets, for tasks or for single cases."""
+"""Applies what course.toml says about a lecture's points, for tasks or for single cases.
+
+Points for a task that has no cases declare that the task is marked by hand.
+"""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
@@ -9,6 +13,8 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
+
+_TASK_KEY = re.compile(r"task \w+(\.\w+)?")
 
 
 def apply_course_points(
@@ -20,23 +26,48 @@ def apply_course_points(
     `skipped_cases`, because a case can be skipped on some computers only.
     """
     settings = current_course().get_points(lecture)
-    known_keys = dict.fromkeys(key for case in (*cases, *skipped_cases) for key in _list_keys(case))
-    for key in settings:
-        if key not in known_keys:
+    _check_keys(lecture, [*cases, *skipped_cases])
+    required_keys = set(settings.required)
+    cases = [
+        replace(case, bonus=case.bonus and required_keys.isdisjoint(_list_keys(case)))
+        for case in cases
+    ]
+
+    points = {case.name: case.points for case in cases}
+    # The key of a task is shorter than those of its steps.
+    for key in sorted(settings.points, key=lambda key: (key in points, len(key))):
+        if named_cases := _select_cases(key, cases):
+            points.update(_distribute(settings.points[key], named_cases))
+    return [replace(case, points=points[case.name]) for case in cases]
+
+
+def find_hand_marked_tasks(lecture: int, declared_cases: Collection[Case]) -> dict[str, float]:
+    """Return the course's points for the tasks without cases, by keys such as ``task 1``.
+
+    `declared_cases` are all cases as the suite declares them, including those that it skips.
+    """
+    # A key that differs from a known one only in its case is a typing mistake.
+    known_keys = {key.casefold() for case in declared_cases for key in _list_keys(case)}
+    return {
+        key: points
+        for key, points in current_course().get_points(lecture).points.items()
+        if _TASK_KEY.fullmatch(key) and key.casefold() not in known_keys
+    }
+
+
+def _check_keys(lecture: int, declared_cases: Sequence[Case]) -> None:
+    settings = current_course().get_points(lecture)
+    known_keys = dict.fromkeys(key for case in declared_cases for key in _list_keys(case))
+    hand_marked_tasks = find_hand_marked_tasks(lecture, declared_cases)
+    for key in (*settings.points, *settings.required):
+        if key not in known_keys and key not in hand_marked_tasks:
             suggestion = closest_match(key, known_keys)
             advice = f' (did you mean "{suggestion}"?)' if suggestion else ""
-            defaults = [_format_default(name, (*cases, *skipped_cases)) for name in known_keys]
+            defaults = [_format_default(name, declared_cases) for name in known_keys]
             raise UsageError(
                 f'{COURSE_SETTINGS_FILE}, [points.{lecture}]: "{key}" is no task or case that can '
                 f"earn points{advice}; the suite has {', '.join(defaults)}"
             )
-
-    points = {case.name: case.points for case in cases}
-    # The key of a task is shorter than those of its steps.
-    for key in sorted(settings, key=lambda key: (key in points, len(key))):
-        if named_cases := _select_cases(key, cases):
-            points.update(_distribute(settings[key], named_cases))
-    return [replace(case, points=points[case.name]) for case in cases]
 
 
 def _select_cases(key: str, cases: Sequence[Case]) -> list[Case]:

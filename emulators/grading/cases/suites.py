@@ -22,7 +22,7 @@ from emulators.course.course_errors import describe_course_error, format_course_
 from emulators.course.declared_names import check_declared_names
 from emulators.course.importing import prepare_suite_imports
 from emulators.grading.cases.case import Case, CaseFunction, get_cases, is_shared_step
-from emulators.grading.cases.course_points import apply_course_points
+from emulators.grading.cases.course_points import apply_course_points, find_hand_marked_tasks
 from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.cases.pytest_marks import describe_skip_mark
 from emulators.grading.cases.suite_files import describe_known_suites, warn_of_outdated_copy
@@ -63,6 +63,18 @@ def load_cases(lecture: int, folder: Path | None = None, *, warns: bool = False)
         raise UsageError(f"only your instructor can grade lecture {lecture}: {hidden}")
     problem = "it has no cases: a case is a function test_… with @case above it, and not skipped"
     raise UsageError(format_course_error("suite", str(path), line=1, what=problem))
+
+
+def load_hand_marked_tasks(lecture: int) -> dict[str, float]:
+    """Return the points of the tasks that the course marks by hand, by names such as ``task 1``."""
+    course = current_course()
+    if not course.get_points(lecture).points:
+        return {}
+    path = course.suite_path(lecture)
+    functions = _list_case_functions(load_suite(path)) if path.is_file() else []
+    declared_cases = [case for function in functions for case in get_cases(function)]
+    tasks = find_hand_marked_tasks(lecture, declared_cases)
+    return {name: points for name, points in tasks.items() if points}
 
 
 def _warn_of_skipped_cases(suite: ModuleType) -> None:

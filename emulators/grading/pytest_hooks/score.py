@@ -14,7 +14,7 @@ from emulators.base.source_locations import display_path
 from emulators.course.catalog import current_course
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suite_files import find_copies
-from emulators.grading.cases.suites import load_cases
+from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
 from emulators.grading.outcome import Outcome
 from emulators.grading.pytest_hooks.collection import get_case, using_course_of
 from emulators.grading.pytest_hooks.options import (
@@ -90,6 +90,7 @@ class ScorePlugin:
     def pytest_sessionfinish(self, exitstatus: int) -> None:
         """Add up the points, for the terminal and for the file of ``--junitxml``."""
         all_verdicts: list[Verdict] = []
+        all_hand_marked: dict[str, float] = {}
         is_complete = True
         for (lecture, suite_file), grades in sorted(self._grades.items()):
             if not any(grade["outcome"] for grade in grades.values()):
@@ -101,10 +102,12 @@ class ScorePlugin:
                 self._ignored_paths |= find_copies(Path(current_course().folder))
             is_complete &= all(case.name in grades for case in cases)
             all_verdicts += report.verdicts
+            for task, points in report.hand_marked.items():
+                all_hand_marked[f"lecture {lecture}, {task}"] = points
 
         if all_verdicts and is_complete:
-            # The total depends only on the verdicts, so the submission of any lecture will do.
-            total = Report(report.submission, tuple(all_verdicts))
+            # The total depends only on the points, so the submission of any lecture will do.
+            total = Report(report.submission, tuple(all_verdicts), hand_marked=all_hand_marked)
             self._add_total_to_junit(total)
             self._add_total_to_last_line(total)
         lacks_tasks = any(verdict.is_failure(require_all=True) for verdict in all_verdicts)
@@ -127,7 +130,7 @@ class ScorePlugin:
             verdicts.append(verdict)
         template = get_option(self._config, "--template") or ""
         submission = Submission(lecture, get_exercises_folder(self._config), rests_on=template)
-        return Report(submission, tuple(verdicts))
+        return Report(submission, tuple(verdicts), hand_marked=load_hand_marked_tasks(lecture))
 
     def _summarize_lecture(
         self, report: Report, cases: list[Case], grades: _Grades
@@ -145,8 +148,8 @@ class ScorePlugin:
         if len(self._grades) == 1:
             yield from text_report.format_unimplemented(report, width)
         yield from text_report.format_notes(report, width)
-        if hidden_note := text_report.describe_hidden_cases(report):
-            yield f"  {hidden_note}"
+        if ungraded_note := text_report.describe_ungraded_parts(report):
+            yield f"  {ungraded_note}"
         if changes_note := describe_provided_changes(report.submission, cases):
             yield f"  {changes_note}"
         yield from {grade["locate_offer"] for grade in grades.values() if grade["locate_offer"]}

@@ -4,7 +4,8 @@ Each format has a section, which begins with what the platform expects. `REPORT_
 end, lists them all.
 
 Gradescope shows a hidden case once the grades are published. The two classrooms show everything at
-once, so they get only its outcome and points.
+once, so they get only its outcome and points. No platform's maximum includes the tasks that are
+marked by hand, since no program can earn their points there.
 """
 
 from __future__ import annotations
@@ -26,8 +27,8 @@ from emulators.grading.outcome import Outcome
 from emulators.grading.reports.json_report import encode_json, format_json
 from emulators.grading.reports.student_page import render_local_page
 from emulators.grading.reports.text_report import (
-    describe_hidden_cases,
     describe_template,
+    describe_ungraded_parts,
     format_case_points,
     format_summary,
     format_total,
@@ -70,8 +71,7 @@ def _format_gradescope_summary(report: Report) -> str:
         lines.append(format_summary(replace(report, verdicts=visible_verdicts)))
     if hidden.cases:
         lines.append(f"{hidden} until the grades are published")
-    else:
-        lines.append(describe_hidden_cases(report))
+    lines.append(describe_ungraded_parts(report))
     lines.append(describe_template(report.template))
     lines.append(report.note)
     return "\n".join(line for line in lines if line)
@@ -175,7 +175,7 @@ def build_classroom_result(report: Report) -> dict[str, Any]:
         status = "fail"
     else:
         status = "pass"
-    return {"version": 1, "status": status, "max_score": report.max_points, "tests": tests}
+    return {"version": 1, "status": status, "max_score": report.max_case_points, "tests": tests}
 
 
 def _build_classroom_test(verdict: Verdict) -> dict[str, Any]:

@@ -53,6 +53,8 @@ def serialize_report(report: Report) -> dict[str, Any]:
     hidden = read_hidden_cases(lecture)
     if hidden.cases:
         values["hidden"] = hidden._asdict()
+    if report.hand_marked:
+        values["marked_by_hand"] = dict(report.hand_marked)
     if report.findings:
         values.update(report.findings.as_dict())
     return values

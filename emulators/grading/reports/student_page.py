@@ -28,8 +28,8 @@ from emulators.grading.reports.text_report import (
     HINT_LABEL,
     RUN_LABEL,
     describe_further_failure,
-    describe_hidden_cases,
     describe_template,
+    describe_ungraded_parts,
     format_case_points,
     format_outcome_counts,
     format_quantity,
@@ -117,7 +117,7 @@ def _render_graded_file(project: StudentProject) -> Iterator[str]:
 
 
 def _render_notes(report: Report) -> Iterator[str]:
-    for text in (describe_template(report.template), report.note, describe_hidden_cases(report)):
+    for text in (describe_template(report.template), report.note, describe_ungraded_parts(report)):
         if text:
             yield f"<p>{escape_text(text)}</p>"
     for note in report.notes:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from emulators.base.outcomes import BAD, GOOD, OPEN
@@ -41,6 +41,8 @@ class Report:
     """The result of ``--locate``, if that was asked for."""
     can_locate: bool = False
     """Whether ``--locate`` is still worth offering. It is not for a grade from a sandbox."""
+    hand_marked: Mapping[str, float] = field(default_factory=dict)
+    """The points of each task that a person has yet to mark, by names such as ``task 1``."""
 
     @property
     def points(self) -> float:
@@ -50,6 +52,11 @@ class Report:
     @property
     def max_points(self) -> float:
         """The points of a full grade, without bonus points."""
+        return self.max_case_points + sum(self.hand_marked.values())
+
+    @property
+    def max_case_points(self) -> float:
+        """The points that the required cases can earn."""
         return sum(verdict.case.points for verdict in self.verdicts if not verdict.case.bonus)
 
     @property
@@ -91,5 +98,5 @@ class Report:
             verdict.has_full_points or verdict.case.bonus for verdict in self.verdicts
         )
         has_mistake = any(verdict.outcome.tone == BAD for verdict in self.verdicts)
-        is_good = is_complete and self.points and (self.max_points or not has_mistake)
+        is_good = is_complete and self.points and (self.max_case_points or not has_mistake)
         return GOOD if is_good else OPEN

@@ -63,6 +63,7 @@ class _StoredWork(msgspec.Struct):
 
     task_label: str = msgspec.field(default="", name="task")
     max_points: float = msgspec.field(default=0, name="most")
+    hand_points: float = 0
     last_failed_case: str = msgspec.field(default="", name="failure")
     cases: dict[str, _StoredResult] = {}
 
@@ -75,15 +76,19 @@ class LectureScore:
     max_points: float
     bonus: float
     is_stale: bool
+    hand_points: float = 0
+    """The part of `max_points` that is marked by hand."""
 
     @property
     def is_full(self) -> bool:
-        """Whether the current program is known to earn all points."""
-        return not self.is_stale and 0 < self.max_points <= self.points
+        """Whether the current program is known to earn all points of the cases."""
+        return not self.is_stale and 0 < round(self.max_points - self.hand_points, 2) <= self.points
 
     def describe(self) -> str:
         """Return the score as a phrase, such as ``3 of 4 points + 1 bonus``."""
         text = f"{self.points:g} of {self.max_points:g} points"
+        if self.hand_points:
+            text += f" ({self.hand_points:g} left to mark by hand)"
         if self.bonus:
             text += f" + {self.bonus:g} bonus"
         if self.is_stale:
@@ -193,7 +198,9 @@ class StudentWork:
         if not cases:  # they may only have failed to load, so keep the results
             return
         stored = self._stored
-        stored.max_points = sum(case.points for case in cases.values() if not case.bonus)
+        stored.hand_points = sum(task.hand_points for task in outline.tasks)
+        case_points = sum(case.points for case in cases.values() if not case.bonus)
+        stored.max_points = case_points + stored.hand_points
         stored.cases = {name: result for name, result in stored.cases.items() if name in cases}
         for name, stored_case in stored.cases.items():
             result = stored_case.result
@@ -262,7 +269,11 @@ class StudentWork:
         # Beside current results, stale ones matter only if they contribute points.
         is_stale = len(stale_cases) == len(cases) or any(case.result.points for case in stale_cases)
         return LectureScore(
-            round(points, 2), round(self._stored.max_points, 2), round(bonus, 2), is_stale
+            round(points, 2),
+            round(self._stored.max_points, 2),
+            round(bonus, 2),
+            is_stale,
+            self._stored.hand_points,
         )
 
     def record_result(

@@ -3,11 +3,13 @@
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
-from emulators.course.catalog import using_course
-from emulators.grading.cases.suites import load_cases
+from emulators.checklists.outline import build_outline
+from emulators.course.catalog import current_course, using_course
+from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
 from tests.framework.command_line import ROOT, command, refusal
 
 SUITE = '''
@@ -28,6 +30,7 @@ def test_extra(submission):
     """It holds."""
     submission.runs(devices=(4,), seeds=1).satisfy("largest_known")
 '''
+SKIP = '@pytest.mark.skip\n@case("Largest", points=1, task="1.2"'
 
 
 @pytest.fixture
@@ -56,7 +59,9 @@ def test_tasks_and_cases_get_the_points_of_the_course(set_points, text, points):
     ("text", "message"),
     [
         ("smal = 1", 'did you mean "small"?'),
-        ('"task 7" = 1', '"task 7" is no task or case'),
+        ('"task7" = 1', '"task7" is no task or case'),
+        ('required = ["task 7"]', '"task 7" is no task or case'),
+        ('required = "task 1"', "required must be a list"),
         ("total = 20", 'the suite has "task 1" = 3, "small" = 2'),
         ("small = -1", "must be a number from 0"),
         ("small = nan", "must be a number from 0"),
@@ -69,17 +74,63 @@ def test_a_mistake_in_the_points_is_refused(set_points, text, message):
     assert message in refusal("grade", "--course", ".", "--lecture", 42)
 
 
+def grade_right(*options):
+    return command("grade", "--course", ".", "--lecture", 42, "--exercises", "right", *options)
+
+
+@pytest.mark.parametrize("task", ["task 7", "task 1.1", "task 1.proof"])
+def test_a_task_without_cases_counts_in_the_maximum_and_fails_nothing(set_points, task):
+    set_points(f'"{task}" = 2')
+    status, out, _ = grade_right()
+    assert status == 0
+    assert "3 of 5 points (2 left to mark by hand)" in out
+    assert f"{task} (2 points) is marked by hand" in out
+
+
+def test_a_task_whose_cases_are_skipped_is_not_marked_by_hand(set_points, example):
+    skipped = SUITE.replace('@case("Largest", points=1, task="1.2"', SKIP)
+    example.suite.write_text(f"import pytest\n{skipped}", "utf-8")
+    set_points('"task 1.2" = 4')
+    with using_course(Path.cwd()):
+        assert load_hand_marked_tasks(42) == {}
+
+
+def test_the_start_window_says_which_task_is_marked_by_hand(set_points):
+    set_points('"task 1.1" = 2\n"task 7" = 1')
+    with using_course(Path.cwd()):
+        lecture = current_course()[42]
+        program = SimpleNamespace(source="", file=Path("right/exercise42.py"))
+        tasks = build_outline(lecture, program).tasks
+    assert [(task.label, task.hand_points) for task in tasks] == [("1", 2), ("2", 0), ("7", 1)]
+    assert tasks[0].text.startswith("**Task 1.1 (2 points) is marked by hand.**")
+
+
+@pytest.mark.parametrize("key", ["task 1", "extra"])
+def test_a_bonus_can_be_required(set_points, key):
+    set_points(f'required = ["{key}"]\n"task 1" = 8')
+    with using_course(Path.cwd()):
+        cases = load_cases(42)
+    assert [(case.points, case.bonus) for case in cases] == [(4, False), (2, False), (2, False)]
+
+
+@pytest.mark.slow
+def test_a_required_bonus_fails_the_untouched_exercise(tmp_path):
+    (tmp_path / "course.toml").write_text('[points.7]\nrequired = ["task 3"]\n', "utf-8")
+    status, out, _ = command("grade", "--course", tmp_path, "--lecture", 7)
+    assert (status, "bonus" in out) == (1, False)
+
+
 @pytest.mark.slow
 def test_students_see_the_points_but_not_the_names_of_hidden_cases(set_points, tmp_path):
-    set_points('"task 1" = 30\nsecret = 7')
+    set_points('"task 1" = 40\nsecret = 7\n"task 2" = 5\nrequired = ["extra"]')
     handout = tmp_path / "handout"
     assert command("handout", handout, "--course", ".", "--lectures", 42).status == 0
     assert "secret" not in (handout / "course.toml").read_text("utf-8")
     for program in (["exercise_runner.py", "grade"], ["-m", "pytest"]):
         line = [sys.executable, *program, "--lecture", "42", f"--exercises={Path.cwd() / 'right'}"]
         out = subprocess.check_output(line, cwd=handout, encoding="utf-8")
-        assert "20 of 20 points" in out
-        assert "1 case with 7 points is hidden" in out
+        assert "30 of 35 points (5 left to mark by hand)" in out
+        assert "1 case with 7 points is hidden" in " ".join(out.split())
 
 
 @pytest.mark.slow

@@ -43,7 +43,7 @@ def is_handed_in(item: DownloadItem) -> bool:
     if name.startswith("."):
         return False
     if isinstance(item, DownloadFolder):
-        return not name.startswith("__") and not name.endswith(".results")
+        return not name.startswith("__") and not name.endswith((".results", ".marks"))
     if name.endswith(_NOTE_SUFFIXES) or "." not in name:
         return bool(_CLASS_DEFINITION.search(read_text_leniently(item)))
     return not name.endswith(_INSTRUCTOR_SUFFIXES)

@@ -20,7 +20,7 @@ export interface LectureEntry {
   summary: string;
   /** The path of the first picture in its text. */
   picture: string | null;
-  /** The points that its cases can earn, without bonus points. */
+  /** The points of a full grade, without bonus points. */
   points: number;
   tasks: TaskOutline[];
 }
@@ -97,6 +97,8 @@ export interface Task {
   algorithm: string;
   /** The line of the template at which its work begins, or 0 if that is not known. */
   line: number;
+  /** The points of the task, or of its steps, that are marked by hand. */
+  hand_points: number;
 }
 
 /** A case of a lecture's test suite. */

@@ -6,7 +6,7 @@ import { COMMANDS, SIGNS } from "../../../player/src/names.js";
 import type { Task } from "../course/course.js";
 import { toPlainText } from "../course/markdown.js";
 import { createElement, getElement } from "../elements.js";
-import type { LectureProgress, Score, StoredResult } from "./progress.js";
+import { type LectureProgress, type Score, type StoredResult, sumPoints } from "./progress.js";
 
 /** The state of a case's last result, or undefined if it has not been graded. */
 type BoxState = StoredResult["state"] | undefined;
@@ -81,19 +81,22 @@ function updatePointsButton(progress: LectureProgress, programId: string): void 
     return result?.state === "passed" && result.program !== programId;
   });
 
+  const handPoints = sumPoints(progress.lecture.tasks.map((task) => task.hand_points));
+
   const button = getElement("points");
   button.hidden = progress.cases.length === 0;
   button.dataset.tone = hasFullPoints && !isOutdated ? "good" : "";
   button.replaceChildren(
-    createElement("b", {}, describePoints(regular, bonus)),
+    createElement("b", {}, describePoints(regular, bonus, handPoints)),
     " ",
     createElement("small", {}, isOutdated ? "Edited: grade all" : COMMANDS.grade_all),
   );
 }
 
 /** Return a text such as "7 of 11 points + 2". */
-function describePoints(regular: Score, bonus: Score): string {
-  if (regular.max === 0) return `${bonus.earned} of ${bonus.max} bonus points`;
-  const text = `${regular.earned} of ${regular.max} points`;
+function describePoints(regular: Score, bonus: Score, handPoints: number): string {
+  const max = sumPoints([regular.max, handPoints]);
+  if (max === 0) return `${bonus.earned} of ${bonus.max} bonus points`;
+  const text = `${regular.earned} of ${max} points`;
   return bonus.earned > 0 ? `${text} + ${bonus.earned}` : text;
 }
