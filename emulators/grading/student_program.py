@@ -21,6 +21,7 @@ from emulators.course.templates.unchanged import (
     find_duplicated_class,
     is_unchanged_class,
 )
+from emulators.events.event_text import shorten
 from emulators.grading.execution.unfinished_parts import build_missing_class_error, find_template
 from emulators.grading.outcome import CouldNotRun, NotYetImplemented
 from emulators.inspection.class_source import defines_class
@@ -107,7 +108,8 @@ class StudentProgram:
         try:
             return find_algorithms(self.file)
         except SyntaxError as error:
-            raise CouldNotRun(f"{self.file.name}, line {error.lineno}: {error.msg}") from None
+            problem = f"{self.file.name}, line {error.lineno}: {error.msg}"
+            raise CouldNotRun(problem, details=_quote_offending_line(error)) from None
         except OSError as error:
             raise CouldNotRun(f"{self.file.name} cannot be read: {error.strerror}") from None
 
@@ -219,3 +221,18 @@ class StudentProgram:
         if self.ungraded_classes and not self.names:
             clauses.append(f"not graded: {', '.join(self.ungraded_classes)}")
         return "; ".join(clauses)
+
+
+def _quote_offending_line(error: SyntaxError) -> tuple[str, ...]:
+    """Return the details of a verdict on a syntax error: its line, and a caret below the spot."""
+    line, _, _ = (error.text or "").replace("\t", " ").partition("\n")
+    code = shorten(line.strip())
+    if not code:
+        return ()
+    label = f"{error.lineno}  "
+    excerpt = f"{label}{code}\n"
+    indentation = len(line) - len(line.lstrip())
+    column = (error.offset or 0) - 1 - indentation  # The offset counts from 1.
+    if 0 <= column <= len(code):
+        excerpt += f"{' ' * (len(label) + column)}^\n"
+    return (excerpt,)
