@@ -95,13 +95,18 @@ class Counterexample:
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""
         from emulators.explanation.queries import explain
+
+        return explain(self.build_repeating_config(), self.violation, original=self.fingerprint)
+
+    def build_repeating_config(self) -> RunConfig:
+        """Return a configuration whose run is this one, and has its violation."""
         from emulators.runs.recorded_violation import serialize_violation
 
         config = self.replay_config or self.config
-        if not self.is_seen_by_run:  # A repetition that lacks it would be taken for another run.
-            stored = serialize_violation(self.violation, program_digest(config))
-            config = replace(config, finding=stored)
-        return explain(config, self.violation, original=self.fingerprint)
+        if self.is_seen_by_run:
+            return config
+        # A repetition that lacks the violation would be taken for another run.
+        return replace(config, finding=serialize_violation(self.violation, program_digest(config)))
 
     @property
     def is_goal(self) -> bool:

@@ -56,15 +56,19 @@ class RunRecorder(Observer, ProgramRewriter):
     `build_data` with the result.
 
     The page leaves out the first `skipped` events, and has at most `most` events after those. With
-    `explains`, its sentences also say why a device answers or does not.
+    `explains`, its sentences also say why a device answers or does not. That needs `traces`.
+    Without it, the program runs as it is, with no hooks.
     """
 
-    def __init__(self, skipped: int = 0, most: int = MAX_EVENTS, explains: bool = False) -> None:
-        narrator = Narrator(explains=explains, skipped=skipped, most=most)
+    def __init__(
+        self, skipped: int = 0, most: int = MAX_EVENTS, explains: bool = False, traces: bool = True
+    ) -> None:
+        narrator = Narrator(explains=explains, traces=traces, skipped=skipped, most=most)
         narrator.shows_state = lambda number: len(narrator.steps) <= MAX_DETAILED_STEPS
         self._narrator = narrator
         self._has_beginning = skipped == 0
         self._is_playable = True
+        self._traces = traces
         self._frozen_texts: FrozenTexts | None = None
         self._emulator: Simulation | None = None
         self._result: Result | None = None
@@ -126,8 +130,8 @@ class RunRecorder(Observer, ProgramRewriter):
     # -- observing the run
 
     def rewrite(self, original: ProgramCode | None) -> ProgramCode | None:
-        """Return the program with the hooks of the tracer, unless the devices are left out."""
-        if not self._is_playable:
+        """Return the program with the hooks of the tracer, unless nothing needs them."""
+        if not self._is_playable or not self._traces:
             return original
         return self._narrator.rewrite(original)
 

@@ -224,7 +224,7 @@ class Submission(StudentProgram):
             judged_apart=judged_apart,
             coverage=self.coverage,
             adversary=None if adversary is None else lambda config: adversary(),
-            pages=self.pages,
+            pages=self.pages and self.evidence_builder is None,
             evidence_builder=self.evidence_builder,
             until_failure=self.until_failure,
             smaller=smaller_runs,
@@ -477,6 +477,7 @@ class Submission(StudentProgram):
             goals=named_goals,
             story=story_runs if has_story else None,
             byzantine=byzantine,
+            pages=story_runs.pages and self.evidence,
         )
 
     @property

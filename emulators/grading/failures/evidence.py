@@ -1,7 +1,8 @@
 """The evidence for a failed case: the recording of its run, a page, and a command to repeat it.
 
-The run is performed once more for the recording and the page. If it cannot be recorded, the command
-runs the program afresh. `replay_commands` words both kinds of command.
+The run is performed once more for the recording and the page. If that would take too long, the page
+plays only its beginning. If it cannot be recorded, the command runs the program afresh.
+`replay_commands` words both kinds of command.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from emulators.course.catalog import default_exercises_folder
 from emulators.events.recording_reader import Recorded
 from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun, format_exemptions
-from emulators.grading.execution.run_execution import graded_run
+from emulators.grading.execution.run_execution import Repair, graded_run
 from emulators.grading.failures.replay_commands import (
     format_recording_command,
     format_rerun_command,
@@ -24,7 +25,7 @@ from emulators.grading.failures.replay_commands import (
 from emulators.grading.outcome import Evidence
 from emulators.runs.config import RunConfig, exercise_file, program_digest
 from emulators.runs.fingerprint import take_fingerprint
-from emulators.runs.recorded_violation import serialize_violation
+from emulators.runs.recorded_violation import event_key, serialize_violation
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import describe_mix
 
@@ -32,9 +33,15 @@ if TYPE_CHECKING:
     from emulators.export.run_data import RunRecorder
 
 MAX_PLAYED_EVENTS = 500
-"""The page of a failed case plays at most this many events, the last ones before the violation."""
+"""The page of a failed case plays at most this many events, which lead up to the violation."""
+_EVENTS_AFTER_VIOLATION = 50
+"""This many of them may follow it, since its explanation tells the whole turn of a device."""
 MAX_REPEATED_MESSAGES = 50_000
-"""A run with more messages than this is not repeated, so it has no recording and no page."""
+"""A run with more messages than this is not repeated, so it has no recording."""
+_MESSAGES_OF_BEGINNING = 100
+"""Of a run that is too costly to repeat, a page plays this many messages."""
+_MIN_MESSAGES_TO_CUT = 5 * _MESSAGES_OF_BEGINNING
+"""If a costly run has fewer messages than this, its beginning may be costly too."""
 
 
 class _Artifacts(NamedTuple):
@@ -54,8 +61,10 @@ def build_evidence(
     """
     is_costly = is_costly_to_repeat(run)
     artifacts = _Artifacts()
-    if not is_costly and (recording is not None or page):
+    if recording is not None and not is_costly:
         artifacts = _repeat_run(run, recording, page)
+    elif page:
+        artifacts = _Artifacts(page_data=build_page_data(run))
 
     if artifacts.recording is not None:
         replay = format_recording_command(artifacts.recording, run.config)
@@ -101,15 +110,35 @@ def _is_determined_by_seed(config: RunConfig) -> bool:
 # -- the recording and the page
 
 
-def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifacts:
+def build_page_data(run: GradedRun, repair: Repair | None = None) -> dict[str, Any] | None:
+    """Return the data with which an HTML page plays a failed run, or None if it cannot be played.
+
+    `repair` is the one that the run has had.
+    """
+    # The watchdog remembers an endless loop, and interrupts it much sooner the second time.
+    is_known_loop = _has_endless_loop(run) and run.statistics.sent <= MAX_REPEATED_MESSAGES
+    if is_known_loop or not is_costly_to_repeat(run):
+        return _repeat_run(run, file=None, with_page=True, repair=repair).page_data
+    if run.statistics.sent >= _MIN_MESSAGES_TO_CUT:
+        return _play_beginning(run, repair)
+    return None
+
+
+def _has_endless_loop(run: GradedRun) -> bool:
+    return any(failure.kind == "endless_loop" for failure in run.failures)
+
+
+def _repeat_run(
+    run: GradedRun, file: Path | None, with_page: bool, repair: Repair | None = None
+) -> _Artifacts:
     """Repeat a failed run, to record it to `file` if there is one, and for the data of its page.
 
     There is neither if the program does something else this time.
     """
-    recorder = _create_page_recorder(run) if with_page else None
+    recorder = _create_page_recorder(run, _select_played_events(run)) if with_page else None
     recording = None
     if file is None:
-        repetition = graded_run(run.config, recorder=recorder)
+        repetition = graded_run(run.config, recorder=recorder, repair=repair)
     else:
         try:
             repetition = _record_run(run, file, recorder)
@@ -118,7 +147,7 @@ def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifact
         except OSError, UsageError:  # The disk is full, or the folder is read-only.
             # Do without the file. The recorder may have seen a part of the run, so start afresh.
             return _repeat_run(run, file=None, with_page=with_page)
-    if not take_fingerprint(repetition).matches(take_fingerprint(run, is_over=not run.story)):
+    if not _is_same_run(repetition, run):
         if file is not None:
             file.unlink(missing_ok=True)
         return _Artifacts()
@@ -128,13 +157,38 @@ def _repeat_run(run: GradedRun, file: Path | None, with_page: bool) -> _Artifact
     return _Artifacts(recording, recorder.build_data_with_violation(violation))
 
 
-def _create_page_recorder(run: GradedRun) -> RunRecorder:
-    """Return an observer that collects the events before a run's violation for an HTML page."""
+def _is_same_run(repetition: GradedRun, run: GradedRun) -> bool:
+    # A repetition lacks the timers of the adversary, so after the same events it may idle for
+    # longer. That of a story also goes on after the story's end.
+    may_last_longer = bool(run.story)
+    if run.config.attack is not None and not may_last_longer:
+        may_last_longer = list(map(event_key, repetition.trace)) == list(map(event_key, run.trace))
+    return take_fingerprint(repetition).matches(take_fingerprint(run, is_over=not may_last_longer))
+
+
+def _select_played_events(run: GradedRun) -> range:
+    stop = min(run.length + _EVENTS_AFTER_VIOLATION, len(run.trace))
+    return range(max(0, stop - MAX_PLAYED_EVENTS), stop)
+
+
+def _play_beginning(run: GradedRun, repair: Repair | None) -> dict[str, Any] | None:
+    """Return the data for a page that plays only the first messages of a failed run."""
+    config = replace(run.config, max_messages=_MESSAGES_OF_BEGINNING)
+    recorder = _create_page_recorder(run, range(MAX_PLAYED_EVENTS))
+    beginning = graded_run(config, recorder=recorder, repair=repair)
+    if not take_fingerprint(beginning, is_over=False).matches(take_fingerprint(run)):
+        return None
+    note = f"only the beginning of this run is played: it sends {run.statistics.sent:,} messages"
+    violation = replace(run.violations[0], events=(), notes=(), at_end=True, hint=note)
+    return recorder.build_data_with_violation(violation)
+
+
+def _create_page_recorder(run: GradedRun, events: range) -> RunRecorder:
+    """Return an observer that collects some of the events of a run for an HTML page."""
     from emulators.export.run_data import RunRecorder  # A correct solution does not need it.
 
-    length = run.length
-    played_events = min(length, MAX_PLAYED_EVENTS)
-    recorder = RunRecorder(skipped=length - played_events, most=played_events, explains=True)
+    traces = not _has_endless_loop(run)  # With hooks, the watchdog would not recognize the loop.
+    recorder = RunRecorder(events.start, len(events), explains=traces, traces=traces)
     # The page must not show the code of the suite.
     recorder.show_only(exercise_file(run.config).parent, default_exercises_folder())
     return recorder

@@ -31,6 +31,7 @@ from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.builtin_checks import NO_FAILURE, NO_FAILURE_CHECK
 from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import is_todo_of_case
+from emulators.grading.failures.evidence import build_page_data
 from emulators.grading.failures.failure_order import classify_property, is_stall
 from emulators.grading.failures.failure_tracing import add_story_note
 from emulators.grading.failures.replay_commands import format_recording_command
@@ -51,6 +52,7 @@ from emulators.grading.series.story_ending import StoryEnding, tell_story
 from emulators.inspection.check_code import find_reachable_names
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
+from emulators.runs.fingerprint import take_fingerprint
 from emulators.simulation.watchdog import strict_watchdog_for_search
 
 _SUBSTITUTE_RUNS = 10
@@ -75,6 +77,8 @@ class Schedules:
     story: Runs | None = None
     """The runs of the story at whose end the search starts."""
     byzantine: Sequence[int] = ()
+    pages: bool = True
+    """Whether the evidence can be played in an HTML page."""
 
     def satisfy(self, *checks: str, rules: Sequence[str] = ()) -> None:
         """Search all schedules. Raise `Failed` if one violates a property, or none reaches a goal.
@@ -220,7 +224,7 @@ class Schedules:
             answer = search_for_goal(options, goal)
         self._raise_for_todos(answer.todos)
         if answer.counterexample is not None:
-            raise _build_failure(answer.counterexample, options, ending)
+            raise self._build_failure(answer.counterexample, options, ending)
         if answer.unevaluated is not None and not answer.todos:
             self._report_unevaluated(answer.unevaluated, answer.is_complete)
         if not answer.is_reached:
@@ -249,7 +253,7 @@ class Schedules:
             if is_unwritten or may_be_abandoned(exercise_file(self.config), self.config.algorithm):
                 # This raises `NotYetImplemented` if the failing run needs the missing part.
                 self._build_ordinary_runs().run_without_adversary(example.config, ())
-            raise _build_failure(example, options, ending)
+            raise self._build_failure(example, options, ending)
 
         if self._awaits_message:
             with _guard_search():
@@ -285,6 +289,53 @@ class Schedules:
                 raise error
         self.coverage.add_caveat(str(condition.error))
 
+    # -- reporting a counterexample
+
+    def _build_failure(
+        self, counterexample: Counterexample, options: SearchOptions, ending: StoryEnding | None
+    ) -> Failed:
+        """Return the exception that ends a case whose search has found a counterexample."""
+        violation = counterexample.violation
+        invariant_names = [condition.name for condition in options.conditions()]
+        if violation.property in invariant_names:
+            reason = f"the invariant “{violation.property}” does not hold"
+            if violation.reason != DOES_NOT_HOLD:  # It lists the values that were read.
+                reason += f": {violation.reason}"
+            violation = replace(violation, reason=reason)
+            counterexample = replace(counterexample, violation=violation)
+
+        failure = Failed(
+            violation.reason,
+            expected=NO_FAILURE if violation.property == NO_FAILURE_CHECK else violation.sentence,
+            hint=violation.hint,
+            evidence=self._build_evidence(counterexample, ending),
+            check=violation.property,
+        )
+        failure.failure_kind = classify_property(violation.property)
+        if is_stall(violation):
+            failure.failure_kind = FailureKind.STALL
+        return failure
+
+    def _build_evidence(
+        self, counterexample: Counterexample, ending: StoryEnding | None
+    ) -> Evidence:
+        config = counterexample.config
+        origin = "in an order of events found by search"
+        recording = counterexample.recording
+        replay = format_recording_command(recording, config) if recording is not None else ""
+        story = [] if ending is None else ending.lines
+        # If a rule is already broken, the report shows the run of that rule instead.
+        needs_page = self.pages and self.coverage.rules.broken is None
+        return Evidence(
+            run=f"{config.algorithm}, {config.devices} devices, {origin}",
+            recording=recording,
+            replay=replay,
+            window=f"{replay} --gui" if replay else "",
+            played=_build_page_data(counterexample) if needs_page else None,
+            checks=config.checks,
+            trace=lambda: add_story_note(counterexample.trace_causes(), story),
+        )
+
     # -- ordinary runs, for what a search cannot show
 
     def _choose_ordinary_checks(self, options: SearchOptions) -> list[str]:
@@ -311,7 +362,7 @@ class Schedules:
 
     def _build_ordinary_runs(self) -> Runs:
         configs = [replace(self.config, seed=seed) for seed in range(1, _SUBSTITUTE_RUNS + 1)]
-        return Runs(configs, self.recording, self.case, coverage=self.coverage)
+        return Runs(configs, self.recording, self.case, coverage=self.coverage, pages=self.pages)
 
 
 @contextlib.contextmanager
@@ -369,42 +420,10 @@ def _has_covered_all_schedules(answer: ExploreAnswer, options: SearchOptions) ->
     return answer.is_complete and not options.prunes and not options.skipped_properties
 
 
-def _build_failure(
-    counterexample: Counterexample, options: SearchOptions, ending: StoryEnding | None
-) -> Failed:
-    """Return the exception that ends a case whose search has found a counterexample."""
-    violation = counterexample.violation
-    invariant_names = [condition.name for condition in options.conditions()]
-    if violation.property in invariant_names:
-        reason = f"the invariant “{violation.property}” does not hold"
-        if violation.reason != DOES_NOT_HOLD:  # It lists the values that the invariant has read.
-            reason += f": {violation.reason}"
-        violation = replace(violation, reason=reason)
-        counterexample = replace(counterexample, violation=violation)
-
-    failure = Failed(
-        violation.reason,
-        expected=NO_FAILURE if violation.property == NO_FAILURE_CHECK else violation.sentence,
-        hint=violation.hint,
-        evidence=_build_evidence(counterexample, ending),
-        check=violation.property,
-    )
-    failure.failure_kind = classify_property(violation.property)
-    if is_stall(violation):
-        failure.failure_kind = FailureKind.STALL
-    return failure
-
-
-def _build_evidence(counterexample: Counterexample, ending: StoryEnding | None) -> Evidence:
-    config = counterexample.config
-    recording = counterexample.recording
-    replay = format_recording_command(recording, config) if recording is not None else ""
-    story = [] if ending is None else ending.lines
-    return Evidence(
-        run=f"{config.algorithm}, {config.devices} devices, in an order of events found by search",
-        recording=recording,
-        replay=replay,
-        window=f"{replay} --gui" if replay else "",
-        checks=config.checks,
-        trace=lambda: add_story_note(counterexample.trace_causes(), story),
-    )
+def _build_page_data(counterexample: Counterexample) -> dict[str, Any] | None:
+    """Return the data with which a page plays a counterexample, or None if it does not repeat."""
+    run = graded_run(counterexample.build_repeating_config())
+    original = counterexample.fingerprint
+    if original is not None and not take_fingerprint(run).matches(original):
+        return None
+    return build_page_data(replace(run, violations=[counterexample.violation]))

@@ -136,7 +136,7 @@ def test_a_very_long_run_is_not_repeated_but_has_its_command(tmp_path, done, mon
     monkeypatch.setattr("emulators.grading.failures.evidence.MAX_REPEATED_MESSAGES", 500)
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
     assert "--seed 1 --max-messages 600" in failed(asked, "termination").evidence.replay
-    assert sent(done) == [600]
+    assert sent(done) == [600, 100]  # The page plays its beginning.
 
 
 def test_a_state_that_grows_is_stopped(tmp_path, monkeypatch):
