@@ -221,11 +221,19 @@ def _parse_evidence(
         recording=recording,
         replay=replay_command,
         window=f"{replay_command} --gui" if replay_command else "",
-        played=verdict_data.get("played"),
+        played=_parse_page_data(verdict_data.get("played")),
         exempt=str(data.get("exempt", "")),
         options=options,
         why=why,
     )
+
+
+def _parse_page_data(data: Any) -> dict[str, Any] | None:
+    """Return the part of a played run that a page uses, or None if it has no packed story."""
+    match data:
+        case {"story": {"types": list(types), "pool": list(pool)}}:
+            return {"story": {"types": types, "pool": pool}}
+    return None
 
 
 def _build_replay_command(recording: Path | None, options: tuple[str, ...]) -> str:

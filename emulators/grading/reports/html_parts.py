@@ -9,9 +9,11 @@ from __future__ import annotations
 import html
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
+from typing import Any
 
 from emulators.base.phrases import replace_unprintable
 from emulators.course.catalog import current_course
+from emulators.explanation.answer import Why
 from emulators.grading.outcome import Evidence, Outcome
 
 _RUN_DATA_TAG = '<script type="application/json" class="run">'
@@ -131,11 +133,25 @@ def render_run(evidence: Evidence, is_open: bool, preparation: str = "") -> Iter
             }
         )
     if evidence.played is not None:
-        from emulators.export.html_page import encode_player_data
-
         yield render_details_tag("fold", is_open) + "<summary>Play the run</summary>"
-        yield f"{_RUN_DATA_TAG}{encode_player_data(evidence.played)}</script>"
+        yield f"{_RUN_DATA_TAG}{_encode_run(evidence.played, evidence.why)}</script>"
+        advice = "use the command “step through”" if evidence.window else "run with --gui"
+        yield (
+            "<p><small>To ask why a value or a message is as it is, "
+            f"{advice}, and click it in the window.</small></p>"
+        )
         yield "</details>"
+
+
+def _encode_run(played: Mapping[str, Any], why: Why | None) -> str:
+    """Return what the player reads: the story of a run, and the explanation of its failure."""
+    from emulators.export.html_page import encode_player_data
+
+    data = {"story": played["story"]}
+    # An explanation without turns has at most the location of the failure, which the story shows.
+    if why is not None and why.steps:
+        data["why"] = why.as_dict()
+    return encode_player_data(data)
 
 
 def _render_command(command: str) -> str:

@@ -15,9 +15,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property
 from pathlib import PurePosixPath
+from typing import Any
 
 from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
 from emulators.course.catalog import current_course
+from emulators.explanation.answer import Why
 from emulators.grading.cases.case import Case
 from emulators.grading.outcome import Evidence
 from emulators.grading.verdicts.report import Report
@@ -118,8 +120,18 @@ class StudentProject:
             window=window_command,
             played=player_data,
             exempt=self.rewrite_text(evidence.exempt),
-            why=evidence.why,
+            why=None if evidence.why is None else self._rewrite_why(evidence.why),
         )
+
+    def _rewrite_why(self, why: Why) -> Why:
+        def rewrite(value: Any) -> Any:
+            if isinstance(value, dict):
+                return {key: rewrite(item) for key, item in value.items()}
+            if isinstance(value, list):
+                return [rewrite(item) for item in value]
+            return self.rewrite_text(value) if isinstance(value, str) else value
+
+        return Why.from_dict(rewrite(why.as_dict()))
 
     # -- commands for the student's computer
 
