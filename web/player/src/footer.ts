@@ -12,6 +12,8 @@ export interface FooterState {
   /** The story may be only a part of its run, so the index alone does not tell whether this is either end. */
   isAtStart: boolean;
   isAtEnd: boolean;
+  /** Whether playback would start from the beginning. */
+  wouldReplay: boolean;
   /** Whether a caption asks a question whose answer is not shown yet. */
   hasOpenQuestion: boolean;
   isPlaying: boolean;
@@ -63,13 +65,13 @@ export class Footer {
     }
   }
 
-  private showButtons({ isAtStart, isAtEnd, hasOpenQuestion, isPlaying }: FooterState): void {
+  private showButtons({ isAtStart, isAtEnd, wouldReplay, hasOpenQuestion, isPlaying }: FooterState): void {
     const isFinished = isAtEnd && !hasOpenQuestion;
     labelNextButton(hasOpenQuestion ? "Answer" : "Next");
     setAriaState(getElement("#next"), "aria-disabled", isFinished);
     setAriaState(getElement("#back"), "aria-disabled", isAtStart);
     setAriaState(getElement("#moment"), "aria-disabled", isFinished);
-    const startLabel = isFinished ? "Replay" : "Play";
+    const startLabel = wouldReplay && !hasOpenQuestion ? "Replay" : "Play";
     getElement("#play").textContent = isPlaying ? "Pause" : startLabel;
     // During playback, a screen reader could not keep up with the steps.
     getElement("#step").setAttribute("aria-live", isPlaying ? "off" : "polite");

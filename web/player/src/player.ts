@@ -101,6 +101,19 @@ export class Player implements NetworkListener, WhyListener {
     return this.stepIndex === this.lastIndex;
   }
 
+  /**
+   * The index of the failure at which the story opens, or null. Playback leads up to it, since that is what the reader
+   * has come to see.
+   */
+  protected get playbackGoal(): number | null {
+    const { run, story } = this;
+    return !run.hasCaptions && run.lastStep.failure?.step === story.start ? run.findStepIndex(story.start) : null;
+  }
+
+  private get wouldReplay(): boolean {
+    return this.isAtEnd || this.stepIndex === this.playbackGoal;
+  }
+
   protected get isPlaying(): boolean {
     return this.playbackTimerId !== null;
   }
@@ -159,7 +172,7 @@ export class Player implements NetworkListener, WhyListener {
     this.goToIndex(direction === FORWARD ? Math.min(stopIndex, captionIndex) : Math.max(stopIndex, captionIndex));
   }
 
-  /** Go to the next key moment, question or the end. In a run without key moments, go to the next change. */
+  /** Go to the next key moment, failure, question or the end. In a run without key moments, go to the next change. */
   goToKeyMoment(): void {
     if (this.hasOpenQuestion || !this.run.hasKeyMoments) this.move(FORWARD, { changes: true });
     else this.goToIndex(this.run.findNextKeyMoment(this.stepIndex));
@@ -194,10 +207,11 @@ export class Player implements NetworkListener, WhyListener {
   }
 
   /**
-   * Start playback, from the beginning if the player is at the end. If it is running, restart it at the current speed.
+   * Start playback, from the beginning if the player is at the end or at the goal of playback. If it is running,
+   * restart it at the current speed.
    */
   play(): void {
-    if (this.isAtEnd) this.goToIndex(0);
+    if (this.wouldReplay) this.goToIndex(0);
     const wasAnimated = this.stopPlaybackTimer();
     const followsTime = this.timeRate > 0 && this.clock.isAvailable;
     if (followsTime) this.startAnimation();
@@ -222,8 +236,18 @@ export class Player implements NetworkListener, WhyListener {
   }
 
   private playNextStep(): void {
+    const previousIndex = this.stepIndex;
     this.move(FORWARD);
+    this.pauseAtGoal(previousIndex);
     if (this.isAtEnd || this.caption) this.pause();
+  }
+
+  /** Pause at the goal of playback, if the move from `previousIndex` has reached or passed it. */
+  private pauseAtGoal(previousIndex: number): void {
+    const goal = this.playbackGoal;
+    if (goal === null || previousIndex >= goal || this.stepIndex < goal) return;
+    this.pause();
+    this.goToIndex(goal);
   }
 
   /** Start playback that follows simulated time. */
@@ -256,6 +280,7 @@ export class Player implements NetworkListener, WhyListener {
     this.playbackPosition = position;
     if (position.stepIndex !== this.stepIndex) this.goToIndex(position.stepIndex);
     this.networkView.showAtTime(position.time);
+    this.pauseAtGoal(start.stepIndex);
   }
 
   /** Set the speed of playback. A `timeRate` other than 0 takes precedence over `stepsPerSecond`. */
@@ -383,8 +408,8 @@ export class Player implements NetworkListener, WhyListener {
   }
 
   protected showPosition(): void {
-    const { stepIndex, isAtStart, isAtEnd, hasOpenQuestion, isPlaying } = this;
-    this.footer.show({ stepIndex, isAtStart, isAtEnd, hasOpenQuestion, isPlaying });
+    const { stepIndex, isAtStart, isAtEnd, wouldReplay, hasOpenQuestion, isPlaying } = this;
+    this.footer.show({ stepIndex, isAtStart, isAtEnd, wouldReplay, hasOpenQuestion, isPlaying });
   }
 
   /** Show the state, the code and the table of events, as far as they are open. */

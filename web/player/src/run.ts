@@ -75,13 +75,13 @@ export class Run {
     return this.story.steps.some((step) => step.key_moment);
   }
 
-  /** Return the index of the next step that is a key moment or asks a question, or else that of the last step. */
+  /** Return the index of the next step with a key moment, the failure or a question, or else the last index. */
   findNextKeyMoment(startIndex: number): number {
     const { steps, captions } = this.story;
     const questionSteps = captions.filter(({ answer }) => answer).map(({ step }) => step);
     for (let index = startIndex + 1; index < steps.length; index++) {
       const step = steps[index]!;
-      if (step.key_moment?.step === step.number || questionSteps.includes(step.number)) return index;
+      if ([step.key_moment?.step, step.failure?.step, ...questionSteps].includes(step.number)) return index;
     }
     return steps.length - 1;
   }

@@ -268,6 +268,11 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     return super.isAtEnd && !this.interaction.has_later;
   }
 
+  /** Playback does not stop at a failure here, because the student may have caused it to see how the run goes on. */
+  protected override get playbackGoal(): null {
+    return null;
+  }
+
   protected override get isPlaying(): boolean {
     return super.isPlaying || this.tour.isRunning;
   }

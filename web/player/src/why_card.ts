@@ -177,7 +177,8 @@ export class WhyCard {
   /** Return the list item of a step. `ordinal` is its position in the list, counted from 1. */
   private renderStep({ text, effect, step, message, is_fault: isFault }: WhyStep, ordinal: number): HTMLElement {
     const summary = createElement("span", isFault ? "bad" : "", text);
-    const stepName = createElement("small", "soft", this.run.formatStepName(step));
+    const absence = this.run.hasStep(step) ? "" : ", not played";
+    const stepName = createElement("small", "soft", this.run.formatStepName(step) + absence);
     const content = createElement("span", "", summary, " ", stepName);
     if (effect) content.append(" ", createElement("span", "values", effect));
     const row = this.renderRow(step, `${ordinal}.`, content, () => this.listener.goToStep(step));

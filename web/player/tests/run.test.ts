@@ -58,3 +58,9 @@ test("the search wraps around at the ends, in both directions", () => {
   assert.equal(run.search("lost", 0, BACKWARD), 4);
   assert.equal(run.search("nothing like it", 0, FORWARD), null);
 });
+
+test("the way to the next key moment stops at a failure", () => {
+  const steps = run.story.steps.map((step) => (step.number < 13 ? step : { ...step, failure: { step: 13 } }));
+  const failedRun = new Run({ ...run.story, steps, captions: [] } as unknown as Story);
+  assert.deepEqual([0, 2].map((index) => failedRun.findNextKeyMoment(index)), [2, 5]);
+});
