@@ -1,7 +1,8 @@
 """Reads and validates the input of `grade --submissions` before any grading starts.
 
-The input is the download of submissions, the instructor's decisions, and optionally a grade sheet
-to fill in. Grading a class can take an hour, so every mistake should be found here.
+The input is the download of submissions, the instructor's decisions, the sheets of marks, and
+optionally a grade sheet to fill in. Grading a class can take an hour, so every mistake should be
+found here.
 """
 
 from __future__ import annotations
@@ -18,11 +19,10 @@ from emulators.bootstrap.file_locations import format_command_line
 from emulators.classroom.downloads.download import read_download
 from emulators.classroom.gradebook.decisions import (
     Decisions,
-    describe_mismatch,
     find_decision_files,
-    find_students,
     read_decisions,
 )
+from emulators.classroom.gradebook.marks import MarkSheets
 from emulators.classroom.gradebook.ownership import (
     Owner,
     check_same_class,
@@ -31,7 +31,13 @@ from emulators.classroom.gradebook.ownership import (
     write_owner,
 )
 from emulators.classroom.gradebook.paths import choose_paths
-from emulators.classroom.gradebook.table import check_gradebook, is_workbook
+from emulators.classroom.gradebook.roster import Roster
+from emulators.classroom.gradebook.table import (
+    check_gradebook,
+    is_workbook,
+    match_rows,
+    read_gradebook,
+)
 from emulators.classroom.gradebook.written_files import WrittenFiles
 from emulators.classroom.sheets import GradeSheet, check_feedback, read_sheet
 from emulators.classroom.sheets.filling import list_default_targets
@@ -40,7 +46,8 @@ from emulators.course.catalog import current_course
 from emulators.course.declared_names import check_declared_names
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.hidden_summary import read_hidden_cases
-from emulators.grading.cases.suites import load_cases
+from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
+from emulators.grading.grades import SheetScale
 
 
 class ClassInput:
@@ -60,6 +67,8 @@ class ClassInput:
         self._request = options
         self._tell = tell
         self._suite = load_cases(options.lecture, warns=True)
+        self.hand_marked = load_hand_marked_tasks(options.lecture)
+        """The points of each task that is marked by hand."""
         hidden = read_hidden_cases(options.lecture)
         if hidden.cases:
             raise UsageError(
@@ -78,11 +87,14 @@ class ClassInput:
 
         self.sheet: GradeSheet | None = None
         self.filled_sheet_path: Path | None = options.to
-        self.scale_factor: float = 1
-        """Converts the lecture's points to the sheet's."""
+        self.scale: SheetScale | None = None
+        self.roster = Roster(self._students)
         self.submissions_to_regrade: set[str] = set()
         self.decisions = Decisions()
         self._read_optional_input()
+        self.mark_sheets = MarkSheets(
+            self.paths.marks, self.hand_marked, self.roster, self.decisions
+        )
 
         # Only valid input leaves a trace, but another command may have been quicker meanwhile.
         opened.enter_context(lock_results(self.paths.results))
@@ -141,6 +153,7 @@ class ClassInput:
         if request.fill:
             with collect_error():
                 self.sheet = self._read_sheet(request.fill)
+                self.roster = Roster(self._students, self.sheet.layout)
         with collect_error():
             self._check_paths()
         with collect_error():
@@ -148,7 +161,7 @@ class ClassInput:
         with collect_error():
             self.decisions = self._read_decisions()
             if self.sheet is not None:  # The maximum depends on the weights in the decisions.
-                self.scale_factor = self._choose_scale_factor(self.sheet)
+                self.scale = self.sheet.get_scale(self._choose_scale_factor(self.sheet))
         if request.feedback:
             with collect_error():
                 check_feedback(request.feedback, self.download.system)
@@ -170,6 +183,7 @@ class ClassInput:
     def _choose_scale_factor(self, sheet: GradeSheet) -> float:
         request = self._request
         max_points = sum(case.points for case in self.cases if not case.bonus)
+        max_points += sum(self.hand_marked.values())
         max_bonus = sum(case.points for case in self.cases if case.bonus)
         is_answered = request.scale or request.no_scale
         return sheet.choose_factor(max_points, max_bonus, request.scale if is_answered else None)
@@ -208,10 +222,12 @@ class ClassInput:
         submissions: set[str] = set()
         errors = []
         for name in dict.fromkeys(self._request.again):
-            students = find_students(name, self._students)
-            if not students:
-                errors.append(describe_mismatch(name, students, self._students))
-            submissions.update(student.submission for student in students)
+            matches = [self.roster.get_group(match) or match for match in self.roster.find(name)]
+            if not matches:
+                errors.append(self.roster.describe_mismatch(name))
+            elif not any(map(self.roster.has_handed_in, matches)):
+                errors.append(f"there is no submission from {name}")
+            submissions.update(matches)
         if errors:
             raise UsageError(f"--again: {'; '.join(errors)}")
         return submissions
@@ -228,7 +244,9 @@ class ClassInput:
                 f"that starts with the line lecture = {lecture}"
             )
         if self._request.decisions or file.exists():
-            return read_decisions(file, lecture, self._suite, self._students)
+            old_rows = match_rows(read_gradebook(self.paths.gradebook), self.roster.students)
+            decided = [name for name, row in old_rows.by_submission.items() if row.get("decision")]
+            return read_decisions(file, lecture, self._suite, self.roster, decided)
         return Decisions()
 
     def _find_unused_decisions(self) -> Path | None:
@@ -241,7 +259,7 @@ class ClassInput:
                 return last_file
         if default_file.exists():
             return None
-        for file in find_decision_files(default_file, self._request.lecture, self._students):
+        for file in find_decision_files(default_file, self._request.lecture, self.roster):
             other_owner = read_owner(file.with_suffix(".results"))
             if (
                 other_owner is None

@@ -11,15 +11,18 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from emulators.base.phrases import listed
+from emulators.classroom.downloads.download import Download
 from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.gradebook.decisions import format_table_header
 from emulators.classroom.gradebook.history import GradeHistory
 from emulators.classroom.gradebook.table import match_rows, read_gradebook, write_gradebook
 from emulators.classroom.gradebook.written_files import SUPERSEDED
-from emulators.classroom.sheets import FilledSheet, write_feedback
+from emulators.classroom.sheets import FilledSheet, StudentPage, write_feedback
+from emulators.classroom.sheets.filling import compose_comment
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
-from emulators.grading.grades import Concern, Grade, Status, Student, System
+from emulators.grading.grades import Grade, Status
+from emulators.grading.reports import reasons
 
 _MAX_LISTED_BACKUPS = 5
 """How many backups in the results folder are reported by name."""
@@ -40,24 +43,33 @@ def write_output(
     backup_note = _write_gradebook(given, grades, options.lecture)
     _report_grades(given, grades, backup_note)
     if history is not None:
-        history.commit(grades)
+        history.commit()
     is_complete = all(grade.total is not None for grade in grades)
     if given.sheet is not None and given.filled_sheet_path is not None:
-        filled_sheet = given.sheet.fill(grades, given.scale_factor)
+        filled_sheet = given.sheet.fill(
+            grades, given.roster.assign_rows([grade.student.submission for grade in grades])
+        )
         _write_sheet(given, filled_sheet, given.filled_sheet_path)
         if not filled_sheet.is_complete:
             is_complete = False
     if options.feedback:
         with given.written_files.replacing(options.feedback):
-            pages = _iter_student_pages(grades, page_of)
+            pages = _iter_student_pages(given, grades, page_of)
             feedback = write_feedback(options.feedback, given.download.system, pages)
             given.show(*feedback.lines)
         if not feedback.is_complete:
             is_complete = False
 
-    if undecided_names := _list_submissions(grades, Status.NEEDS_A_LOOK):
+    # Those who only share a submission need nothing once that has a grade.
+    own_grades = [grade for grade in grades if grade.note]
+    if any(grade.unsettled_marks for grade in grades):
+        given.show(
+            f"Enter the marks in the sheets in {given.paths.marks}, or in copies that you put "
+            "there, and run the same command again."
+        )
+    if undecided_names := _list_submissions(own_grades, Status.NEEDS_A_LOOK):
         _ask_for_decisions(given, undecided_names, options.lecture)
-    if ungraded_names := _list_submissions(grades, Status.NOT_GRADED):
+    if ungraded_names := _list_submissions(own_grades, Status.NOT_GRADED):
         remedy = "run the same command again"
         if any("your suite" in grade.note for grade in grades):
             remedy = f"fix the suite and {remedy}"
@@ -92,11 +104,10 @@ def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: 
 def _report_grades(
     class_input: ClassInput, grades: Sequence[Grade], backup_note: str | None
 ) -> None:
-    """Show the notes on individual submissions, the locations of the output, and a summary."""
-    for grade in grades:
-        notes = [text for text in (grade.note, grade.decision) if text]
-        if notes:
-            class_input.show(f"  {grade.student.submission}: {'; '.join(notes)}")
+    """Show the reasons to look at grades, the locations of the output, and a summary."""
+    if entries := reasons.list_reasons(grades):
+        class_input.show(f"{reasons.HEADING} ({len(entries)}):")
+        class_input.show(*(f"  {grade.student.submission}: {text}" for grade, text in entries))
     if unassigned_files := class_input.download.left_out:
         class_input.show(f"Not assigned to any student: {listed(unassigned_files)}")
     if backup_note:
@@ -106,45 +117,28 @@ def _report_grades(
         f"Grades: {paths.gradebook}; a report for each student: {paths.results}; class "
         f"overview: {paths.overview}"
     )
-    class_input.show(*_format_concerns(grades))
-    class_input.show(summarize_grades(grades, class_input.download.system))
+    class_input.show(summarize_grades(grades, class_input.download))
 
 
-def _format_concerns(grades: Sequence[Grade]) -> Iterator[str]:
-    for concern in Concern:
-        reasons = {
-            grade.student.submission: grade.concerns[concern]
-            for grade in grades
-            if concern in grade.concerns
-        }
-        if not reasons:
-            continue
-        heading = f"{concern.value} ({len(reasons)}):"
-        if concern is Concern.CHANGED:
-            yield heading
-            yield from (f"  {name}: {reason}" for name, reason in reasons.items())
-        else:
-            yield f"{heading} {listed(reasons)}"
-        if concern is Concern.REVIEW:
-            yield from (f"  {reason}" for reason in dict.fromkeys(reasons.values()))
-
-
-def summarize_grades(grades: Sequence[Grade], system: System) -> str:
-    """Return one line with the number of submissions in total and for each status.
-
-    `system` is the learning management system that the download came from.
-    """
+def summarize_grades(grades: Sequence[Grade], download: Download) -> str:
+    """Return one line with the number of submissions, and of the grades with each status."""
     graded_names = _list_submissions(grades, Status.GRADED)
     parts = [f"{len(graded_names)} graded"]
     if empty_names := _list_submissions(grades, Status.NO_PROGRAM):
         verb = "has" if len(empty_names) == 1 else "have"
         parts.append(f"{len(empty_names)} {verb} no program")
+    if unmarked_names := _list_submissions(grades, Status.NEEDS_MARKS):
+        verb = "needs" if len(unmarked_names) == 1 else "need"
+        parts.append(f"{len(unmarked_names)} {verb} marks")
     if undecided_names := _list_submissions(grades, Status.NEEDS_A_LOOK):
         verb = "needs" if len(undecided_names) == 1 else "need"
         parts.append(f"{len(undecided_names)} {verb} a look: {listed(undecided_names)}")
     if ungraded_names := _list_submissions(grades, Status.NOT_GRADED):
         parts.append(f"{len(ungraded_names)} not graded: {listed(ungraded_names)}")
-    return f"{len(grades)} handed in ({system}). {'; '.join(parts)}"
+    counts = f"{len(download.hand_ins)} handed in ({download.system})"
+    if other_count := len(grades) - len(download.hand_ins):
+        counts += f", and {other_count} more by your decisions"
+    return f"{counts}. {'; '.join(parts)}"
 
 
 def _list_submissions(grades: Sequence[Grade], status: Status) -> list[str]:
@@ -163,12 +157,19 @@ def _write_sheet(class_input: ClassInput, sheet: FilledSheet, path: Path) -> Non
 
 
 def _iter_student_pages(
-    grades: Sequence[Grade], get_page_path: Callable[[str], Path]
-) -> Iterator[tuple[Student, Path]]:
-    """Yield each student who has a grade, with the path of their HTML report."""
+    class_input: ClassInput, grades: Sequence[Grade], get_page_path: Callable[[str], Path]
+) -> Iterator[StudentPage]:
+    """Yield the report of each student who has a grade, unless their group's reaches them."""
+    roster = class_input.roster
     for grade in grades:
-        if grade.total is not None:
-            yield grade.student, get_page_path(make_portable(grade.student.submission))
+        name = grade.student.submission
+        if grade.total is None:
+            continue
+        source = grade.shared_from
+        if source and grade.is_only_shared and roster.receives_feedback_on(name, source.submission):
+            continue
+        recipient = roster.address_feedback(grade.student, class_input.download.system)
+        yield StudentPage(recipient, get_page_path(make_portable(name)), compose_comment(grade))
 
 
 def _ask_for_decisions(class_input: ClassInput, names: Sequence[str], lecture: int) -> None:

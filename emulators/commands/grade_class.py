@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import contextlib
 import os
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from importlib.util import find_spec
 from pathlib import Path
 
@@ -26,10 +28,15 @@ from emulators.classroom.batch.os_isolation import (
 from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.worker_answer import has_suite_load_error
+from emulators.classroom.downloads.contents import list_other_files
+from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
+from emulators.classroom.gradebook.decisions import Decision
 from emulators.classroom.gradebook.history import GradeHistory
-from emulators.classroom.gradebook.rows import compute_grade
+from emulators.classroom.gradebook.marks import Work
+from emulators.classroom.gradebook.rows import compute_grade, share_grade
+from emulators.classroom.gradebook.table import is_workbook
 from emulators.commands.class_input import ClassInput
 from emulators.commands.class_output import (
     report_backups,
@@ -43,6 +50,7 @@ from emulators.course.catalog import current_course
 from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import ClassOverview
 from emulators.grading.reports.student_page import render_student_page
+from emulators.grading.verdicts.report import Report
 from emulators.processes.child_process import available_cores
 from emulators.runs.stepping.bookmark_file import has_bookmarks
 
@@ -54,9 +62,9 @@ class ClassResult(CommandResult):
     """
 
     grades: Sequence[Grade]
-    """The rows of the gradebook. Each has the `student`, the `points` and `bonus` from the cases,
-    the `total` that counts (None if there is no grade), a `note` for the instructor, and a
-    `comment` for the student.
+    """The rows of the gradebook. Each has the `student`, the `points` and `bonus` from the cases
+    and the `marks`, the `total` that counts (None if there is no grade), that total as the filled
+    sheet gets it in `sheet_points`, a `note` for the instructor, and a `comment` for the student.
     """
     gradebook: Path
     """The path of the gradebook."""
@@ -70,7 +78,7 @@ class ClassResult(CommandResult):
     ) -> None:
         self.grades = grades
         self.gradebook = class_input.paths.gradebook
-        summary = summarize_grades(grades, class_input.download.system)
+        summary = summarize_grades(grades, class_input.download)
         rows = [_build_row(grade) for grade in grades]
         super().__init__(
             summary,
@@ -152,27 +160,47 @@ class _GradingSession:
         self._listener = listener
         self._hand_ins = class_input.download.hand_ins
         self._written_files = class_input.written_files
-        submissions = [hand_in.student.submission for hand_in in self._hand_ins]
-        self.history = GradeHistory(class_input.paths, store, class_input.cases, submissions)
+        self._roster = class_input.roster
+        self._decisions = class_input.decisions.students
+        self._other_files: dict[str, list[str]] = {}
+        self._sharers: dict[str, list[str]] = defaultdict(list)
+        """The students who get the grade of each submission by a decision."""
+        for name, decision in self._decisions.items():
+            if decision.same_as:
+                self._sharers[decision.same_as].append(name)
+        self.history = GradeHistory(
+            class_input.paths, store, class_input.cases, class_input.hand_marked, self._roster
+        )
 
     def grade_all(self) -> list[Grade]:
         """Grade the submissions without a stored result, write all pages, and return all grades."""
         pending_hand_ins, result_paths = self._find_pending_work()
         self._refuse_typed_totals()
         self.history.save()
+        self._add_sheet_of_marks()
         with self._written_files.replacing(*result_paths):
             failed_records = self._grade_pending(pending_hand_ins)
         self._input.check_ownership()  # With another --results, the lock keeps nobody out.
 
         overview = ClassOverview(self._request.lecture, self._input.cases)
+        hand_ins = {hand_in.student.submission: hand_in for hand_in in self._hand_ins}
         grades = []
-        for hand_in in with_progress("Writing reports", self._hand_ins):
-            job = self._store.create_job(hand_in)
-            record = self._get_record(job, failed_records)
-            grades.append(self._publish_grade(hand_in, job, record, overview))
+        for name in with_progress("Writing reports", self._list_own_grades()):
+            if name in hand_ins:
+                job = self._store.create_job(hand_ins[name])
+                record = self._get_record(job, failed_records)
+            else:
+                job = GradingJob(self._request.lecture, Entry(make_portable(name)))
+                record = GradingRecord(
+                    job.entry.name, "", job.lecture, "", problem="nothing was handed in"
+                )
+            grades += self._publish_grades(name, job, record, overview)
+
+        graded_names = {grade.student.submission for grade in grades}
+        overview.add_absent_students(self._roster.list_absent_students(graded_names))
         with self._written_files.replacing(self._input.paths.overview):
             write_text(self._input.paths.overview, overview.render())
-        return grades
+        return sorted(grades, key=lambda grade: grade.student.submission)
 
     def _find_pending_work(self) -> tuple[list[HandIn], list[Path]]:
         """Return the submissions that need grading, and the paths that grading them will write.
@@ -184,6 +212,8 @@ class _GradingSession:
         for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
             job = self._store.create_job(hand_in)
             self.history.add_submission(hand_in, job)
+            other_files = list_other_files(hand_in.attempts[-1], job.entry.file)
+            self._other_files[hand_in.student.submission] = other_files
             if not self._request.cluster:
                 _install_imported_packages(job.entry)
             if hand_in.student.submission in self._input.submissions_to_regrade:
@@ -201,12 +231,40 @@ class _GradingSession:
         gradebook = self._input.paths.gradebook
         if self._written_files.is_unedited(gradebook):
             return
-        if totals := self.history.find_typed_totals(self._input.decisions.students):
+        if totals := self.history.find_typed_totals(self._decisions):
             entries = ", ".join(f"{total} for {name}" for name, total in totals.items())
             raise UsageError(
                 f"{gradebook} has totals that were entered by hand ({replace_unprintable(entries)}"
                 f"): enter them in {self._input.decisions_file}, or rename {gradebook} to drop them"
             )
+
+    def _add_sheet_of_marks(self) -> None:
+        """Write a sheet for what is to be marked by hand, so that this can begin right away."""
+        works = [
+            self._describe_work(name)
+            for name in self._list_own_grades()
+            if self._decisions.get(name, Decision()).total is None
+        ]
+        suffix = ".xlsx" if is_workbook(self._input.paths.gradebook) else ".csv"
+        if file := self._input.mark_sheets.add_sheet(works, suffix):
+            self._input.show(f"To mark by hand: {file}")
+
+    def _list_own_grades(self) -> list[str]:
+        """Return the students whose grade is not that of somebody else's submission."""
+        return [
+            name
+            for name in self._roster.students
+            if self._roster.has_handed_in(name) or name in self._decisions
+            if self._input.decisions.get_source(name) == name
+        ]
+
+    def _describe_work(self, name: str) -> Work:
+        return Work(
+            self._roster.students[name],
+            self.history.get_files_hash(name),
+            self.history.has_resubmitted(name),
+            self._other_files.get(name, ()),
+        )
 
     def _discard_result(self, job: GradingJob) -> None:
         """Remove the stored result and the page of a submission, backing up any that was edited."""
@@ -278,26 +336,43 @@ class _GradingSession:
             trouble="its files changed during grading",
         )
 
-    def _publish_grade(
-        self, hand_in: HandIn, job: GradingJob, record: GradingRecord, overview: ClassOverview
-    ) -> Grade:
-        """Compute a student's grade, write their page, add them to the overview, and return it."""
-        report = self._store.build_report(record, self._input.cases)
-        decision = self._input.decisions.students.get(hand_in.student.submission)
-        grade = compute_grade(hand_in.student, record, report, decision, job.entry.unread)
-        grade = self.history.compare(grade, decision)
+    def _publish_grades(
+        self, name: str, job: GradingJob, record: GradingRecord, overview: ClassOverview
+    ) -> list[Grade]:
+        """Return the grade of a submission and of those who share it, and write their pages."""
         if record.trouble:
-            self._discard_result(job)  # an earlier page would look like a current grade
-            link = ""
-        else:
-            page = self._store.get_page_path(record.name)
-            with self._written_files.replacing(page):
-                write_text(
-                    page, render_student_page(report, grade, record.file, job.seeds, job.rests_on)
-                )
-            link = _make_relative_link(page, self._input.paths.overview)
-        overview.add(grade, report, _get_graded_source(job, record), link)
-        return grade
+            self._discard_result(job)
+        report = self._store.build_report(record, self._input.cases)
+        work = self._describe_work(name)
+        decision = self._decisions.get(name)
+        marking = self._input.mark_sheets.get_marking(work)
+        grade = compute_grade(work.student, record, report, decision, job.entry.unread, marking)
+        grade = replace(grade, other_files=tuple(work.other_files), scale=self._input.scale)
+        grade = self.history.compare(grade, decision)
+        page = self._write_page(grade, report, job, record)
+        overview.add(grade, report, _get_graded_source(job, record), page)
+
+        grades = [grade]
+        for sharer in self._sharers[name]:
+            decision = self._decisions[sharer]
+            shared_grade = share_grade(grade, self._roster.students[sharer], decision)
+            shared_grade = self.history.compare(shared_grade, decision)
+            overview.add_sharer(shared_grade, self._write_page(shared_grade, report, job, record))
+            grades.append(shared_grade)
+        return grades
+
+    def _write_page(
+        self, grade: Grade, report: Report, job: GradingJob, record: GradingRecord
+    ) -> str:
+        """Write a student's page, and return the link to it from the overview, if there is one."""
+        page = self._store.get_page_path(make_portable(grade.student.submission))
+        with self._written_files.replacing(page):
+            if record.trouble:
+                page.unlink(missing_ok=True)  # An earlier page would look like a current grade.
+                return ""
+            html = render_student_page(report, grade, record.file, job.seeds, job.rests_on)
+            write_text(page, html)
+        return _make_relative_link(page, self._input.paths.overview)
 
 
 def prepare_isolation(entries: Iterable[Entry], tell: Callable[[str], object] = print) -> None:

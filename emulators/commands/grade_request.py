@@ -258,7 +258,7 @@ class ClassRequest(_GradingRequest):
     )
     feedback: PathOption = option(
         None,
-        "for a class: pack the reports for Moodle or ILIAS",
+        "for a class: pack the reports for Moodle, Canvas or ILIAS",
         values.path,
         "ZIP",
         group=UPLOAD_GROUP,

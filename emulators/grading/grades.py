@@ -9,8 +9,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import Enum
+from typing import NamedTuple
 
 from emulators.grading.outcome import Outcome
+
+POINT_DECIMALS = 6
+"""Sums of points are rounded to this many decimals, to hide the errors of floating point."""
+_CONVERTED_DECIMALS = 2
+"""Points that are converted to a sheet's maximum are rounded to this many decimals."""
 
 
 class System(Enum):
@@ -30,9 +36,10 @@ class System(Enum):
 
 @dataclass(frozen=True)
 class Student:
-    """A student who has handed in, or a group whose members the download does not name.
+    """A student, or a group whose members the download does not name.
 
-    Except for `submission`, each field is copied from the download, and is empty if that lacks it.
+    Except for `submission`, each field is copied from the download or the grade sheet, and is empty
+    if these lack it.
     """
 
     submission: str
@@ -52,13 +59,20 @@ class Student:
     """When the work was handed in."""
     readings: tuple[tuple[str, str], ...] = ()
     """Each `name` and `number` that the names of the files allow. Only Canvas has several."""
+    delay: str = ""
+    """How late the work was, in the course system's words."""
+    members: tuple[str, ...] = ()
+    """The students of the sheet who share this submission as a group."""
+    uploads: tuple[str, ...] = ()
+    """Canvas's names for the uploaded files, the newest first. It takes feedback under them."""
 
 
 class Status(Enum):
-    """Whether a submission has been graded. With the last two, it has no points, not even 0."""
+    """Whether a student has been graded. With the last three, there is no total, not even 0."""
 
     GRADED = "graded"
     NO_PROGRAM = "no program"
+    NEEDS_MARKS = "needs marks"
     NEEDS_A_LOOK = "needs a look"
     NOT_GRADED = "not graded"
 
@@ -67,12 +81,53 @@ class Status(Enum):
 
 
 class Concern(Enum):
-    """A reason for the instructor to check a grade. The value is its heading in an overview."""
+    """A reason for the instructor to check a grade. The value introduces its explanation."""
 
-    ZERO = "No points"
-    DOES_NOT_LOAD = "The file does not load"
-    REVIEW = "Code to read"
-    CHANGED = "Changed since the last grading"
+    ZERO = "no case earns points"
+    REVIEW = "code to read"
+    CHANGED = "changed"
+
+
+class Mark(NamedTuple):
+    """A student's points for a task that is marked by hand."""
+
+    task: str
+    """A name such as ``task 1``."""
+    max_points: float
+    points: float | None = None
+    """None if there is no mark that can count."""
+    problem: str | None = None
+    """Why the marks that were entered cannot count."""
+
+
+class Adjustment(NamedTuple):
+    """What a decision of the instructor does to a total."""
+
+    description: str
+    total: float | None = None
+    add: float = 0
+
+
+class SheetScale(NamedTuple):
+    """The maximum of a grade sheet, and the factor that converts a lecture's points to its own."""
+
+    maximum: float
+    factor: float = 1
+
+    @property
+    def lecture_maximum(self) -> float:
+        """The sheet's maximum in the lecture's points."""
+        return round(self.maximum / self.factor, POINT_DECIMALS)
+
+    def cap(self, total: float, deducted: float) -> float:
+        """Return as much of a total as counts in the sheet, still in the lecture's points."""
+        # Bonus points above the maximum are cut off, and must not make up for a deduction.
+        limit = max(0, self.lecture_maximum - deducted)
+        return round(min(total, limit), POINT_DECIMALS)
+
+    def convert(self, points: float) -> float:
+        """Convert points of the lecture to those of the sheet."""
+        return points if self.factor == 1 else round(points * self.factor, _CONVERTED_DECIMALS)
 
 
 @dataclass(frozen=True)
@@ -84,7 +139,7 @@ class Grade:
     most: float
     """The points of a full grade, without bonus points."""
     points: float | None = None
-    """The regular points that the cases have awarded."""
+    """The regular points from the cases and from the marks."""
     bonus: float | None = None
     """The bonus points that the cases have awarded."""
     total: float | None = None
@@ -94,12 +149,45 @@ class Grade:
     comment: str = ""
     """A text for the student."""
     decision: str = ""
-    """How the instructor has changed the total, and why."""
+    """What the instructor has decided about this student, and why."""
     deducted: float = 0
     """The points that the instructor has taken off."""
     counts: Mapping[Outcome, int] = field(default_factory=dict)
     """The number of cases with each outcome."""
     by_case: Mapping[str, float] = field(default_factory=dict)
-    """The points for each case, by its name."""
+    """The points for each case and each marked task, by its name."""
     concerns: Mapping[Concern, str] = field(default_factory=dict)
     """Each concern that applies to this grade, with an explanation."""
+    marks: tuple[Mark, ...] = ()
+    """One for each task that is marked by hand."""
+    marker_comment: str = ""
+    """What those who have marked the tasks tell the student."""
+    other_files: tuple[str, ...] = ()
+    """What was handed in besides Python, for a person to read."""
+    adjustments: tuple[Adjustment, ...] = ()
+    """The decisions that lead to the total. That about a shared submission comes first."""
+    shared_from: Student | None = None
+    """Whose submission has earned the points, if it is not this student's own."""
+    is_only_shared: bool = False
+    """Whether the grade is exactly that of the shared submission."""
+    scale: SheetScale | None = None
+    """That of the sheet to fill, if it states a maximum."""
+
+    @property
+    def sheet_points(self) -> float | None:
+        """The total as the grade sheet gets it: capped at its maximum, and converted."""
+        if self.total is None or self.scale is None:
+            return self.total
+        return self.scale.convert(self.scale.cap(self.total, self.deducted))
+
+    @property
+    def sheet_maximum(self) -> float:
+        """The maximum that goes with `sheet_points`."""
+        return self.scale.maximum if self.scale else self.most
+
+    @property
+    def unsettled_marks(self) -> list[Mark]:
+        """The marks that are needed for a total, but are missing or cannot count."""
+        if any(adjustment.total is not None for adjustment in self.adjustments):
+            return []
+        return [mark for mark in self.marks if mark.points is None]

@@ -40,6 +40,10 @@ _PROJECT_FOLDERS = frozenset(
 )
 """The folders that come with the project, or that its commands write. They may hold solutions.
 Earlier releases had `site` and `player` in place of `web`."""
+_PROJECT_FILES = frozenset(
+    {"LICENSE", "requirements.txt", "course.toml", "pytest.ini", "pyproject.toml", "ex9data"}
+)
+"""What else comes with the project, and is no place for an answer, as its README may be."""
 
 
 class SubmissionContents:
@@ -164,6 +168,30 @@ def hash_contents(items: Sequence[DownloadItem]) -> str:
                     fingerprint = content_digest(file.read())
             fingerprints.append(fingerprint)
     return hashlib.sha256(" ".join(sorted(fingerprints)).encode()).hexdigest()
+
+
+def list_other_files(items: Sequence[DownloadItem], program: str) -> list[str]:
+    """Return the paths of what a student has handed in besides Python, such as a PDF.
+
+    `program` is the path of the file that is graded, which may have any suffix.
+    """
+    with contextlib.ExitStack() as opened:
+        contents = SubmissionContents(items, opened)
+    project_folders = {path.parent for path in contents.files if path.name == RUNNER_SCRIPT}
+    paths = [
+        path
+        for path in contents.files
+        if path.suffix not in (".py", ".pyc") and str(path) != program
+        if not _has_come_with_project(path, project_folders)
+    ]
+    return [*map(str, paths), *(file.name for file in contents.unopened_files)]
+
+
+def _has_come_with_project(path: PurePosixPath, project_folders: set[PurePosixPath]) -> bool:
+    return any(
+        path.relative_to(folder).parts[0] in _PROJECT_FILES
+        for folder in project_folders.intersection(path.parents)
+    )
 
 
 def _is_nonempty_archive(item: DownloadItem) -> bool:

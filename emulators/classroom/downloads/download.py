@@ -23,6 +23,7 @@ from emulators.classroom.downloads.archives import (
     wrap_path,
 )
 from emulators.classroom.downloads.extraction import is_python
+from emulators.classroom.downloads.file_names import claim_name
 from emulators.classroom.downloads.hand_in import HandIn, Upload, group_uploads, list_folder_items
 from emulators.classroom.downloads.systems import (
     blackboard,
@@ -46,9 +47,6 @@ _MIN_ARCHIVED_CLASS_SIZE = 2
 _SINGLE_SUBMISSION_MARKER = re.compile(r"(?i)exercises|src|exercise(_runner|[ _-]?\d+)\.(py|ipynb)")
 """The names that are found in one student's folder, but not in a folder of several students."""
 _SYSTEM_FILES = frozenset({gradescope.METADATA_FILE, "index.html", "scores.csv"})
-_UNSAFE_IN_NAME = re.compile(r"[\x00-\x1f/]|^\.")
-_MAX_NAME_BYTES = 200
-"""Most file systems allow 255, and we add suffixes."""
 
 
 @dataclass(frozen=True)
@@ -124,17 +122,9 @@ def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[Downloa
 
 
 def _make_names_unique(hand_ins: Iterable[HandIn]) -> Iterator[HandIn]:
-    """Give each submission a name that is safe as a file name, and unique even if case is lost."""
     used_names: set[str] = set()
     for hand_in in hand_ins:
-        safe_name = _UNSAFE_IN_NAME.sub("_", hand_in.student.submission)
-        base_name = safe_name.encode()[:_MAX_NAME_BYTES].decode(errors="ignore")
-        name = base_name
-        number = 1
-        while name.casefold() in used_names:
-            number += 1
-            name = f"{base_name} ({number})"
-        used_names.add(name.casefold())
+        name = claim_name(hand_in.student.submission, used_names)
         yield replace(hand_in, student=replace(hand_in.student, submission=name))
 
 

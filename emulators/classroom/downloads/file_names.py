@@ -14,6 +14,9 @@ _RESERVED_ON_WINDOWS = re.compile(
 )
 _MAX_EARLIER_NAMES = 20
 _HASH_LENGTH = 6
+_UNSAFE_IN_NAME = re.compile(r"[\x00-\x1f/]|^\.")
+_MAX_NAME_BYTES = 200
+"""Most file systems allow 255, and we add suffixes."""
 
 
 def list_earlier_names(name: str) -> list[str]:
@@ -28,6 +31,22 @@ def list_earlier_names(name: str) -> list[str]:
             break
         names.append(earlier_name)
     return names
+
+
+def claim_name(wanted_name: str, used_names: set[str]) -> str:
+    """Return a student's name in a form that is safe for a file, and unique even if case is lost.
+
+    `used_names` has the names that are taken, casefolded. The result is added to it.
+    """
+    safe_name = _UNSAFE_IN_NAME.sub("_", wanted_name)
+    base_name = safe_name.encode()[:_MAX_NAME_BYTES].decode(errors="ignore")
+    name = base_name
+    number = 1
+    while name.casefold() in used_names:
+        number += 1
+        name = f"{base_name} ({number})"
+    used_names.add(name.casefold())
+    return name
 
 
 def make_portable(name: str) -> str:

@@ -20,8 +20,6 @@ def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
     if report.points == 0 and has_points_to_earn:
         reason = record.load_error or record.problem or _describe_first_cause(report)
         concerns[Concern.ZERO] = shorten_reason(reason, record)
-    if record.load_error:
-        concerns[Concern.DOES_NOT_LOAD] = shorten_reason(record.load_error, record)
     reviews = [
         verdict.case.review
         for verdict in report.verdicts

@@ -1,43 +1,45 @@
 """Reads the instructor's decisions about the grades of a class from a TOML file.
 
 The table ``[weights]`` changes the points of cases. A table ``[students."NAME"]`` changes one
-student's total, or chooses which of their files is graded.
+student's total, chooses which of their files is graded, or gives them another submission's grade.
 """
 
 from __future__ import annotations
 
 import math
-import re
-import unicodedata
-from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError, closest_match
+from emulators.classroom.gradebook.roster import Roster
 from emulators.grading.cases.case import Case
-from emulators.grading.grades import Student
+from emulators.grading.grades import POINT_DECIMALS
 from emulators.grading.reports.text_report import format_quantity
-
-POINT_DECIMALS = 6
-"""Sums of points are rounded to this many decimals, to hide the errors of floating point."""
 
 
 class Decision(NamedTuple):
     """The instructor's decision about one student. The fields are the keys of its TOML table."""
 
-    reason: str
+    reason: str = ""
     total: float | None = None
-    """The points that replace those of the cases."""
+    """The points that replace those of the cases and the marks."""
     add: float = 0
     """The points to add. A negative number is a deduction."""
     file: str = ""
     """The file to grade, among those that the student has handed in."""
+    same_as: str = ""
+    """The submission whose grade the student gets. For a member of a group, it is the group's."""
+
+    @property
+    def changes_points(self) -> bool:
+        """Whether the decision sets a total or adds to one."""
+        return self.total is not None or self.add != 0
 
     def apply_to(self, total: float | None) -> float | None:
-        """Return the points that count, given the `total` of the cases. None means no grade."""
+        """Return the points that count, given the `total` so far. None means no grade."""
         base_points = total if self.total is None else self.total
         if base_points is None:
             return None
@@ -48,6 +50,8 @@ class Decision(NamedTuple):
         changes = []
         if self.file:
             changes.append("file chosen")
+        if self.same_as:
+            changes.append(f"same as {self.same_as}")
         if self.total is not None:
             changes.append(f"total set to {self.total:g}")
         if self.add:
@@ -70,14 +74,21 @@ class Decisions:
         """Return the cases of a suite with the points that the instructor has chosen."""
         return [replace(case, points=self.weights.get(case.name, case.points)) for case in cases]
 
+    def get_source(self, name: str) -> str:
+        """Return the submission that earns a student's points, which is usually their own."""
+        return self.students.get(name, Decision()).same_as or name
+
 
 # -- the file
 
 
 def read_decisions(
-    file: Path, lecture: int, cases: Sequence[Case], students: Sequence[Student]
+    file: Path, lecture: int, cases: Sequence[Case], roster: Roster, decided: Collection[str] = ()
 ) -> Decisions:
-    """Read a file of decisions. Raises one `UsageError` that names all mistakes in it."""
+    """Read a file of decisions. Raises one `UsageError` that names all mistakes in it.
+
+    `decided` are the submissions that had a decision at the last grading.
+    """
     document = read_toml(file, "decisions")
     if "lecture" not in document:
         raise UsageError(f"{file} must start with the line lecture = {lecture}")
@@ -93,17 +104,55 @@ def read_decisions(
     for case_name, weight in weights.items():
         if not _is_finite_number(weight) or weight < 0:
             mistakes.append(f"the weight of {case_name} must be 0 or more")
-    mistakes.extend(_find_name_mistakes(student_tables, students))
+
+    decisions: dict[str, Decision] = {}
     for name, table in student_tables.items():
-        mistakes.extend(f"{name}: {mistake}" for mistake in _find_decision_mistakes(table))
+        matches = _find_student(name, roster, decided)
+        if len(matches) != 1:
+            mistakes.append(roster.describe_mismatch(name))
+        table_mistakes = list(_find_decision_mistakes(table, roster))
+        mistakes.extend(f"{name}: {mistake}" for mistake in table_mistakes)
+        if len(matches) != 1 or table_mistakes:
+            continue
+        [submission] = matches
+        if submission in decisions:
+            mistakes.append(f"{submission} appears twice")
+        decisions[submission] = _resolve_sharing(submission, Decision(**table), roster)
+    if not mistakes:
+        mistakes.extend(_find_sharing_mistakes(decisions, roster))
     if mistakes:
         raise UsageError(f"{file}: {'; '.join(mistakes)}")
-
-    decisions = {}
-    for name, table in student_tables.items():
-        [student] = find_students(name, students)
-        decisions[student.submission] = Decision(**table)
     return Decisions(weights, decisions)
+
+
+def _find_student(name: str, roster: Roster, decided: Collection[str]) -> list[str]:
+    """Return whom a table may be about. One that was applied before keeps its submission."""
+    matches = roster.find(name)
+    submissions = [match for match in matches if roster.has_handed_in(match)]
+    return submissions if len(submissions) == 1 and submissions[0] in decided else matches
+
+
+def _resolve_sharing(submission: str, decision: Decision, roster: Roster) -> Decision:
+    """Return a decision whose `same_as` is the exact name of the submission that is shared."""
+    [source] = roster.find(decision.same_as) if decision.same_as else [submission]
+    if group := roster.get_group(source):
+        return decision._replace(same_as=group)
+    return decision._replace(same_as=source) if decision.same_as else decision
+
+
+def _find_sharing_mistakes(decisions: Mapping[str, Decision], roster: Roster) -> Iterator[str]:
+    for name, decision in decisions.items():
+        source = decision.same_as
+        if decision.file and not roster.has_handed_in(name):
+            yield f"{name}: file needs a submission of their own"
+        if not source:
+            continue
+        if source == name:
+            yield f"{name}: same_as names their own submission"
+        elif source in decisions and decisions[source].same_as:
+            yield f"{name}: {source} shares the submission {decisions[source].same_as}; name that"
+        elif source not in decisions and not roster.has_handed_in(source):
+            yield f"{name}: {source} has handed in nothing, and has no decision to share"
 
 
 def _find_unknown_keys(
@@ -116,27 +165,22 @@ def _find_unknown_keys(
             yield f"there is no {noun} {key} ({advice})"
 
 
-def _find_name_mistakes(names: Iterable[str], students: Sequence[Student]) -> Iterator[str]:
-    mention_counts: Counter[str] = Counter()
-    for name in names:
-        matches = find_students(name, students)
-        if len(matches) == 1:
-            mention_counts[matches[0].submission] += 1
-        else:
-            yield describe_mismatch(name, matches, students)
-    for submission, count in mention_counts.items():
-        if count > 1:
-            yield f"{submission} appears twice"
-
-
-def _find_decision_mistakes(table: Any) -> Iterator[str]:
+def _find_decision_mistakes(table: Any, roster: Roster) -> Iterator[str]:
     if not isinstance(table, dict):
-        yield "write a table with total, add or file, and the reason"
+        yield "write a table with total, add, file or same_as, and the reason"
         return
     yield from _find_unknown_keys(table, Decision._fields, "key")
     reason = table.get("reason")
-    if not isinstance(reason, str) or not reason.strip():
+    if table.keys() != {"same_as"} and (not isinstance(reason, str) or not reason.strip()):
         yield 'the reason is missing, as in reason = "a day late"'
+    if "same_as" in table:
+        source = table["same_as"]
+        if not isinstance(source, str):
+            yield "same_as must be a name in quotes"
+        elif len(roster.find(source)) != 1:
+            yield roster.describe_mismatch(source)
+        if "total" in table or "file" in table:
+            yield "same_as can be combined with add, but not with total or file"
     total = table.get("total", 0)
     if not _is_finite_number(total) or total < 0:
         yield "total must be 0 or more"
@@ -151,7 +195,7 @@ def _is_finite_number(value: Any) -> bool:
     return type(value) in (int, float) and math.isfinite(value)
 
 
-def find_decision_files(file: Path, lecture: int, students: Sequence[Student]) -> Iterator[Path]:
+def find_decision_files(file: Path, lecture: int, roster: Roster) -> Iterator[Path]:
     """Yield the TOML files beside `file` that may be decisions about this lecture and class."""
     for candidate in sorted(file.parent.glob("*.toml")):
         try:
@@ -162,7 +206,7 @@ def find_decision_files(file: Path, lecture: int, students: Sequence[Student]) -
             continue
         names = document.get("students")
         if names and isinstance(names, dict):
-            if any(find_students(name, students) for name in names):
+            if any(map(roster.find, names)):
                 yield candidate
         elif document.get("weights"):
             yield candidate
@@ -182,51 +226,3 @@ def format_table_header(submission: str, encoding: str = "utf-8") -> str:
         else:
             key += character
     return f'[students."{key}"]'
-
-
-# -- the names of students
-
-
-def find_students(name: str, students: Sequence[Student]) -> list[Student]:
-    """Return the students whom the instructor may mean by a name.
-
-    The name of a submission takes precedence, first exactly and then after Unicode normalization.
-    Failing that, the result has everybody with this name, number, login or group, ignoring case.
-    """
-    if matches := [student for student in students if student.submission == name]:
-        return matches
-    normal_name = _normalize(name)
-    matches = [student for student in students if _normalize(student.submission) == normal_name]
-    if matches or not name:
-        return matches
-    return [student for student in students if normal_name.casefold() in _list_aliases(student)]
-
-
-def _list_aliases(student: Student) -> list[str]:
-    """Return all names by which the instructor may refer to a student, casefolded."""
-    # On Windows, earlier releases replaced these characters in the name of a submission.
-    windows_name = re.sub(r'[\\:*?"<>|]', "_", student.submission)
-    aliases = (
-        student.submission,
-        student.name,
-        student.number,
-        student.login,
-        student.group,
-        windows_name,
-    )
-    return [_normalize(alias).casefold() for alias in aliases]
-
-
-def _normalize(name: str) -> str:
-    return unicodedata.normalize("NFC", name)
-
-
-def describe_mismatch(name: str, found: Sequence[Student], students: Sequence[Student]) -> str:
-    """Return a message that a name matches no student, or several. `found` are its matches."""
-    if found:
-        candidates = " or ".join(student.submission for student in found)
-        return f"{name} may be {candidates}"
-    message = f"there is no submission from {name}"
-    if suggestion := closest_match(name, (student.submission for student in students)):
-        message += f" ({suggestion}?)"
-    return message

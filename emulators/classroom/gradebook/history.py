@@ -11,7 +11,7 @@ import contextlib
 import hashlib
 import json
 import sys
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
@@ -27,14 +27,16 @@ from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
 from emulators.classroom.gradebook.decisions import Decision
 from emulators.classroom.gradebook.paths import GradebookPaths
+from emulators.classroom.gradebook.roster import Roster
 from emulators.classroom.gradebook.rows import withhold_grade
 from emulators.classroom.gradebook.table import match_rows, normalize_cell, read_gradebook
 from emulators.classroom.sheets.table import parse_number
 from emulators.course.templates.choice import declared_template
 from emulators.grading.cases.case import Case
-from emulators.grading.grades import Concern, Grade
+from emulators.grading.grades import Concern, Grade, Status
 
 _NO_GRADE = "no grade"
+_NEW_MARKS = "new marks"
 _HISTORY_FILE = ".history"
 _DISPLAY_ERROR = 0.01
 """By how much a spreadsheet may change a total, if it saves the number as it shows it."""
@@ -59,6 +61,14 @@ class _Basis(msgspec.Struct):
     """The points of a full grade. Earlier releases did not store them."""
     decided_maximum: str | None = None
     """The points of a full grade when the decision was made."""
+    first_files: str | None = None
+    """The files of the first grading, which marks without a version are about."""
+    marks: str = ""
+    needs_marks: bool = False
+    shared_files: str | None = None
+    """The files of the submission whose grade the student gets, if that is not their own."""
+    decided_shared_files: str | None = None
+    shared_decision: str = ""
 
 
 class _HistoryFile(msgspec.Struct):
@@ -90,15 +100,18 @@ class GradeHistory:
         paths: GradebookPaths,
         store: ClassGrader,
         cases: Sequence[Case],
-        submissions: Iterable[str],
+        hand_marked: Mapping[str, float],
+        roster: Roster,
     ) -> None:
         self._file = paths.results / _HISTORY_FILE
         self._log = paths.results / "changes.txt"
         self._store = store
         points = sorted((case.name, float(case.points)) for case in cases)
+        points += sorted((task, float(maximum)) for task, maximum in hand_marked.items())
         self._points = hashlib.sha256(repr(points).encode()).hexdigest()
-        self._rows = match_rows(read_gradebook(paths.gradebook), submissions).by_submission
-        self._files: dict[str, str] = {}
+        self._rows = match_rows(read_gradebook(paths.gradebook), roster.students).by_submission
+        self._files = dict.fromkeys(roster.students, hash_contents([]))
+        self._changes: dict[str, str] = {}
         self._previous: dict[str, _Basis] = {}
         self._current: dict[str, _Basis] = {}
         try:
@@ -107,6 +120,11 @@ class GradeHistory:
             pass
         except OSError, ValueError, msgspec.DecodeError:
             warn(f"{self._file} cannot be read, so the reasons for changed grades are incomplete")
+        for name in roster.students:
+            # Whoever had a grade without a submission keeps their history when they hand one in.
+            former_name = roster.get_former_name(name)
+            if name not in self._previous and former_name in self._previous:
+                self._previous[name] = self._previous.pop(former_name)
 
     def add_submission(self, hand_in: HandIn, job: GradingJob) -> None:
         """Take note of a student's files. Without a history, use their old row and result."""
@@ -124,6 +142,18 @@ class GradeHistory:
             if result["digest"] == job.entry.digest:
                 basis.files = basis.decided_files = self._files[name]
         self._previous[name] = basis
+
+    def get_files_hash(self, name: str) -> str:
+        """Return the hash of what a student has handed in, which may be nothing."""
+        return self._files[name]
+
+    def has_resubmitted(self, name: str) -> bool:
+        """Return whether a student's files are others than when they were first graded."""
+        return self._get_first_files(name) != self._files[name]
+
+    def _get_first_files(self, name: str) -> str:
+        old = self._previous.get(name)
+        return (old and (old.first_files or old.files)) or self._files[name]
 
     def find_typed_totals(self, decisions: Mapping[str, Decision]) -> dict[str, str]:
         """Return the totals in the gradebook that the last grading did not give, by submission.
@@ -156,7 +186,14 @@ class GradeHistory:
             template=declared_template(store.lecture),
             maximum=_format_total(grade.most),
             decided_maximum=_format_total(grade.most),
+            first_files=self._get_first_files(name),
+            marks=", ".join(_format_total(mark.points) for mark in grade.marks),
+            needs_marks=grade.status is Status.NEEDS_MARKS,
         )
+        if grade.shared_from:
+            source = self._current[grade.shared_from.submission]
+            new.shared_files = new.decided_shared_files = source.files
+            new.shared_decision = source.decision
         old = self._previous.get(name)
         if old is None:
             return grade
@@ -166,6 +203,8 @@ class GradeHistory:
 
         if decision:
             new.decided_files = _find_decided_files(decision, old, new)
+        if decision and decision.changes_points and not _has_new_decision(old, new):
+            new.decided_shared_files = old.decided_shared_files
         if decision and decision.total is not None:
             new.decided_maximum = _find_decided_maximum(old, new)
         if reasons := _explain_outdated_decision(grade, new):
@@ -174,7 +213,10 @@ class GradeHistory:
             new.total = _format_total(grade.total)
 
         if change := self._describe_change(grade, old, new):
-            grade = replace(grade, concerns={**grade.concerns, Concern.CHANGED: change})
+            self._changes[name] = change
+            # That the marks arrive is expected, and no reason to look at the whole class.
+            if not old.needs_marks or _list_reasons(old, new) != [_NEW_MARKS]:
+                grade = replace(grade, concerns={**grade.concerns, Concern.CHANGED: change})
         return grade
 
     def _read_maximum(self, name: str) -> str | None:
@@ -216,14 +258,10 @@ class GradeHistory:
             history = msgspec.to_builtins(_HistoryFile(version=1, students=self._previous))
             write_text(self._file, json.dumps(history, indent=1) + "\n")
 
-    def commit(self, grades: Sequence[Grade]) -> None:
+    def commit(self) -> None:
         """Make the compared grades the previous ones, and add their changes to the log."""
         now = datetime.now().astimezone().isoformat(" ", "minutes")
-        lines = [
-            f"{now} {grade.student.submission}: {grade.concerns[Concern.CHANGED]}"
-            for grade in grades
-            if Concern.CHANGED in grade.concerns
-        ]
+        lines = [f"{now} {name}: {change}" for name, change in self._changes.items()]
         if lines:
             with reporting_write_errors(self._log), self._log.open("a", encoding="utf-8") as log:
                 log.writelines(f"{replace_unprintable(line)}\n" for line in lines)
@@ -238,7 +276,11 @@ def _explain_outdated_decision(grade: Grade, basis: _Basis) -> list[str]:
         verb = "has" if basis.decided_files else "may have"
         earned = sum(grade.by_case.values())
         result = "cannot be graded" if grade.points is None else f"now earns {earned:g}"
+        if grade.shared_from:
+            result = "does not get that submission's grade"
         reasons.append(f"{verb} resubmitted since your decision, and {result}")
+    if grade.shared_from and basis.decided_shared_files != basis.shared_files:
+        reasons.append(f"{grade.shared_from.submission} has resubmitted since your decision")
     if basis.decided_maximum != basis.maximum:
         origin = "may have been set for another maximum"
         if basis.decided_maximum is not None:
@@ -275,6 +317,12 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("a change to the suites or lectures")
     if old.points not in (None, new.points):
         reasons.append("new points for the cases")
+    elif old.maximum not in (None, new.maximum) and old.course == new.course:
+        reasons.append("a change to the key required in course.toml")
+    if old.marks != new.marks and old.points == new.points:
+        reasons.append(_NEW_MARKS)
+    if old.shared_decision != new.shared_decision:
+        reasons.append("a decision about the shared submission")
     if old.options not in (None, new.options):
         reasons.append("other options or another Python")
     if old.framework is not None and old.template != new.template:
@@ -285,6 +333,8 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("changes that are not on record")
     elif old.files != new.files:
         reasons.append("a new file" if old.files else "perhaps a new file")
+    elif old.shared_files != new.shared_files and not _has_new_decision(old, new):
+        reasons.append("a new file")
     return reasons
 
 

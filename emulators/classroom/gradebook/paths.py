@@ -22,12 +22,13 @@ OWNER_FILE = ".class"
 
 @dataclass(frozen=True)
 class GradebookPaths:
-    """The gradebook, the folder of results, the instructor's page and the file of decisions."""
+    """The gradebook, the folder of results, the instructor's page, the decisions and the marks."""
 
     gradebook: Path
     results: Path
     overview: Path
     decisions: Path
+    marks: Path
 
 
 def choose_paths(
@@ -61,7 +62,7 @@ def choose_paths(
         default_path=gradebook_path.with_suffix(".results"),
         find_other_lecture=partial(_find_other_lecture_in_results, lecture),
     )
-    # The overview and the decisions are named after the default folder of results, which lies
+    # The other files are named after the default folder of results, which lies
     # beside the gradebook and may have the lecture's number in its name. If the user has chosen
     # the folder, they are named after the gradebook instead, unless that has no suffix to replace.
     if results is not None and (gradebook_path.suffix or not results_path.stem):
@@ -73,6 +74,7 @@ def choose_paths(
         results=results_path,
         overview=base_path.with_suffix(".html"),
         decisions=base_path.with_suffix(".toml"),
+        marks=base_path.with_suffix(".marks"),
     )
 
 

@@ -1,6 +1,8 @@
-"""Computes a student's row in the gradebook from their result and the instructor's decision.
+"""Computes a student's row in the gradebook from their result, their marks and the decisions.
 
-Besides the points, a row has a note for the instructor and a comment for the student.
+The points of the cases come first, then the marks, and then the decision. A student who shares a
+submission starts from its finished row. Besides the points, a row has a note for the instructor and
+a comment for the student.
 """
 
 from __future__ import annotations
@@ -12,13 +14,14 @@ from dataclasses import replace
 from emulators.base.phrases import listed
 from emulators.classroom.batch.record import GradingRecord, join_remarks
 from emulators.classroom.gradebook.concerns import find_concerns, find_doubts, shorten_reason
-from emulators.classroom.gradebook.decisions import POINT_DECIMALS, Decision
+from emulators.classroom.gradebook.decisions import Decision
+from emulators.classroom.gradebook.marks import Marking
 from emulators.course.earlier_templates import ORIGINAL
-from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.grades import POINT_DECIMALS, Adjustment, Grade, Status, Student
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import group_by_cause
 from emulators.grading.reports.student_project import StudentProject
-from emulators.grading.reports.text_report import format_quantity, format_total
+from emulators.grading.reports.text_report import end_sentence, format_quantity, format_total
 from emulators.grading.verdicts.report import Report
 
 _MAX_COMMENT_LENGTH = 900
@@ -32,11 +35,60 @@ def compute_grade(
     report: Report,
     decision: Decision | None = None,
     unread: Sequence[str] = (),
+    marking: Marking | None = None,
 ) -> Grade:
     """Return a student's row in the gradebook, given the result and the report built from it.
 
     `unread` describes the files of the student that could not be opened.
     """
+    grade = _grade_cases(student, record, report, unread)
+    if marking and marking.marks:
+        grade = _add_marks(grade, marking)
+    if grade.points is not None:
+        grade = replace(grade, comment=_compose_comment(grade, record, report))
+    return grade if decision is None else _apply_decision(grade, decision)
+
+
+def share_grade(source: Grade, student: Student, decision: Decision) -> Grade:
+    """Return the row of a student who gets the grade of another submission."""
+    handed_in = source.student
+    student = replace(student, late=handed_in.late, delay=handed_in.delay)
+    grade = replace(
+        source,
+        student=student,
+        shared_from=handed_in,
+        is_only_shared=not decision.changes_points,
+        note="",
+        concerns={},
+    )
+    if scale := source.scale:  # A grade that is 0 already loses nothing more.
+        grade = replace(grade, deducted=min(source.deducted, scale.lecture_maximum))
+    return _apply_decision(grade, decision)
+
+
+def withhold_grade(grade: Grade, *reasons: str) -> Grade:
+    """Return a row without points, which needs a look for the given reasons."""
+    if grade.status is Status.NOT_GRADED:
+        return grade
+    status = Status.NEEDS_A_LOOK
+    note = join_remarks(*reasons, grade.note.removeprefix(f"{status}: "))
+    return replace(
+        grade,
+        status=status,
+        note=f"{status}: {note}",
+        points=None,
+        bonus=None,
+        total=None,
+        comment="",
+        counts={},
+        by_case={},
+        concerns={},
+    )
+
+
+def _grade_cases(
+    student: Student, record: GradingRecord, report: Report, unread: Sequence[str]
+) -> Grade:
     status = _determine_status(record)
     grade = Grade(student, status, report.max_points, note=compose_note(record))
     if status in (Status.GRADED, Status.NO_PROGRAM):
@@ -46,7 +98,6 @@ def compute_grade(
             points=round(report.points - bonus, POINT_DECIMALS),
             bonus=round(bonus, POINT_DECIMALS),
             total=round(report.points, POINT_DECIMALS),
-            comment=_compose_comment(record, report),
             counts=report.counts,
             by_case={verdict.case.name: verdict.points for verdict in report.verdicts},
         )
@@ -65,20 +116,31 @@ def compute_grade(
             ]
             points = f"as it is, it gets {format_total(report)}"
             grade = withhold_grade(replace(grade, note=""), *doubts, *remarks, points)
-    if decision is not None:
-        grade = _apply_decision(grade, decision)
     return grade
 
 
-def withhold_grade(grade: Grade, *reasons: str) -> Grade:
-    """Return a row without points, which needs a look for the given reasons."""
-    if grade.status is Status.NOT_GRADED:
-        return grade
-    status = Status.NEEDS_A_LOOK
-    note = join_remarks(*reasons, grade.note.removeprefix(f"{status}: "))
-    return Grade(
-        grade.student, status, grade.most, note=f"{status}: {note}", decision=grade.decision
+def _add_marks(grade: Grade, marking: Marking) -> Grade:
+    max_points = grade.most + sum(mark.max_points for mark in marking.marks)
+    grade = replace(
+        grade,
+        most=round(max_points, POINT_DECIMALS),
+        marks=marking.marks,
+        marker_comment=marking.comment,
     )
+    if grade.points is None or grade.total is None:
+        return grade
+
+    by_task = {mark.task: mark.points for mark in marking.marks if mark.points is not None}
+    marked_points = sum(by_task.values())
+    grade = replace(
+        grade,
+        points=round(grade.points + marked_points, POINT_DECIMALS),
+        total=round(grade.total + marked_points, POINT_DECIMALS),
+        by_case={**grade.by_case, **by_task},
+    )
+    if grade.unsettled_marks:
+        return replace(grade, status=Status.NEEDS_MARKS, total=None)
+    return grade
 
 
 def _determine_status(record: GradingRecord) -> Status:
@@ -92,19 +154,26 @@ def _determine_status(record: GradingRecord) -> Status:
 
 
 def _apply_decision(grade: Grade, decision: Decision) -> Grade:
+    deducted = grade.deducted
     if decision.total is not None:
-        # A total that is set by hand settles whatever the grader has left open.
+        # A total that is set by hand settles whatever the grader and the markers have left open.
         note = grade.note.removeprefix(f"{grade.status}: ")
-        grade = replace(grade, status=Status.GRADED, note=note, comment="", concerns={})
-    description = str(decision)
-    comment = f"Decided by your instructor: {description.rstrip('.')}. {grade.comment}"
-    return replace(
+        comment = grade.marker_comment
+        grade = replace(grade, status=Status.GRADED, note=note, comment=comment, concerns={})
+        deducted = 0
+    grade = replace(
         grade,
         total=decision.apply_to(grade.total),
-        comment=comment.strip(),
-        decision=description,
-        deducted=max(0, -decision.add),
+        decision=str(decision),
+        deducted=max(0, deducted - decision.add),
     )
+    # A report says in its own words whose submission it is about.
+    description = str(decision._replace(same_as=""))
+    if not description:
+        return grade
+    comment = f"Decided by your instructor: {description.rstrip('.')}. {grade.comment}"
+    adjustment = Adjustment(description, decision.total, decision.add)
+    return replace(grade, comment=_shorten(comment), adjustments=(*grade.adjustments, adjustment))
 
 
 def _use_student_paths(text: str, record: GradingRecord) -> str:
@@ -166,8 +235,8 @@ def _find_common_error(record: GradingRecord) -> str:
 # -- the comment for the student
 
 
-def _compose_comment(record: GradingRecord, report: Report) -> str:
-    """Return the total, and a sentence for each cause of lost points."""
+def _compose_comment(grade: Grade, record: GradingRecord, report: Report) -> str:
+    """Return the points, the markers' comment, and a sentence for each cause of lost points."""
     reasons = []
     if record.verdicts:
         for cause in group_by_cause(report.verdicts):
@@ -176,9 +245,18 @@ def _compose_comment(record: GradingRecord, report: Report) -> str:
     else:
         reasons.append(record.problem)
 
-    sentences = [format_total(report)]
+    sentences = [f"Cases: {format_total(report)}" if grade.marks else format_total(report)]
+    for mark in grade.marks:
+        if mark.points is not None:
+            points = f"{mark.points:g} of {format_quantity(mark.max_points, 'point')}"
+            sentences.append(f"{_capitalize_first_word(mark.task)}, marked by hand: {points}")
+    if grade.marker_comment:
+        sentences.append(grade.marker_comment)
     sentences.extend(_capitalize_first_word(reason) for reason in reasons)
-    comment = " ".join(f"{sentence.rstrip('.')}." for sentence in sentences)
+    return _shorten(" ".join(map(end_sentence, sentences)))
+
+
+def _shorten(comment: str) -> str:
     return textwrap.shorten(comment, _MAX_COMMENT_LENGTH, placeholder=" …")
 
 

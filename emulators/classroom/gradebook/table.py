@@ -14,9 +14,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base.errors import UsageError
-from emulators.base.phrases import replace_unprintable
+from emulators.base.phrases import listed, replace_unprintable
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
+from emulators.classroom.batch.record import join_remarks
 from emulators.classroom.downloads.named_rows import read_named_rows
 from emulators.classroom.sheets import read_table, write_workbook
 from emulators.classroom.sheets.joining import normalize_key
@@ -24,6 +25,7 @@ from emulators.classroom.sheets.suffixes import check_suffix
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
 from emulators.grading.outcome import Outcome
+from emulators.grading.reports.reasons import describe_unsettled_marks
 
 CellValue = str | float | None
 
@@ -34,7 +36,19 @@ _COUNTED_OUTCOMES = [
 LEADING_COLUMNS = ("submission", "points", "of", "bonus", *map(str, _COUNTED_OUTCOMES), "note")
 """The headers before those of the cases."""
 _STUDENT_FIELDS = ("name", "number", "login", "email", "group", "attempt", "late", "time")
-_TRAILING_COLUMNS = ("total", "status", "decision", *_STUDENT_FIELDS, "lecture", "to check")
+_TRAILING_COLUMNS = (
+    "total",
+    "status",
+    "decision",
+    *_STUDENT_FIELDS,
+    "lecture",
+    "to check",
+    "in the sheet",
+    "how late",
+    "members",
+    "other files",
+)
+"""The headers between those of the cases and those of the tasks that are marked by hand."""
 _SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
 _CODE_PAGES = ("cp1252", "cp1250", "cp1251", "cp850", "mac_roman")
 """The encodings in which spreadsheets save plain CSV. Such a file does not say which it has."""
@@ -50,11 +64,15 @@ class MatchedRows(NamedTuple):
 
 
 def write_gradebook(
-    path: Path, grades: Iterable[Grade], cases: Sequence[Case], lecture: int
+    path: Path, grades: Sequence[Grade], cases: Sequence[Case], lecture: int
 ) -> None:
     """Write the gradebook in the format that the suffix of `path` stands for."""
     check_gradebook(path)
-    rows = _build_rows(grades, cases, lecture)
+    write_rows(path, _build_rows(grades, cases, lecture))
+
+
+def write_rows(path: Path, rows: Iterable[Sequence[CellValue]]) -> None:
+    """Write a table in the format that the suffix of `path` stands for."""
     if is_workbook(path):
         write_workbook(path, rows)
         return
@@ -83,10 +101,11 @@ def write_table(path: Path, text: str) -> None:
 
 
 def _build_rows(
-    grades: Iterable[Grade], cases: Sequence[Case], lecture: int
+    grades: Sequence[Grade], cases: Sequence[Case], lecture: int
 ) -> Iterator[list[CellValue]]:
     case_names = [case.name for case in cases]
-    yield [*LEADING_COLUMNS, *case_names, *_TRAILING_COLUMNS]
+    tasks = [mark.task for mark in grades[0].marks] if grades else []
+    yield [*LEADING_COLUMNS, *case_names, *_TRAILING_COLUMNS, *tasks]
     for grade in grades:
         # If no case has run, these cells stay empty, so that nobody takes a number for a grade.
         has_run = grade.points is not None
@@ -96,12 +115,16 @@ def _build_rows(
         ]
         row: list[CellValue] = [grade.student.submission, grade.points, max_points, grade.bonus]
         row.extend(outcome_counts)
-        row.append(grade.note)
+        row.append(join_remarks(grade.note, *describe_unsettled_marks(grade)))
         row.extend(grade.by_case.get(name) for name in case_names)
         row.extend([grade.total, str(grade.status), grade.decision])
         row.extend(getattr(grade.student, field) for field in _STUDENT_FIELDS)
         row.append(lecture)
         row.append(grade.concerns.get(Concern.REVIEW, ""))
+        row.append(None if grade.sheet_points == grade.total else grade.sheet_points)
+        row.extend([grade.student.delay, "; ".join(grade.student.members)])
+        row.append(listed(grade.other_files))
+        row.extend(mark.points for mark in grade.marks)
         yield row
 
 
@@ -128,16 +151,27 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
 
 
 def match_rows(rows: Sequence[dict[str, str]], submissions: Iterable[str]) -> MatchedRows:
-    """Find the submission of each row, although a spreadsheet may have changed its name.
+    """Find the submission of each row of a gradebook."""
+    all_candidates = match_cells([row["submission"] for row in rows], submissions)
+    by_submission = {}
+    for candidates, row in zip(all_candidates, rows, strict=True):
+        if len(candidates) == 1:
+            [submission] = candidates
+            by_submission[submission] = row
+    return MatchedRows(by_submission, missing_count=all_candidates.count(set()))
+
+
+def match_cells(cells: Sequence[str], submissions: Iterable[str]) -> list[set[str]]:
+    """Return the submissions that each cell may name, although a spreadsheet may have changed it.
 
     Spreadsheets drop the leading zeros of a student number, and garble letters outside ASCII.
     """
-    names = [normalize_cell(row["submission"]) for row in rows]
+    names = [normalize_cell(replace_unprintable(cell)) for cell in cells]
     name_counts = Counter(names)
     unchanged = {}
     changed = defaultdict(set)
     for submission in submissions:
-        cell = normalize_cell(replace_unprintable(submission))  # as `read_gradebook` returns it
+        cell = normalize_cell(replace_unprintable(submission))
         if name_counts[cell] == 1:
             unchanged[cell] = submission
             continue
@@ -146,17 +180,9 @@ def match_rows(rows: Sequence[dict[str, str]], submissions: Iterable[str]) -> Ma
         for code_page in _CODE_PAGES:
             garbled_name = composed_name.encode(code_page, "replace").decode("cp1252", "replace")
             changed[normalize_key(garbled_name)].add(submission)
-
-    by_submission = {}
-    missing_count = 0
-    for name, row in zip(names, rows, strict=True):
-        candidates = {unchanged[name]} if name in unchanged else changed[normalize_key(name)]
-        if not candidates:
-            missing_count += 1
-        elif len(candidates) == 1:
-            [submission] = candidates
-            by_submission[submission] = row
-    return MatchedRows(by_submission, missing_count)
+    return [
+        {unchanged[name]} if name in unchanged else changed[normalize_key(name)] for name in names
+    ]
 
 
 def normalize_cell(text: str) -> str:

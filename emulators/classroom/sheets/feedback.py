@@ -1,7 +1,7 @@
-"""Packs the students' pages into the zip archive that Moodle or ILIAS accepts as feedback.
+"""Packs the students' pages into the zip archive that Moodle, ILIAS or Canvas accepts as feedback.
 
-Both systems find the student by the name of a folder in the archive. ILIAS also provides an archive
-of empty folders for this purpose, which is then filled.
+Moodle and ILIAS find the student by the name of a folder in the archive. ILIAS also provides an
+archive of empty folders for this purpose, which is then filled. Canvas is in `canvas_feedback`.
 """
 
 from __future__ import annotations
@@ -15,13 +15,24 @@ from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import replace_unprintable
+from emulators.classroom.sheets import canvas_feedback
 from emulators.classroom.sheets.suffixes import check_suffix
 from emulators.classroom.sheets.table import open_for_replacing
 from emulators.grading.grades import Student, System
 
 _PAGE_NAME = "feedback.html"
+_ARCHIVE_COMMENT = b"Feedback from Exercise Runner"
+"""Tells feedback for Canvas from its download, whose files have the same names."""
 _MOODLE_FOLDER_SUFFIX = "_assignsubmission_file"
 _TRAILING_USER_ID = re.compile(r"_(?P<id>\d+)/?$")
+
+
+class StudentPage(NamedTuple):
+    """A student's report, and the comment that sums it up."""
+
+    student: Student
+    path: Path
+    comment: str = ""
 
 
 class PackedFeedback(NamedTuple):
@@ -38,28 +49,36 @@ def check_feedback(path: Path, system: System) -> None:
     _read_provided_folders(path, system)
 
 
-def write_feedback(
-    path: Path, system: System, pages: Iterable[tuple[Student, Path]]
-) -> PackedFeedback:
+def write_feedback(path: Path, system: System, pages: Iterable[StudentPage]) -> PackedFeedback:
     """Write an archive of the students' pages. Raises `UsageError`.
 
     If `path` is the archive of empty folders that ILIAS provides, these folders are filled. It is
     written even without pages, so that those of an earlier grading cannot be uploaded.
     """
     provided_folders = _read_provided_folders(path, system)
-    pages_by_folder, omissions = _assign_folders(pages, path, system, provided_folders)
+    pages_by_entry, omissions = _assign_entries(pages, path, system, provided_folders)
     with (
         open_for_replacing(path) as file,
         zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive,
     ):
+        archive.comment = _ARCHIVE_COMMENT
         for folder in provided_folders:
             archive.writestr(folder, b"")
-        for folder, page in pages_by_folder.items():
-            archive.write(page, folder + _PAGE_NAME)
+        for entry, page in pages_by_entry.items():
+            if system is System.CANVAS:
+                archive.writestr(entry, canvas_feedback.wrap_page(entry, page.path, page.comment))
+            else:
+                archive.write(page.path, entry)
 
-    lines = [f"Feedback for {len(pages_by_folder)} is in {path}, to upload to {system}."]
-    for reason, submissions in omissions.items():
-        lines.append(f"No feedback, because {reason}: {', '.join(submissions)}.")
+    lines = [f"Feedback for {len(pages_by_entry)} is in {path}, to upload to {system}."]
+    for reason, omitted_pages in omissions.items():
+        names = ", ".join(page.student.submission for page in omitted_pages)
+        lines.append(f"No feedback, because {reason}: {names}.")
+    if omissions:
+        [first_page, *_], *_ = omissions.values()
+        lines.append(f"Send their reports yourself, from {first_page.path.parent}.")
+    if system is System.CANVAS:
+        lines.extend(canvas_feedback.warn_of_names(pages_by_entry))
     if system is System.ILIAS and not provided_folders:
         lines.append(
             "ILIAS expects the name of the archive that it provides for feedback "
@@ -74,14 +93,17 @@ def _read_provided_folders(path: Path, system: System) -> list[str]:
     Raises `UsageError` if the system takes no feedback, or if the file holds anything but feedback,
     which would be lost.
     """
-    if system not in (System.MOODLE, System.ILIAS):
+    if system not in (System.MOODLE, System.CANVAS, System.ILIAS):
         source = "plain folders and files" if system is System.FOLDERS else f"from {system}"
-        raise UsageError(f"--feedback is for Moodle and ILIAS, and these submissions are {source}")
+        raise UsageError(
+            f"--feedback is for Moodle, Canvas and ILIAS, and these submissions are {source}"
+        )
 
     refusal = UsageError(f"{path} exists and is not a feedback archive: give --feedback a new name")
     try:
         with zipfile.ZipFile(path) as archive:
             names = archive.namelist()
+            is_marked_as_feedback = archive.comment == _ARCHIVE_COMMENT
     except FileNotFoundError:
         check_suffix(path, [".zip"], "--feedback", "feedback must be a zip archive")
         return []
@@ -90,6 +112,10 @@ def _read_provided_folders(path: Path, system: System) -> list[str]:
     except zipfile.BadZipFile, ValueError, NotImplementedError:
         raise refusal from None
 
+    if system is System.CANVAS:
+        if not is_marked_as_feedback:
+            raise refusal
+        return []
     if not all(_is_feedback_entry(name, system) for name in names):
         raise refusal
     folders = [name for name in names if name.endswith("/")]
@@ -103,39 +129,44 @@ def _is_feedback_entry(name: str, system: System) -> bool:
     return name.endswith(("/", f"/{_PAGE_NAME}"))
 
 
-# -- the folder of each student
+# -- the entry of each student
 
 
-def _assign_folders(
-    pages: Iterable[tuple[Student, Path]],
-    path: Path,
-    system: System,
-    provided_folders: Sequence[str],
-) -> tuple[dict[str, Path], dict[str, list[str]]]:
-    """Return the pages by their folder, and the submissions that get no feedback by the reason."""
+def _assign_entries(
+    pages: Iterable[StudentPage], path: Path, system: System, provided_folders: Sequence[str]
+) -> tuple[dict[str, StudentPage], dict[str, list[StudentPage]]]:
+    """Return the pages by their name in the archive, and those that are left out by the reason."""
     folders_by_user = _index_by_user_id(provided_folders)
-    pages_by_folder: dict[str, Path] = {}
+    pages_by_entry: dict[str, StudentPage] = {}
     omissions = defaultdict(list)
-    for student, page in pages:
-        if system is System.MOODLE:
-            folder = _name_moodle_folder(student)
+    for page in pages:
+        student = page.student
+        if system is System.CANVAS:
+            entry = canvas_feedback.name_entry(student)
+            reason_if_missing = "Canvas takes it only for a file that they have uploaded"
+        elif system is System.MOODLE:
+            entry = _add_page_name(_name_moodle_folder(student))
             reason_if_missing = "the download has no number for them"
         elif provided_folders:
-            folder = folders_by_user.get(_get_user_id(student))
+            entry = _add_page_name(folders_by_user.get(_get_user_id(student)))
             reason_if_missing = f"{path} has no folder for them"
         else:
-            folder = _name_ilias_folder(student, path)
+            entry = _add_page_name(_name_ilias_folder(student, path))
             reason_if_missing = "the download has no user id for them"
 
-        if folder is None:
-            omissions[reason_if_missing].append(student.submission)
-        elif folder in pages_by_folder:
-            omissions["another submission has the same number"].append(student.submission)
-        elif not page.is_file():
-            omissions["they have no report"].append(student.submission)
+        if entry is None:
+            omissions[reason_if_missing].append(page)
+        elif entry in pages_by_entry:
+            omissions["another submission has the same number"].append(page)
+        elif not page.path.is_file():
+            omissions["they have no report"].append(page)
         else:
-            pages_by_folder[folder] = page
-    return pages_by_folder, omissions
+            pages_by_entry[entry] = page
+    return pages_by_entry, omissions
+
+
+def _add_page_name(folder: str | None) -> str | None:
+    return None if folder is None else folder + _PAGE_NAME
 
 
 def _name_moodle_folder(student: Student) -> str | None:

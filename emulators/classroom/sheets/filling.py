@@ -17,7 +17,7 @@ from statistics import mode
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed, replace_unprintable
 from emulators.base.usage_error import write_bytes
-from emulators.classroom.sheets.joining import RowMatch, match_students
+from emulators.classroom.sheets.joining import RowMatch
 from emulators.classroom.sheets.layout import Assignment, SheetColumn, SheetLayout, StudentRow
 from emulators.classroom.sheets.names import fold_text
 from emulators.classroom.sheets.suffixes import check_suffix, has_allowed_suffix
@@ -32,13 +32,11 @@ from emulators.classroom.sheets.table import (
     sanitize_message,
 )
 from emulators.classroom.sheets.workbook import WorkbookTable
-from emulators.grading.grades import Grade, Student, System
+from emulators.grading.grades import Grade, SheetScale, Student, System
 
 _EXCUSED_TEXTS = ("ex", "n/a", "exempt", "excused")
 _UNGRADED_TEXTS = ("", "-", "needs grading", "in progress")
 _DECIMAL_NUMBER = re.compile(r"[\d.,]*\d(?P<sign>[.,])\d{1,5}")
-_CONVERTED_DECIMALS = 2
-"""Points that are converted to the sheet's maximum are rounded to this many decimals."""
 
 
 @dataclass(frozen=True)
@@ -88,14 +86,19 @@ class GradeSheet:
             "to write them as they are"
         )
 
+    def get_scale(self, factor: float) -> SheetScale | None:
+        """Return the scale for the result of `choose_factor`, or None if there is no maximum."""
+        maximum = self.assignment.highest_grade
+        return None if maximum is None else SheetScale(maximum, factor)
+
     def check_target(self, target: Path) -> None:
         """Raise `UsageError` if the filled sheet cannot have the suffix of `target`."""
         reason = f"the filled sheet has the format of {self.path}"
         check_suffix(target, self._target_suffixes, "--to", reason)
 
-    def fill(self, grades: Sequence[Grade], factor: float = 1) -> FilledSheet:
-        """Return the sheet with grades in it. `factor` is the result of `choose_factor`."""
-        return FilledSheet(self, grades, factor)
+    def fill(self, grades: Sequence[Grade], matches: Sequence[RowMatch]) -> FilledSheet:
+        """Return the sheet with grades in it. `matches` has the rows for each of them."""
+        return FilledSheet(self, grades, matches)
 
     @property
     def default_target(self) -> Path:
@@ -143,12 +146,12 @@ def _find_decimal_sign(columns: Iterable[SheetColumn]) -> str:
 class FilledSheet:
     """A sheet with grades and comments in it, which has not been written yet."""
 
-    def __init__(self, sheet: GradeSheet, grades: Sequence[Grade], factor: float) -> None:
+    def __init__(
+        self, sheet: GradeSheet, grades: Sequence[Grade], matches: Sequence[RowMatch]
+    ) -> None:
         self._sheet = sheet
         self._grades = grades
-        self._factor = factor
         self._scale_steps = sheet.assignment.numeric_steps
-        self._maximum = sheet.assignment.highest_grade
         self._label_counts = Counter(row.label for row in sheet.layout.rows)
 
         # What filling finds out
@@ -160,7 +163,7 @@ class FilledSheet:
         self._labels_with_replaced_comment: list[str] = []
         self._unfilled_by_reason: dict[str, list[str]] = defaultdict(list)
         self._labels_by_warning: dict[str, list[str]] = defaultdict(list)
-        self._fill()
+        self._fill(matches)
         if labels := self._labels_with_replaced_comment:
             self._changes.append(f"The comment is replaced for {listed(labels)}")
 
@@ -187,64 +190,56 @@ class FilledSheet:
 
     # -- filling
 
-    def _fill(self) -> None:
-        """Match the students to their rows, and enter each grade whose match is certain."""
-        students = [grade.student for grade in self._grades]
-        matches = match_students(students, self._sheet.layout)
+    def _fill(self, matches: Sequence[RowMatch]) -> None:
+        """Enter each grade whose match is certain."""
+        shared_submissions = {
+            grade.shared_from.submission for grade in self._grades if grade.shared_from
+        }
         for grade, match in zip(self._grades, matches, strict=True):
             self._matched_rows.update(row.index for row in match.rows)
+            is_shared = grade.student.submission in shared_submissions
+            if is_shared and (match.doubt or not match.rows):
+                if not match.is_group:
+                    warning = "Without a row of its own, and entered only for those who share it"
+                    self._labels_by_warning[warning].append(_describe_student(grade.student))
+                continue
             if not match.rows and not match.doubt:
                 self._grades_without_row.append(grade)
-            if grade.total is None:
+            if match.is_perhaps_group and not is_shared and not grade.shared_from:
+                warning = (
+                    "Possibly groups, for which the download names only one member; give each "
+                    "other member a decision with same_as"
+                )
+                labels = ", ".join(map(self._format_label, match.rows))
+                self._labels_by_warning[warning].append(f"{grade.student.name} ({labels})")
+            if grade.sheet_points is None:
                 continue
             if match.doubt:
                 self._unfilled_by_reason[match.doubt].append(_describe_student(grade.student))
             else:
-                self._fill_rows(grade, self._convert(grade, grade.total), match)
+                self._fill_rows(grade, round(grade.sheet_points, GRADE_DECIMALS), match.rows)
 
-    def _fill_rows(self, grade: Grade, total: float, match: RowMatch) -> None:
-        """Enter a grade in each row of its match. `total` is already in the sheet's points."""
-        points = self._limit(total)
-        for row in match.rows:
+    def _fill_rows(self, grade: Grade, points: float, rows: Sequence[StudentRow]) -> None:
+        """Enter a grade in some rows. `points` are those of the sheet."""
+        for row in rows:
             label = self._format_label(row)
             if obstacle := self._find_obstacle(row, points):
                 self._unfilled_by_reason[obstacle].append(label)
                 continue
             self._filled_rows.append(row.index)
-            if points != round(total, GRADE_DECIMALS):
-                self._warn_of_clamping(label, total, points)
+            self._warn_of_cap(label, grade)
             self._enter_points(row, points)
-            self._enter_comment(row, self._compose_comment(grade, points))
-            if match.is_perhaps_group:
-                warning = (
-                    "Possibly groups, for which the download names only one member; fill in the "
-                    "others"
-                )
-                self._labels_by_warning[warning].append(f"{grade.student.name} ({label})")
+            self._enter_comment(row, compose_comment(grade))
 
-    def _convert(self, grade: Grade, total: float) -> float:
-        """Convert a student's total to the sheet's points, and limit it after a deduction."""
-        if self._maximum is None:
-            return total
-        if self._factor != 1:
-            total = round(total * self._factor, _CONVERTED_DECIMALS)
-        if not grade.deducted:
-            return total
-        # Bonus points above the maximum are cut off, and must not make up for a deduction.
-        reduced_maximum = max(0, self._maximum - grade.deducted * self._factor)
-        return min(total, round(reduced_maximum, _CONVERTED_DECIMALS))
-
-    def _limit(self, total: float) -> float:
-        """Return the nearest points that the sheet accepts."""
-        points = max(0.0, round(total, GRADE_DECIMALS))  # Course systems round like this.
-        return points if self._maximum is None else min(points, self._maximum)
-
-    def _warn_of_clamping(self, label: str, total: float, points: float) -> None:
-        if points > total:
-            warning = f"Raised to {format_number(points)}"
-        else:
-            warning = f"Capped at the sheet's maximum of {format_number(points)}"
-        self._labels_by_warning[warning].append(f"{label} from {format_number(total)}")
+    def _warn_of_cap(self, label: str, grade: Grade) -> None:
+        if grade.scale is None or grade.total is None:
+            return
+        uncapped_points = grade.scale.convert(grade.total + grade.deducted)
+        if grade.sheet_points != grade.scale.convert(grade.total):
+            warning = f"Capped at the sheet's maximum of {format_number(grade.scale.maximum)}"
+            self._labels_by_warning[warning].append(
+                f"{label} from {format_number(uncapped_points)}"
+            )
 
     def _find_obstacle(self, row: StudentRow, points: float) -> str | None:
         """Return why a row cannot take these points, if it cannot."""
@@ -273,12 +268,6 @@ class FilledSheet:
             old_grade = old_text if old_points is None else format_number(old_points)
             change = f"{self._format_label(row)}: {old_grade} → {format_number(points)}"
             self._changes.append(change)
-
-    def _compose_comment(self, grade: Grade, points: float) -> str:
-        """Return a grade's comment. If the sheet gets other points than the total, it says so."""
-        if not grade.comment or points == grade.total or self._maximum is None:
-            return grade.comment
-        return f"{grade.comment} Your grade for this assignment is {points:g} of {self._maximum:g}."
 
     def _enter_comment(self, row: StudentRow, comment: str) -> None:
         sheet = self._sheet
@@ -367,13 +356,22 @@ class FilledSheet:
             yield f"{sheet.path}: {NO_VALUES_MESSAGE}."
 
         manual_entries = [
-            f"{self._limit(self._convert(grade, grade.total)):g} for "
-            f"{_describe_student(grade.student)}"
+            f"{grade.sheet_points:g} for {_describe_student(grade.student)}"
             for grade in self._grades_without_row
             if grade.total is not None
         ]
         if self._matched_rows and manual_entries:
             yield f"Enter by hand: {', '.join(manual_entries)}."
+
+
+def compose_comment(grade: Grade) -> str:
+    """Return a grade's comment, which ends with the sheet's points unless they are evident."""
+    points = grade.sheet_points
+    is_evident = points == grade.total and not grade.marks and not grade.adjustments
+    if points is None or not grade.comment or is_evident:
+        return grade.comment
+    maximum = f" of {grade.sheet_maximum:g}" if grade.sheet_maximum else ""
+    return f"{grade.comment} Your grade for this assignment is {points:g}{maximum}."
 
 
 def _describe_student(student: Student) -> str:

@@ -47,6 +47,8 @@ class RowMatch:
     """Whether only the name matches, which is weaker evidence than an identifier."""
     is_perhaps_group: bool = False
     """Whether the submission may be from a group, of which only this member is known."""
+    is_group: bool = False
+    """Whether the sheet names the submission as these students' group, even if it has only one."""
 
 
 def match_students(students: Sequence[Student], layout: SheetLayout) -> list[RowMatch]:
@@ -55,7 +57,7 @@ def match_students(students: Sequence[Student], layout: SheetLayout) -> list[Row
     A match is ambiguous if another student claims one of its rows too. Pass the students without a
     grade as well, because they may be namesakes of the others.
     """
-    finder = _RowFinder(students, layout)
+    finder = RowFinder(students, layout)
     matches = [finder.match(student) for student in students]
     all_claims = _count_claims(matches)
     identifier_claims = _count_claims(match for match in matches if not match.is_by_name)
@@ -80,7 +82,7 @@ def _count_claims(matches: Iterable[RowMatch]) -> Counter[int]:
     return claims
 
 
-class _RowFinder:
+class RowFinder:
     """Finds the rows of one student at a time, regardless of who else claims them."""
 
     def __init__(self, students: Sequence[Student], layout: SheetLayout) -> None:
@@ -90,6 +92,7 @@ class _RowFinder:
         self._by_key = _index_rows(rows, lambda row: [normalize_key(key) for key in row.keys])
         self._by_login_tail = _index_rows(rows, _list_login_tails)
         self._by_name = _index_rows(rows, _spell_row_names)
+        self._by_group = _index_rows(rows, lambda row: map(fold_as_file_name, row.groups))
         download_names = [_get_download_name(student) for student in students]
         self._group_indices = _index_group_columns(rows, download_names)
         self._anonymous_names = {"", "participant", fold_as_file_name(layout.anonymous_name)}
@@ -104,6 +107,14 @@ class _RowFinder:
             if self._find_keyed_rows(student, key)
         }
         """The kinds of identifiers that the download and the sheet have in common."""
+
+    def find(self, text: str) -> list[StudentRow]:
+        """Return the rows that have a name, address, login or number that a person has typed."""
+        key = normalize_key(text)
+        rows = (
+            self._by_system_id[key] + self._by_key[key] + self._by_name[" ".join(split_name(text))]
+        )
+        return list({row.index: row for row in rows}.values())
 
     def match(self, student: Student) -> RowMatch:
         """Return the rows of a student."""
@@ -144,7 +155,7 @@ class _RowFinder:
         is_one_group = len(columns) == 1 and len(group_names) == 1
         fits_outsider = any(row not in member_rows for row in participant_rows)
         if is_one_group and not fits_outsider:
-            return RowMatch(member_rows)
+            return RowMatch(member_rows, is_group=True)
         return RowMatch(member_rows, doubt=_SEVERAL_ROWS)
 
     def _is_participant(self, download_name: str, row: StudentRow) -> bool:
@@ -191,6 +202,8 @@ class _RowFinder:
     def _match_in_any_table(self, student: Student) -> RowMatch:
         """Match by email address, login or student number, and failing that by name."""
         folder_name = student.submission if student.system is System.FOLDERS else ""
+        if member_rows := self._find_members(folder_name):
+            return RowMatch(member_rows, is_group=True)
         keys = _get_keys(student)
         all_keys = [*keys.values(), normalize_key(folder_name)]
         keyed_rows = {
@@ -206,6 +219,19 @@ class _RowFinder:
         if len(named_rows) == 1 and self._may_be_namesake(keys, named_rows[0]):
             return RowMatch(doubt="the row with their name has a different address or number")
         return _match_single_row(named_rows, is_by_name=True)
+
+    def _find_members(self, folder_name: str) -> list[StudentRow]:
+        """Return the rows that name a folder as their group's, or as a login that they share."""
+        if rows := self._by_group[fold_as_file_name(folder_name)]:
+            return rows
+        key = normalize_key(folder_name)
+        rows = self._by_key[key]
+        # An address or a number that occurs twice is a mistake, and a name is that of namesakes.
+        is_personal = "@" in key or key.isdigit()
+        if is_personal or any(are_names_compatible(folder_name, row.label) for row in rows):
+            return []
+        is_each_another_person = len({fold_text(row.label) for row in rows}) == len(rows)
+        return rows if len(rows) > 1 and is_each_another_person else []
 
     def _find_keyed_rows(self, student: Student, key: str) -> list[StudentRow]:
         rows = self._by_key[key]

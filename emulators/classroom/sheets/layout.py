@@ -100,8 +100,10 @@ class StudentRow:
     keys: Sequence[str] = ()
     """Email addresses, logins and student numbers, which other systems may know too."""
     groups: Sequence[str] = ()
-    """The row's cell in each column that may hold the names of groups."""
+    """The row's cell in each column that may hold the names of groups or of their repositories."""
     is_locked: bool = False
+    delay: str | None = None
+    """How late the work was, or an empty string if it was not. None if the sheet does not say."""
 
 
 @dataclass(frozen=True)

@@ -43,6 +43,7 @@ _COLUMNS_AFTER_LIMIT = re.compile(r"[at]?ad[atn]?d[at]{0,2}")
 _GRADED_AT_HEADERS = ("last modified (grade)", "zuletzt geändert (bewertung)")
 _CHANGEABLE_HEADERS = ("grade can be changed", "bewertung kann geändert werden")
 _LIMIT_HEADERS = ("maximum grade", "scale", "bestwertung", "skala")
+_STATUS_HEADERS = ("status", "statut", "estado", "estat", "stato", "tila", "stav", "статус")
 _PARTICIPANT_WORDS = ("participant", "teilnehmer/in")
 _YES = {"yes", "ja", "oui", "sí", "sì", "si", "sim", "kyllä", "tak", "ano", "да", "evet", "是"}
 _NO = {"no", "nein", "nej", "nei", "nee", "non", "não", "ei", "nie", "ne", "nem", "nu", "нет"}
@@ -226,6 +227,7 @@ class _Worksheet:
         key_columns = [self._identifier]
         key_columns += [column for column in other_fields if column.is_distinctive()]
         label_columns = [column for column in name_columns if column.is_distinctive()]
+        status_column = find_column(user_fields, *_STATUS_HEADERS)
 
         rows = []
         for index, identifier in self._identifiers.items():
@@ -238,6 +240,7 @@ class _Worksheet:
                 keys=[column.cells[index] for column in key_columns],
                 groups=[column.cells[index] for column in group_columns],
                 is_locked=index in locked_rows,
+                delay=_read_delay(status_column.cells[index]) if status_column else None,
             )
             rows.append(row)
         return rows
@@ -302,6 +305,18 @@ def _is_timestamp(cell: str) -> bool:
     if len(cell) >= _TIMESTAMP_LENGTH_LIMIT:
         return False
     return bool(_DATE.search(cell) and _TIME_OF_DAY.search(cell))
+
+
+def _read_delay(status: str) -> str:
+    """Return the lateness in a status such as ``Submitted - 3 days late - Graded``, or else "".
+
+    In every language, Moodle puts it second. The only other parts with a number are an extension's
+    date and the time by which missing work is overdue, and both follow a colon.
+    """
+    _, _, details = status.partition(" - ")
+    second_part, _, _ = details.partition(" - ")
+    is_delay = re.search(r"\d", second_part) and not re.search("[:：]", second_part)
+    return second_part.strip(" -") if is_delay and not _is_timestamp(second_part) else ""
 
 
 def _read_locks(column: SheetColumn | None) -> tuple[set[int], list[str]]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import islice
 from pathlib import Path
@@ -53,7 +53,7 @@ def read_sheet(
     """
     table = read_table(path)
     try:
-        header_row, columns = _split_into_columns(table)
+        header_row, columns = split_into_columns(table)
     except UsageError:
         if table.lacks_values:
             raise UsageError(f"{table.label}: {NO_VALUES_MESSAGE}") from None
@@ -109,10 +109,16 @@ def _fits_moodle_download(
 # -- from rows to columns
 
 
-def _split_into_columns(table: Table) -> tuple[int, list[SheetColumn]]:
-    """Return the index of a table's header, and its columns without empty rows and titles."""
+def split_into_columns(
+    table: Table, is_header: Callable[[Sequence[str]], bool] = lambda row: False
+) -> tuple[int, list[SheetColumn]]:
+    """Return the index of a table's header, and its columns without empty rows and titles.
+
+    The header is the first row that `is_header`. Without one, the shape of the table decides.
+    """
     rows = _trim_rows(table.rows)
-    header_index = _find_header_index(rows)
+    known_headers = (index for index, row in rows.items() if is_header(row))
+    header_index = next(known_headers, _find_header_index(rows))
     body = {index: row for index, row in rows.items() if index > header_index}
     if not body or len(rows[header_index]) < 2:
         raise UsageError(f"{table.label} is not a table with a header and a row for each student")

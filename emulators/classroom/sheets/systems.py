@@ -20,7 +20,7 @@ from emulators.classroom.sheets.layout import (
     find_column,
     find_columns,
 )
-from emulators.classroom.sheets.names import fold_text
+from emulators.classroom.sheets.names import fold_text, split_name
 from emulators.classroom.sheets.table import parse_number
 from emulators.grading.grades import System
 
@@ -283,6 +283,8 @@ def _is_brightspace_identifier(cell: str) -> bool:
 
 _STUDENT_NUMBER = re.compile(r"\d{5,}([.,]0+)?")
 """A spreadsheet may have given it decimals."""
+_GROUP_WORDS = {"repository", "repo", "group", "gruppe", "team", "pair"}
+"""A header with one of these words is above the names of shared repositories or folders."""
 
 
 def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn]) -> SheetLayout:
@@ -296,6 +298,9 @@ def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn])
     other_columns = [
         column for column in columns if column not in written and column not in reserved_columns
     ]
+    group_columns = [
+        column for column in other_columns if _GROUP_WORDS.intersection(split_name(column.header))
+    ]
     # The header of the student numbers may be in any language.
     number_columns = [
         column for column in other_columns if column.is_mostly(_STUDENT_NUMBER.fullmatch)
@@ -306,7 +311,14 @@ def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn])
         text_columns = _guess_name_columns(other_columns)
         # The first text column may hold logins instead of names.
         rows = _guess_rows(text_columns, (key_columns or text_columns[:1]) + number_columns)
+    rows = [replace(row, groups=_read_groups(group_columns, row.index)) for row in rows]
     return SheetLayout(system=None, rows=rows, reserved_columns=reserved_columns)
+
+
+def _read_groups(columns: Sequence[SheetColumn], row_index: int) -> list[str]:
+    """Return a row's groups. The address of a repository stands for the folder of its clone."""
+    cells = [column.cells[row_index] for column in columns]
+    return [cell.rstrip("/").rpartition("/")[2].removesuffix(".git") for cell in cells]
 
 
 def _guess_rows(

@@ -10,10 +10,12 @@ Each sentence is in the module that lays it out. To change one, find it in this 
   headings of sections.
 - `student_page`: the HTML page about one submission, with "The cause", "costs 2 points" and "Not
   graded yet".
-- `class_page`: the headings and paragraphs of the instructor's HTML page about a class.
+- `calculation`: the lines that show how the total on that page comes about.
+- `class_page` and `student_table`: the instructor's HTML page about a class.
+- `reasons`: the list "To look at", on that page and in the terminal.
 - `failure_groups`: the comment that this page offers for copying ("Your program fails the case …").
 - `html_parts`: what both pages show about a run ("replay", "Play the run"). The style is in
-  ``page.css``.
+  ``page.css`` and ``class_page.css``.
 - `student_project`: the commands on a student's page, and "with your program saved as …".
 - `course_platforms`: JUnit, Gradescope and the two classrooms ("Hidden case 1", "Not asked: …").
 

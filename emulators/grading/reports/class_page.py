@@ -1,22 +1,24 @@
 """The instructor's HTML page about a class.
 
-It lists the students whose grades need attention, and then shows the distribution of points, the
-cases that fail most often, submissions with the same symptom, and equal files.
-`ClassOverview.render` names these parts, and each has a section below.
+It begins with the `student_table` and the `reasons` to look at grades. Then it shows the
+distribution of points, the cases that fail most often, submissions with the same symptom, and equal
+files. `ClassOverview.render` names these parts.
 """
 
 from __future__ import annotations
 
 import statistics
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterable, Iterator
+from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote
 
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.grading.cases.case import Case
-from emulators.grading.grades import Concern, Grade, Status
+from emulators.grading.grades import Grade, Status, Student
 from emulators.grading.outcome import Outcome
+from emulators.grading.reports import reasons
 from emulators.grading.reports.equal_files import EqualFiles
 from emulators.grading.reports.failure_groups import ClassMember, FailureGroup, FailureGroups
 from emulators.grading.reports.html_parts import (
@@ -29,6 +31,12 @@ from emulators.grading.reports.html_parts import (
     render_row,
     render_run,
     render_terms,
+)
+from emulators.grading.reports.student_table import (
+    NO_SUBMISSION,
+    OUTCOME_CODES,
+    TableRow,
+    render_student_table,
 )
 from emulators.grading.reports.text_report import RUN_LABEL, format_quantity
 from emulators.grading.verdicts.report import Report
@@ -43,17 +51,6 @@ _TABLE_OUTCOMES = (
     Outcome.PASSED,
 )
 """The columns of the table of cases. Its rows are sorted by them, in this order."""
-_COPY_SCRIPT = """<script>
-document.addEventListener("click", async ({ target }) => {
-  if (!target.matches(".copy")) return;
-  const comment = target.previousElementSibling;
-  getSelection().selectAllChildren(comment);
-  await navigator.clipboard.writeText(comment.textContent);
-  target.textContent = "Copied";
-  setTimeout(() => (target.textContent = "Copy"), 2000);
-});
-</script>"""
-"""Copies a comment to the clipboard. If the browser refuses, the comment is at least selected."""
 
 
 class _StudentNote(NamedTuple):
@@ -72,96 +69,109 @@ class ClassOverview:
     def __init__(self, lecture: int, cases: list[Case]) -> None:
         self._lecture = lecture
         self._cases = cases
+        self._grades: list[Grade] = []
+        self._absent_students: list[Student] = []
+        self._members: dict[str, ClassMember] = {}
+        """Everybody on the page, by the name of their submission."""
         self._name_counts: Counter[str] = Counter()
-        self._status_counts: Counter[Status] = Counter()
+        self._outcome_codes: dict[str, str] = {}
+        """The outcomes of each submission whose cases count."""
         self._outcome_counts: dict[str, Counter[Outcome]] = {case.name: Counter() for case in cases}
-        self._totals: list[float] = []
-        self._notes_by_status: dict[Status, list[_StudentNote]] = defaultdict(list)
-        self._notes_by_concern: dict[Concern, list[_StudentNote]] = defaultdict(list)
-        self._report_notes: list[_StudentNote] = []
         self._failure_groups = FailureGroups(lecture)
         self._equal_files: EqualFiles[ClassMember] = EqualFiles(lecture)
 
     def add(self, grade: Grade, report: Report, program: bytes, page: str) -> None:
-        """Add a student's result.
+        """Add the result of a submission.
 
         `program` is the graded source in UTF-8. `page` is the relative path of the student's own
         page, or empty if there is none.
         """
         student = grade.student
-        member = ClassMember(student.name or student.submission, student.submission, page)
-        self._name_counts[member.name] += 1
-        self._status_counts[grade.status] += 1
-        if grade.total is not None:
-            self._totals.append(grade.total)
-        for concern, reason in grade.concerns.items():
-            self._notes_by_concern[concern].append(_StudentNote(member, reason))
+        member = self._add_member(student, page)
+        self._grades.append(grade)
         # A file that passes nothing may be the original course's template, handed in unchanged.
         if program and (report.template != ORIGINAL or report.counts[Outcome.PASSED]):
             self._equal_files.add(member, program, team=student.group)
-
-        if grade.status is not Status.GRADED:
-            note = grade.note.removeprefix(f"{grade.status}: ")
-            self._notes_by_status[grade.status].append(_StudentNote(member, note))
-            return
-        if grade.points is None:  # No case has run, and the instructor has set the total.
+        if not program or grade.points is None:  # No case has run, or none can be trusted.
             return
 
-        if notes := [note for note in (report.note, *report.notes) if note]:
-            self._report_notes.append(_StudentNote(member, "; ".join(notes)))
+        codes = {}
         for verdict in report.verdicts:
             self._outcome_counts[verdict.case.name][verdict.outcome] += 1
+            codes[verdict.case.name] = OUTCOME_CODES[verdict.outcome]
+        self._outcome_codes[student.submission] = "".join(
+            codes.get(case.name, "-") for case in self._cases
+        )
         self._failure_groups.add(member, report)
+
+    def add_sharer(self, grade: Grade, page: str) -> None:
+        """Add a student who has the grade of another submission, whose cases count only once."""
+        self._add_member(grade.student, page)
+        self._grades.append(grade)
+
+    def add_absent_students(self, students: Iterable[Student]) -> None:
+        """Add the students of the sheet who have no grade."""
+        for student in students:
+            self._add_member(student, page="")
+            self._absent_students.append(student)
+
+    def _add_member(self, student: Student, page: str) -> ClassMember:
+        member = ClassMember(student.name or student.submission, student.submission, page)
+        self._members[student.submission] = member
+        self._name_counts[member.name] += 1
+        return member
 
     def render(self) -> str:
         """Return the page as HTML."""
+        entries = reasons.list_reasons(self._grades)
+        script = Path(__file__).with_name("class_page.js").read_text(encoding="utf-8")
+        style = Path(__file__).with_name("class_page.css").read_text(encoding="utf-8")
         body = [
-            *self._render_student_lists(),
-            *_render_points(self._totals, self._cases),
+            f"<style>\n{style}</style>",
+            *render_student_table(self._list_table_rows()),
+            *self._render_reasons(entries),
+            *_render_points(self._grades),
             *_render_case_table(self._cases, self._outcome_counts),
             *self._render_failure_groups(),
             *self._render_equal_files(),
-            _COPY_SCRIPT,
+            f'<script type="module">\n{script}</script>',
         ]
-        subtitle = format_quantity(self._status_counts.total(), "submission")
-        return render_page(self._lecture, subtitle, self._render_header(), body)
+        subtitle = format_quantity(len(self._grades), "grade")
+        return render_page(self._lecture, subtitle, self._render_header(len(entries)), body)
 
-    def _render_header(self) -> Iterator[str]:
-        counts = self._status_counts
+    def _render_header(self, reason_count: int) -> Iterator[str]:
+        counts = Counter(grade.status for grade in self._grades)
         statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
+        if self._absent_students:
+            statuses.append(f"{len(self._absent_students)} {NO_SUBMISSION}")
         yield f"<p><strong>{' · '.join(statuses)}</strong></p>"
 
-        concerns = [
-            f"{concern.value.lower()}: {len(self._notes_by_concern[concern])}"
-            for concern in Concern
-            if self._notes_by_concern[concern]
-        ]
-        if concerns:
-            yield f"<p>Check before you publish the grades — {' · '.join(concerns)}</p>"
+        links = []
+        if reason_count:
+            links.append(f'<a href="#reasons">{reason_count} to look at</a>')
+        if similar_count := sum(map(len, self._equal_files.list_groups())):
+            links.append(f'<a href="#similar">{similar_count} with similar programs</a>')
+        if links:
+            yield f"<p>Before you publish the grades: {' · '.join(links)}</p>"
 
-    # -- students who need attention
+    # -- the students
 
-    def _render_student_lists(self) -> Iterator[str]:
-        """Yield the students who have no grade, and then those whose grade should be checked."""
-        for status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED, Status.NO_PROGRAM):
-            title = str(status).capitalize()
-            is_urgent = status is Status.NEEDS_A_LOOK
-            yield from self._render_student_list(title, self._notes_by_status[status], is_urgent)
-        for concern in Concern:
-            yield from self._render_student_list(concern.value, self._notes_by_concern[concern])
-        yield from self._render_student_list("Graded with a note", self._report_notes)
+    def _list_table_rows(self) -> list[TableRow]:
+        rows = [TableRow(student, self._link_to(student)) for student in self._absent_students]
+        for grade in self._grades:
+            outcomes = self._outcome_codes.get(grade.student.submission, "")
+            rows.append(TableRow(grade.student, self._link_to(grade.student), grade, outcomes))
+        return rows
 
-    def _render_student_list(
-        self, title: str, notes: list[_StudentNote], is_urgent: bool = False
-    ) -> Iterator[str]:
-        if not notes:
+    def _render_reasons(self, entries: list[tuple[Grade, str]]) -> Iterator[str]:
+        if not entries:
             return
-        is_open = is_urgent or len(notes) <= _MAX_UNFOLDED_NAMES
-        yield "<details open>" if is_open else "<details>"
-        yield f'<summary><h2>{title}: {len(notes)}</h2></summary><ul class="card">'
-        for note in notes:
+        yield f'<h2 id="reasons">{reasons.HEADING}: {len(entries)}</h2>'
+        yield '<ul class="card scroll" tabindex="0">'
+        for grade, text in entries:
+            note = _StudentNote(self._members[grade.student.submission], text)
             yield f"<li>{self._render_student_note(note)}</li>"
-        yield "</ul></details>"
+        yield "</ul>"
 
     # -- submissions that are alike
 
@@ -232,7 +242,7 @@ class ClassOverview:
         return _join_and_fold([self._render_student_note(note) for note in notes], "<br>")
 
     def _render_equal_files(self) -> Iterator[str]:
-        yield "<h2>Files that are identical except for names and comments</h2>"
+        yield '<h2 id="similar">Similar programs: identical except for names and comments</h2>'
         yield (
             "<p>This list is for review and is not a verdict: a short task has few solutions. "
             "Layout, order,"
@@ -262,6 +272,9 @@ class ClassOverview:
         links = [self._render_link(member) for member in sorted(members)]
         return _join_and_fold(links, " · ")
 
+    def _link_to(self, student: Student) -> str:
+        return self._render_link(self._members[student.submission])
+
     def _render_link(self, member: ClassMember) -> str:
         """Return a student's name as a link to their page. Namesakes also show their submission."""
         name = member.name
@@ -285,14 +298,15 @@ def _join_and_fold(items: list[str], separator: str) -> str:
 # -- the distribution of points
 
 
-def _render_points(totals: list[float], cases: list[Case]) -> Iterator[str]:
+def _render_points(grades: list[Grade]) -> Iterator[str]:
+    totals = [grade.total for grade in grades if grade.total is not None]
     if not totals:
         return
-    max_points = sum(case.points for case in cases if not case.bonus)
+    max_points = grades[0].most
     yield '<h2>Points</h2><div class="card">'
     yield f"<p><strong>Median {statistics.median(totals):g}</strong>, mean "
     yield f"{statistics.fmean(totals):.1f}, from {min(totals):g} to {max(totals):g}; "
-    yield f"{format_quantity(len(totals), 'student')}, with bonus points and decisions. "
+    yield f"{format_quantity(len(totals), 'total')}, with bonus points and decisions. "
     yield f"The maximum without bonus is {max_points:g}.</p>"
     yield '<ol class="histogram">'
     yield from _render_histogram_bars(totals, max_points)
@@ -312,8 +326,7 @@ def _render_histogram_bars(totals: list[float], max_points: float) -> Iterator[s
     for bar in range(int(lowest // bar_width), int(highest // bar_width) + 1):
         count = counts_by_bar[bar]
         start = bar * bar_width
-        students = format_quantity(count, "student")
-        tooltip = f"{students} with {start} to below {start + bar_width} points"
+        tooltip = f"{format_quantity(count, 'total')} from {start} to below {start + bar_width}"
         class_attribute = ' class="median"' if bar == median_bar else ""
         height = _MAX_BAR_HEIGHT_REM * count / max_count
         yield (
@@ -350,11 +363,12 @@ def _render_case_table(cases: list[Case], counts: dict[str, Counter[Outcome]]) -
         f'<table class="card"><tr><th>case</th>{headers}</tr>'
     )
     for case in graded_cases:
-        yield _render_case_row(case, counts[case.name])
+        yield _render_case_row(case, cases.index(case), counts[case.name])
     yield "</table>"
 
 
-def _render_case_row(case: Case, counts: Counter[Outcome]) -> str:
+def _render_case_row(case: Case, index: int, counts: Counter[Outcome]) -> str:
+    """Return the row of the case that has an `index` in the suite. A count leads to the names."""
     caption = f" {escape_text(case.name)}, {format_quantity(case.points, 'point')}"
     if case.bonus:
         caption += " (bonus)"
@@ -365,7 +379,12 @@ def _render_case_row(case: Case, counts: Counter[Outcome]) -> str:
 
     bar_outcomes = (*_TABLE_OUTCOMES, Outcome.NOT_ASKED)
     bar = render_bar({outcome: counts[outcome] for outcome in bar_outcomes})
-    cells = "".join(f"<td>{count or ''}</td>" for count in _list_columns(counts))
+    cells = ""
+    for outcome in _TABLE_OUTCOMES:
+        title = escape_text(f"Only those with “{outcome.label}” in: {case.sentence}")
+        attributes = f'data-case="{index}" data-outcome="{OUTCOME_CODES[outcome]}" title="{title}"'
+        link = f'<a href="#students" {attributes}>{counts[outcome]}</a>' if counts[outcome] else ""
+        cells += f"<td>{link}</td>"
     return f"<tr><td>{escape_text(case.sentence)}<small>{caption}</small>{bar}</td>{cells}</tr>"
 
 

@@ -21,8 +21,9 @@ from emulators.grading.reports.causes import (
     strip_location,
 )
 from emulators.grading.reports.student_project import StudentProject
+from emulators.grading.reports.text_report import end_sentence
 from emulators.grading.verdicts.report import Report
-from emulators.grading.verdicts.verdict import Verdict
+from emulators.grading.verdicts.verdict import ONLY_RULE_PREFIX, Verdict
 
 MAX_EXAMPLES = 40
 """Only this many of the largest groups keep an example run, which limits the size of the page."""
@@ -104,11 +105,11 @@ class FailureGroup:
         sentences = [self._compose_opening()]
         is_reason_complete = len(self.reason) < _MAX_REASON_LENGTH
         if self.is_uniform and is_reason_complete:
-            sentences.append(_end_sentence(f"The grader reports: {self.reason}"))
+            sentences.append(end_sentence(f"The grader reports: {self.reason}"))
         else:
             sentences.append("Your report has the details.")
         if self.hint:
-            sentences.append(_end_sentence(f"Hint: {self.hint}"))
+            sentences.append(end_sentence(f"Hint: {self.hint}"))
         return "\n".join(sentences)
 
     def _compose_opening(self) -> str:
@@ -122,11 +123,6 @@ class FailureGroup:
         if colon and exception_name.isidentifier():
             return f"Your program raises {exception_name}."
         return "Your program fails while it runs."
-
-
-def _end_sentence(text: str) -> str:
-    text = text.rstrip(" :;,")
-    return text if text.endswith((".", "?", "!")) else f"{text}."
 
 
 # -- sorting failures into groups
@@ -192,9 +188,11 @@ def _count_members(group: FailureGroup) -> int:
 def _generalize_reason(verdict: Verdict) -> str:
     """Return a failure's reason without what is particular to one student's file.
 
-    That is the location, the list of the file's classes, and the student's name for the algorithm.
+    That is the location, the list of the file's classes, the student's name for the algorithm, and
+    whether the guarantees have held in spite of the failure.
     """
-    reason = _MISSING_CLASS.sub(r"\1", strip_location(verdict.happened))
+    happened = verdict.happened.removeprefix(ONLY_RULE_PREFIX)
+    reason = _MISSING_CLASS.sub(r"\1", strip_location(happened))
     student_class = verdict.evidence.algorithm if verdict.evidence else ""
     if not student_class.isidentifier():
         return reason

@@ -1,15 +1,17 @@
 """The report on one submission as an HTML page: each cause once, with the run that shows it.
 
-A page has a header with the points and notes, then a section for each cause of a failure, and then
-a row for each of the other cases.
+A page has a header with the total and notes, then the `calculation` of the total in a class, a
+section for each cause of a failure, and a row for each of the other cases.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from emulators.base.phrases import listed
 from emulators.grading.grades import Grade, Status
 from emulators.grading.outcome import Outcome
+from emulators.grading.reports.calculation import format_points, render_calculation
 from emulators.grading.reports.causes import OK_OUTCOMES, Cause, group_by_cause
 from emulators.grading.reports.html_parts import (
     escape_text,
@@ -42,7 +44,10 @@ from emulators.grading.verdicts.verdict import Verdict
 def render_local_page(report: Report) -> str:
     """Return a report as an HTML page whose commands work on the computer that graded it."""
     submission = report.submission
-    header = [*_render_score(report, format_total(report)), *_render_notes(report)]
+    total = f"<strong>{format_total(report)}</strong>"
+    if report.max_points and report.max_bonus:
+        total += f", {report.points:g} in total"
+    header = [*_render_score(report, total), *_render_notes(report)]
     return render_page(submission.lecture, submission.folder.name, header, _render_cases(report))
 
 
@@ -59,23 +64,20 @@ def render_student_page(
     project = StudentProject(lecture, file, seeds, rests_on)
     student_report = project.rewrite_report(report)
 
-    if grade.total is None:
-        header = [
-            *_render_missing_grade(student_report, grade.status),
-            *_render_graded_file(project),
-        ]
+    header = [*_render_sharing(grade), *_render_graded_file(project)]
+    if grade.status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED):
+        header[:0] = _render_missing_grade(student_report, grade.status)
         return render_page(lecture, name, header, body=())
 
-    if grade.points is None:  # no case has run, but the instructor has set a total
-        points = f"<p><strong>{grade.total:g} of {grade.most:g} points</strong></p>"
-        return render_page(lecture, name, [points, _render_decision(grade.decision)], body=())
+    total = f"<strong>{_format_total(grade)}</strong>"
+    calculation = render_calculation(grade, student_report)
+    is_total_set = any(adjustment.total is not None for adjustment in grade.adjustments)
+    if grade.points is None or (is_total_set and not file):  # No case has a say.
+        return render_page(lecture, name, [f"<p>{total}</p>", *header], calculation)
 
-    header = [
-        *_render_points(student_report, grade.total, grade.decision),
-        *_render_graded_file(project),
-        *_render_notes(student_report),
-    ]
-    return render_page(lecture, name, header, _render_cases(student_report, project.preparation))
+    header = [*_render_score(student_report, total), *header, *_render_notes(student_report)]
+    cases = _render_cases(student_report, project.preparation)
+    return render_page(lecture, name, header, [*calculation, *cases])
 
 
 # -- the header
@@ -90,23 +92,24 @@ def _render_missing_grade(report: Report, status: Status) -> Iterator[str]:
         yield f"<p>Why: {escape_text(cause.verdict.happened_with_names)}</p>"
 
 
-def _render_points(report: Report, total: float, decision: str) -> Iterator[str]:
-    if not decision:
-        yield from _render_score(report, format_total(report))
-        return
-    yield from _render_score(report, f"Total: {format_quantity(total, 'point')}")
-    yield _render_decision(decision)
-    yield f"<p>The cases alone give {format_total(report)}.</p>"
+def _format_total(grade: Grade) -> str:
+    if grade.sheet_points is None:
+        tasks = listed(mark.task for mark in grade.unsettled_marks)
+        return f"No total yet: a person will mark {escape_text(tasks)}"
+    return f"Total: {format_points(grade.sheet_points, grade.sheet_maximum)}"
 
 
-def _render_decision(decision: str) -> str:
-    return f'<p class="decision">Decided by your instructor: {escape_text(decision)}</p>'
+def _render_sharing(grade: Grade) -> Iterator[str]:
+    if source := grade.shared_from:
+        yield f"<p>The submission that counted: {escape_text(source.name or source.submission)}</p>"
+    elif grade.student.members:
+        yield f"<p>For {escape_text('; '.join(grade.student.members))}</p>"
 
 
-def _render_score(report: Report, points_text: str) -> Iterator[str]:
+def _render_score(report: Report, total_html: str) -> Iterator[str]:
     counts = report.counts
     yield render_bar({outcome: counts[outcome] for outcome in Outcome})
-    yield f"<p><strong>{points_text}</strong> · {format_outcome_counts(report)}</p>"
+    yield f"<p>{total_html} · {format_outcome_counts(report)}</p>"
 
 
 def _render_graded_file(project: StudentProject) -> Iterator[str]:
@@ -197,6 +200,7 @@ def _render_affected_cases(cause: Cause, preparation: str) -> Iterator[str]:
 
 def _render_case_fields(verdict: Verdict) -> str:
     fields = {"case": f"{_format_sentence(verdict)} ({format_case_points(verdict)})"}
+    fields["points"] = _explain_partial_points(verdict)
     if verdict.expected != verdict.case.sentence:
         fields[EXPECTED_LABEL] = verdict.expected
     fields[HINT_LABEL] = verdict.name_devices_in(verdict.hint)
@@ -204,6 +208,10 @@ def _render_case_fields(verdict: Verdict) -> str:
         fields[RUN_LABEL] = verdict.evidence.run
         fields[EXEMPT_LABEL] = verdict.name_devices_in(verdict.evidence.exempt)
     return render_terms({label: escape_text(text) for label, text in fields.items()})
+
+
+def _explain_partial_points(verdict: Verdict) -> str:
+    return verdict.details[-1] if verdict.only_rule and verdict.details else ""
 
 
 def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str) -> Iterator[str]:
@@ -218,6 +226,7 @@ def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str
         row = _render_case_row(verdict, note=verdict.evidence.run)
         yield f'<details class="case {get_css_class(verdict.outcome)}"><summary>{row}</summary>'
         yield f'<div class="about"><p>{escape_text(verdict.happened_with_names)}</p>'
+        yield render_terms({"points": escape_text(_explain_partial_points(verdict))})
         yield from render_chain(verdict.evidence)
         yield from _render_evidence(verdict, preparation, is_player_open=True)
         yield "</div>"
@@ -228,9 +237,9 @@ def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str
 def _render_evidence(verdict: Verdict, preparation: str, is_player_open: bool) -> Iterator[str]:
     if verdict.evidence is not None:
         yield from render_run(verdict.evidence, is_player_open, preparation)
-    if verdict.details:
-        details = "".join(verdict.details)
-        yield f"<pre>{escape_text(details)}</pre>"
+    explanation = _explain_partial_points(verdict)  # It stands beside the points.
+    if details := [detail.rstrip("\n") for detail in verdict.details if detail != explanation]:
+        yield f"<pre>{escape_text('\n'.join(details))}</pre>"
 
 
 # -- the row of one case

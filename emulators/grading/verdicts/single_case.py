@@ -54,7 +54,7 @@ from emulators.grading.verdicts.retests import (
     retest_with_provided_harness,
     retest_with_separate_memory,
 )
-from emulators.grading.verdicts.verdict import Verdict
+from emulators.grading.verdicts.verdict import ONLY_RULE_PREFIX, Verdict
 from emulators.properties.violation import Violation
 from emulators.runs.many_runs import optimized_for_many_runs
 from emulators.runs.shared_memory.detection import watch_shared_variables
@@ -296,7 +296,7 @@ def _build_rule_verdict(case: Case, broken_rule: Failed, excuse: str | None) -> 
     It does not claim that the guarantees have held, since a suite may have excused a broken one.
     """
     verdict = _build_verdict(case, broken_rule)
-    happened = f"only a rule of the text is broken: {verdict.happened}"
+    happened = ONLY_RULE_PREFIX + verdict.happened
     detail = "The case keeps three quarters of its points."
     if excuse:
         happened = verdict.happened

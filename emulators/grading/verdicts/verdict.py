@@ -14,6 +14,7 @@ from emulators.grading.outcome import Evidence, FailureKind, Outcome, sanitize_t
 
 SHARE_OF_GUARANTEES = 0.75
 """The share of its points that a case keeps if only a rule is broken."""
+ONLY_RULE_PREFIX = "only a rule of the text is broken: "
 _POINT_DECIMALS = 6
 """Partial points are rounded to this many decimals, to hide the errors of floating point."""
 
@@ -44,7 +45,8 @@ class Verdict:
     blocker: str = field(default="", compare=False)
     """The name of the earlier case that has caused this outcome, and has no blocker itself."""
     only_rule: bool = False
-    """Whether the case has failed only by what its suite counts as a rule of the text."""
+    """Whether the case has failed only by what its suite counts as a rule of the text. The last of
+    the `details` then says which points it keeps."""
     shortcut: str = ""
     """Why the case passed at first and failed when tested again, such as a shared variable."""
     needs_own_harness: bool = False

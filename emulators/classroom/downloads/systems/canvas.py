@@ -57,8 +57,14 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
         users = [(reading.student, reading.user_id) for reading in readings]
         users_by_choice[file.student, file.user_id].update(users)
 
+    files.sort(key=lambda file: int(file.file_id or 0), reverse=True)
+    uploads_by_user: dict[tuple[str, str], list[str]] = defaultdict(list)
+    for file in files:
+        if file.file_id:
+            uploads_by_user[file.student, file.user_id].append(file.item.name)
+
     seen_uploads = set()
-    for file in sorted(files, key=lambda file: int(file.file_id or 0), reverse=True):
+    for file in files:
         submission = "_".join(part for part in (file.student, file.user_id) if part)
         late = "yes" if file.is_late else "no"
         possible_users = tuple(sorted(users_by_choice[file.student, file.user_id]))
@@ -69,6 +75,7 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
             file.user_id,
             late=late,
             readings=possible_users,
+            uploads=tuple(uploads_by_user[file.student, file.user_id]),
         )
         original_name = list_earlier_names(file.file_name)[-1]
         is_old = (submission, original_name) in seen_uploads

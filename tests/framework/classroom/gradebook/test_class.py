@@ -418,7 +418,7 @@ def test_who_missed_a_package_is_graded_again_when_it_is_there():
     record = GradingRecord("gus", "", 1, "", problem="it ended", missing_modules=["plots"])
     with mock.patch.object(isolated_process, "_grade_once", return_value=record):
         assert "1 needs a look: gus" in regrade({"gus.py": ALL})
-    assert "gus: from no grade to 13" in grade().out
+    assert "gus: changed from no grade to 13" in grade().out
 
 
 @pytest.mark.slow
@@ -687,7 +687,7 @@ def test_a_new_file_is_listed_and_the_old_gradebook_is_kept(gradebook):
     regrade({"=dan.py": ONE, "ivo.py": ALL}, "--gradebook", gradebook)
     before = Path(gradebook).read_bytes()
     out = regrade({"=dan.py": ALL, "ivo.py": ALL}, "--gradebook", gradebook)
-    assert "last grading (1):\n  =dan: from 2 to 13, after a new file (" in out
+    assert "\n  =dan: changed from 2 to 13, after a new file (" in out
     assert Path(gradebook).with_stem("grades-before1").read_bytes() == before
     assert "by hand" not in out
     assert "kept as" not in grade("--gradebook", gradebook).out
@@ -775,7 +775,7 @@ def test_an_upgrade_is_named_even_if_its_first_grading_was_interrupted(monkeypat
     monkeypatch.setattr(isolated_process, "_grade_once", lambda job: nothing_passes)
     with mock.patch.object(ClassOverview, "render", side_effect=KeyboardInterrupt):
         assert grade().status == 130
-    assert f"dan: from 13 to 0, after {reason}" in grade().out
+    assert f"dan: changed from 13 to 0, after {reason}" in grade().out
 
 
 @pytest.mark.slow
@@ -826,7 +826,7 @@ def test_a_total_for_another_maximum_is_flagged_until_it_is_confirmed(files):
     decide(BY_HAND)
     regrade(files)
     decide(BY_HAND + MORE_POINTS)
-    assert "gus: from 11 to no grade, after new points" in grade().out
+    assert "gus: changed from 11 to no grade, after new points" in grade().out
     assert f"gus: needs a look: {OUTDATED_TOTAL}" in grade().out
     assert rows()["gus"]["total"] == ""
     decide(BY_HAND.replace("full", "half") + MORE_POINTS)
@@ -878,7 +878,7 @@ def test_a_time_out_needs_a_look_and_is_tried_again():
     record = GradingRecord("gus", "", 1, "", problem="it did not finish", timed_out=True)
     with mock.patch.object(isolated_process, "_grade_once", return_value=record):
         assert "1 needs a look: gus" in regrade({"gus.py": ALL})
-    assert "gus: from no grade to 13, after grading the same file again" in grade().out
+    assert "gus: changed from no grade to 13, after grading the same file again" in grade().out
 
 
 @pytest.mark.slow

@@ -39,18 +39,23 @@ def graded(tmp_path_factory):
     return out, page, {row["submission"]: row for row in rows}
 
 
-def test_the_terminal_lists_them(graded):
+def test_the_terminal_has_one_line_for_each_of_them(graded):
     out, _, _ = graded
-    assert "No points (3): raises, silent and syntax\n" in out
-    assert "The file does not load (2): raises and syntax\n" in out
+    _, _, rest = out.partition("To look at (5):\n")
+    names = [line.split(":")[0].strip() for line in rest.splitlines()[:5]]
+    assert names == ["renamed", "debugs", "raises", "silent", "syntax"]
+    assert "  syntax: no case earns points: exercise1.py, line 1: invalid syntax\n" in out
     assert "1 needs a look: renamed\n" in out
 
 
 def test_the_class_page_lists_them_with_their_reasons(graded):
     _, page, _ = graded
-    assert re.search("No points: 3 raises .* silent no device sends a message syntax", page)
-    assert re.search("does not load: 2 raises .*no_such_name.* syntax exercise1.py, line 1", page)
-    assert re.search("Needs a look: 1 renamed not graded: Circle; missing: .*RingGossip", page)
+    assert re.search(
+        "To look at: 5 renamed needs a look: not graded: Circle; missing: .*Ring", page
+    )
+    assert re.search(
+        "raises no case earns points: .*no_such_name.* silent .*: no device sends", page
+    )
 
 
 def test_the_gradebook_notes_what_its_columns_do_not_show(graded):

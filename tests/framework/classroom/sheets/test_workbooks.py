@@ -8,6 +8,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.classroom.sheets import read_sheet, read_table, workbook
 from emulators.grading.grades import Grade, Status, Student
+from tests.framework.classroom.sheets.test_sheets import enter
 
 SHEET = "xl/worksheets/sheet1.xml"
 IDA = Grade(Student("Ida Holm"), Status.GRADED, 11, total=9.5, comment="a < b & c")
@@ -42,7 +43,7 @@ def made(tmp_path):
 
 def fill(path, column, comments=""):
     sheet = read_sheet(path, column, comments)
-    filled = sheet.fill([IDA])
+    filled = enter(sheet, [IDA])
     filled.write(sheet.default_target)
     return sheet.default_target, filled
 

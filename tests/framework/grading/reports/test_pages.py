@@ -14,15 +14,16 @@ import pytest
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.classroom.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.classroom.batch.submitted_files import Entry
+from emulators.classroom.gradebook.rows import withhold_grade
 from emulators.grading.cases.case import Case
 from emulators.grading.cases.suites import load_cases
 from emulators.grading.execution.unfinished_parts import describe_missing_class
-from emulators.grading.grades import Grade, Status, Student
+from emulators.grading.grades import Adjustment, Grade, Status, Student
 from emulators.grading.outcome import Evidence, Outcome
 from emulators.grading.reports import class_page, student_page
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.report import Report
-from emulators.grading.verdicts.verdict import Verdict
+from emulators.grading.verdicts.verdict import ONLY_RULE_PREFIX, Verdict
 from emulators.visualization.packing import pack_description
 from tests.framework.command_line import ROOT, command
 from tests.framework.grading.small_submissions import CASES as SMALL_CASES
@@ -112,8 +113,9 @@ def test_what_needs_a_look_has_the_reason_and_no_points():
 
 
 def test_the_header_has_what_a_person_decided_and_the_file_but_not_the_note():
-    page = page_of(report_of(), "a.zip/<b>.py", total=1.5, decision="late <i>", note="ask her")
-    assert re.search(r"Total: 1\.5 points.*late <i>.*counted: a\.zip/<b>\.py", read(page))
+    late = (Adjustment("late <i>", add=-2.5),)
+    page = page_of(report_of(), "a.zip/<b>.py", total=1.5, adjustments=late, note="ask her")
+    assert re.search(r"Total: 1\.5 of 4 points.*counted: a\.zip/<b>\.py.*late <i>", read(page))
     assert "ask her" not in page
 
 
@@ -176,13 +178,20 @@ def test_a_played_run_has_the_failing_line_of_a_file_in_the_users_folder(tmp_pat
     assert "failed at line" in str(verdict.evidence.played)
 
 
+def test_partial_points_are_explained_beside_the_number():
+    verdict = replace(failed(FIRST, "too many"), only_rule=True, details=("It keeps most.",))
+    text = read(page_of(report_of(verdict)))
+    assert "(1.5/2) points It keeps most." in text
+    assert text.count("It keeps most.") == 1
+
+
 # -- the page of a class
 
 
 def overview_of(*reports):
     overview = class_page.ClassOverview(1, CASES)
     for number, report in enumerate(reports):
-        overview.add(grade_of(report, f"S{number}"), report, b"", f"S #{number}.html")
+        overview.add(grade_of(report, f"S{number}"), report, b"pass", f"S #{number}.html")
     return overview
 
 
@@ -216,13 +225,42 @@ def test_a_comment_has_no_hint_that_fits_only_some():
     assert "Hint:" not in read(overview_of(*map(report_of, verdicts)).render())
 
 
+def test_a_broken_rule_is_grouped_with_the_same_failure_that_costs_more():
+    verdicts = failed(FIRST, "no king"), failed(FIRST, f"{ONLY_RULE_PREFIX}no king")
+    assert "2 students who S0 · S1" in read(overview_of(*map(report_of, verdicts)).render())
+
+
+def test_the_overview_begins_with_a_linked_row_for_each_student():
+    page = overview_of(report_of(), report_of(failed(THIRD, "no"))).render()
+    assert "student points bonus total status S0 4 4 graded S1 3 3 graded" in read(page)
+    assert '<td><a href="S%20%230.html">S0</a>' in page
+
+
+def test_the_count_of_a_case_selects_its_students():
+    page = overview_of(report_of(), report_of(failed(THIRD, "no"))).render()
+    [(case, code)] = re.findall(r'data-case="(\d)" data-outcome="(.)" title="[^"]*failed', page)
+    rows = re.findall(r'data-outcomes="(\w+)"><td><a [^>]*>(\w+)', page)
+    assert [name for codes, name in rows if codes[int(case)] == code] == ["S1"]
+
+
+def test_similar_programs_are_mentioned_at_the_top():
+    overview = class_page.ClassOverview(1, CASES)
+    program = (ROOT / "tests" / "solutions" / "exercise1.py").read_bytes()
+    for name in ("Ida", "Bo"):
+        overview.add(grade_of(report_of(), name), report_of(), program, "")
+    header, _, _ = overview.render().partition("</header>")
+    assert "2 with similar programs" in header
+
+
 def test_who_needs_a_look_is_named_and_is_in_no_figure():
     overview = overview_of(report_of(), report_of(failed(THIRD, "no")))
     report = report_of(failed(FIRST, "no"))
-    unsure = grade_of(report, "<Ben>", Status.NEEDS_A_LOOK, total=None, note="two versions")
-    overview.add(unsure, report, b"", "")
+    unsure = withhold_grade(grade_of(report, "<Ben>"), "two versions")
+    overview.add(unsure, report, b"pass", "")
     text = read(overview.render())
-    assert re.search("2 graded · 1 needs a look.*<Ben> two versions.*Median 3.5", text)
+    assert re.search(
+        "2 graded · 1 needs a look.*<Ben> needs a look: two versions.*Median 3.5", text
+    )
     assert re.search(r"The third holds\. third, .* 1 1 The first holds.* 2 The second", text)
 
 
@@ -231,7 +269,7 @@ def test_only_the_largest_groups_keep_a_run():
     runs = []
     for reason in [*("x" * length for length in range(1, 100)), "common", "common"]:
         report = report_of(failed(FIRST, reason))
-        overview.add(grade_of(report, f"S{len(runs)}"), report, b"", "")
+        overview.add(grade_of(report, f"S{len(runs)}"), report, b"pass", "")
         runs.append(weakref.ref(report.verdicts[0].evidence))
     assert sum(run() is not None for run in runs) == 40
     assert '"pool":["common",' in overview.render()

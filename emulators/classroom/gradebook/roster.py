@@ -1,0 +1,205 @@
+"""Everybody who can have a grade: those who have handed in, and the other students of the sheet.
+
+The download has a `Student` for each submission. The sheet adds one for each row that has no
+submission to itself: a student who has handed in nothing, or a member of a group. Such a student
+gets a row of their own in the gradebook once a decision names them.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+
+from emulators.base.phrases import replace_unprintable
+from emulators.base.usage_error import closest_match
+from emulators.classroom.downloads.file_names import claim_name
+from emulators.classroom.sheets.joining import RowFinder, RowMatch, match_students
+from emulators.classroom.sheets.layout import SheetLayout, StudentRow
+from emulators.grading.grades import Student, System
+
+
+class Roster:
+    """The students of a class, with their rows in the sheet and the names that they go by."""
+
+    def __init__(self, submitters: Sequence[Student], layout: SheetLayout | None = None) -> None:
+        self.students: dict[str, Student] = {}
+        """Everybody, by the name of their submission."""
+        self._submissions = {student.submission for student in submitters}
+        self._layout = layout
+        self._finder = RowFinder(submitters, layout) if layout else None
+        self._matches: dict[str, RowMatch] = {}
+        self._by_row: dict[int, str] = {}
+        """The student whom each row of the sheet stands for."""
+        self._groups: dict[str, str] = {}
+        """The submission of the group of each member."""
+        self._former_names: dict[str, str] = {}
+        """For a submission, the name that its student had or would have had without it."""
+
+        matches = match_students(submitters, layout) if layout else [RowMatch()] * len(submitters)
+        for student, match in zip(submitters, matches, strict=True):
+            self.students[student.submission] = _add_details(student, match)
+            self._matches[student.submission] = match
+        self._has_groups = any(match.is_group for match in matches)
+        if layout:
+            self._add_other_students(layout)
+
+        self._by_submission: dict[str, list[str]] = defaultdict(list)
+        self._by_alias: dict[str, list[str]] = defaultdict(list)
+        for name in self.students:
+            self._by_submission[_normalize(name)].append(name)
+        for name, former_name in self._former_names.items():
+            self._by_submission[_normalize(former_name)].append(name)
+        for student in submitters:
+            for alias in _list_aliases(student):
+                self._by_alias[alias].append(student.submission)
+
+    def _add_other_students(self, layout: SheetLayout) -> None:
+        owners = {
+            row.index: submission
+            for submission, match in self._matches.items()
+            for row in match.rows
+            if not match.doubt
+        }
+        used_names = {name.casefold() for name in self.students}
+        for row in layout.rows:
+            student = _build_student(row, layout.system, used_names)
+            owner = owners.get(row.index)
+            if owner is not None and len(self._matches[owner].rows) == 1:
+                self._by_row[row.index] = owner
+                self._former_names[owner] = student.submission
+                continue
+            self.students[student.submission] = student
+            self._matches[student.submission] = RowMatch([row])
+            self._by_row[row.index] = student.submission
+            if owner is not None:
+                self._groups[student.submission] = owner
+
+    # -- names
+
+    def find(self, name: str) -> list[str]:
+        """Return the submissions of the students whom the instructor may mean by a name.
+
+        The name of a submission takes precedence, first exactly and then after Unicode
+        normalization. Failing that, the result has everybody with this name, number, login, address
+        or group, ignoring case.
+        """
+        if name in self.students:
+            return [name]
+        if matches := self._by_submission.get(_normalize(name)):
+            return matches
+        matches = list(self._by_alias.get(_normalize(name).casefold(), ()))
+        if self._finder:
+            matches += [self._by_row[row.index] for row in self._finder.find(name)]
+        return list(dict.fromkeys(matches))
+
+    def describe_mismatch(self, name: str) -> str:
+        """Return a message that a name fits no student, or several."""
+        if matches := self.find(name):
+            return f"{name} may be {' or '.join(matches)}"
+        message = f"there is no submission from {name}"
+        if self._layout:
+            message += ", nor a row in the sheet"
+        if suggestion := closest_match(name, self.students):
+            message += f" ({suggestion}?)"
+        if not self._layout:
+            message += "; for a student who is only in the grade sheet, add --fill"
+        return message
+
+    # -- facts about one student, who is given by the name of their submission
+
+    def has_handed_in(self, name: str) -> bool:
+        """Return whether a student has a submission of their own in the download."""
+        return name in self._submissions
+
+    def get_group(self, name: str) -> str | None:
+        """Return the submission that a student shares according to the sheet, if any."""
+        return self._groups.get(name)
+
+    def get_former_name(self, name: str) -> str | None:
+        """Return the name under which a student was graded if they had handed in nothing then."""
+        return self._former_names.get(name)
+
+    def receives_feedback_on(self, name: str, submission: str) -> bool:
+        """Return whether the course system passes a group's feedback on to this student."""
+        if self.has_handed_in(name):
+            return False
+        return self.get_group(name) == submission or self._matches[submission].is_perhaps_group
+
+    def address_feedback(self, student: Student, system: System) -> Student:
+        """Return a student with the number, if any, by which `system` knows them for feedback."""
+        name = student.submission
+        if self.has_handed_in(name) and student.system is system:
+            return student
+        match = self._matches[name]
+        is_worksheet = self._layout is not None and self._layout.system is system is System.MOODLE
+        # In an assignment for groups, Moodle would take a participant's number for a group's.
+        if is_worksheet and not self._has_groups and len(match.rows) == 1 and not match.doubt:
+            return replace(student, number=match.rows[0].system_id)
+        return replace(student, number="")
+
+    # -- the class, given the students who have a row in the gradebook
+
+    def assign_rows(self, names: Sequence[str]) -> list[RowMatch]:
+        """Return the rows of the sheet for each student. A member's own grade beats the group's."""
+        named_students = set(names)
+        matches = []
+        for name in names:
+            match = self._matches[name]
+            if self.has_handed_in(name) and len(match.rows) > 1 and not match.doubt:
+                rows = [row for row in match.rows if self._by_row[row.index] not in named_students]
+                match = replace(match, rows=rows)
+            matches.append(match)
+        return matches
+
+    def list_absent_students(self, names: Collection[str]) -> list[Student]:
+        """Return the students of the sheet whom no grade reaches."""
+        return [
+            student
+            for name, student in self.students.items()
+            if name not in names and name not in self._groups
+        ]
+
+
+def _add_details(student: Student, match: RowMatch) -> Student:
+    """Return a student with what only the sheet says: the members of a group, and lateness."""
+    if match.doubt or not match.rows:
+        return student
+    if match.is_group:
+        student = replace(student, members=tuple(row.label for row in match.rows))
+    delays = [row.delay for row in match.rows if row.delay is not None]
+    if delays and student.system is System.MOODLE:
+        # A member of a group may have an extension that the others lack.
+        late = "yes" if all(delays) else "perhaps" if any(delays) else "no"
+        student = replace(student, late=late, delay=max(delays))
+    return student
+
+
+def _build_student(row: StudentRow, system: System | None, used_names: set[str]) -> Student:
+    label = replace_unprintable(row.label)
+    identifiers = [text for text in (row.system_id, *row.keys) if text not in row.label]
+    name = f"{label} ({replace_unprintable(identifiers[0])})" if identifiers else label
+    email = next((key for key in row.keys if "@" in key), "")
+    submission = claim_name(name, used_names)
+    return Student(submission, system or System.FOLDERS, label, row.system_id, email=email)
+
+
+def _list_aliases(student: Student) -> set[str]:
+    """Return all names by which the instructor may refer to a submission, casefolded."""
+    # On Windows, earlier releases replaced these characters in the name of a submission.
+    windows_name = re.sub(r'[\\:*?"<>|]', "_", student.submission)
+    aliases = (
+        student.submission,
+        student.name,
+        student.number,
+        student.login,
+        student.group,
+        windows_name,
+    )
+    return {_normalize(alias).casefold() for alias in aliases if alias}
+
+
+def _normalize(name: str) -> str:
+    return unicodedata.normalize("NFC", name)

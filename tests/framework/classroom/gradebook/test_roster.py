@@ -1,0 +1,218 @@
+"""Everybody in the sheet can have a grade: without a submission, or by sharing one."""
+
+import csv
+import io
+import zipfile
+from pathlib import Path
+
+import pytest
+
+from tests.framework.classroom.gradebook.test_class import (  # noqa: F401
+    ALL,
+    ONE,
+    decide,
+    grade,
+    hand_in,
+    rows,
+    runs,
+    small_framework,
+)
+from tests.framework.grading.reports.test_pages import read
+
+CANVAS = """\
+Student,ID,SIS User ID,SIS Login ID,Section,Gossip (5512)
+    Points Possible,,,,,11.00
+"Holm, Ida",4001,s1,ida@example.org,One,
+"Lund, Bo",4002,s2,bo@example.org,One,
+"Ek, Cy",4003,s3,cy@example.org,One,
+"""
+MOODLE = """\
+Identifier,Full name,Status,Group,Grade,Maximum Grade,Grade can be changed
+Participant 701,Ida Holm,Submitted,{0},,11,Yes
+Participant 702,Bo Lund,Submitted,{0},,11,Yes
+Participant 703,Cy Ek,No submission,,,11,Yes
+"""
+TEAM = {"red_4001_9001_exercise1.py": ALL}
+PAIR = '[students."Bo Lund"]\nsame_as = "red"\n'
+MAIL = '[students."Cy Ek"]\ntotal = 8\nreason = "by mail"\n'
+
+
+def run(sheet, *options):
+    Path("sheet.csv").write_text(sheet, "utf-8")
+    return grade("--fill", "sheet.csv", *options)
+
+
+def read_filled(column="Gossip (5512)"):
+    text = io.StringIO(Path("sheet-filled.csv").read_text("utf-8"))
+    return [row[column] for row in csv.DictReader(text) if row.get("ID", "any")]
+
+
+def list_feedback():
+    with zipfile.ZipFile("back.zip") as archive:
+        return archive.namelist()
+
+
+@pytest.mark.parametrize("name", ["Cy Ek", "Ek, Cy", "4003", "s3", "CY@example.org"])
+def test_a_decision_may_name_a_student_without_a_submission(name):
+    hand_in(TEAM)
+    decide(MAIL.replace("Cy Ek", name))
+    assert run(CANVAS).status == 0
+    assert read_filled() == ["11", "8"]
+
+
+def test_a_partner_gets_the_grade_and_the_report():
+    hand_in(TEAM)
+    decide(PAIR)
+    status, out, _ = run(CANVAS, "--feedback", "back.zip")
+    assert (status, read_filled(), list_feedback()) == (0, ["11", "11"], list(TEAM))
+    assert "Possibly groups" not in out
+    page = read(Path("grades.results/Lund, Bo (4002).html").read_text("utf-8"))
+    assert "Total: 11 of 11 points · 10 passed The submission that counted: red" in page
+
+
+@pytest.mark.parametrize(
+    ("for_both", "for_partner", "grades"),
+    [(-3, 1, ["8", "9"]), (1, -3, ["11", "8"]), (-20, 1, ["0", "1"])],
+)
+def test_a_partners_add_comes_after_that_of_the_submission(for_both, for_partner, grades):
+    hand_in(TEAM)
+    decide(
+        f'{PAIR}add = {for_partner}\nreason = "a"\n[students.red]\nadd = {for_both}\nreason = "b"'
+    )
+    run(CANVAS)
+    assert read_filled() == grades
+
+
+def test_a_partner_follows_a_resubmission():
+    hand_in({"red_4001_9001_exercise1.py": ONE})
+    decide(PAIR)
+    run(CANVAS)
+    hand_in(TEAM)
+    assert "Lund, Bo (4002): changed from 2 to 13, after a new file" in run(CANVAS).out
+
+
+def test_a_partners_add_needs_a_look_after_a_resubmission():
+    hand_in({"red_4001_9001_exercise1.py": ONE})
+    decide(f'{PAIR}add = 1\nreason = "appeal"')
+    run(CANVAS)
+    hand_in(TEAM)
+    for _ in range(2):
+        assert "red_4001 has resubmitted since your decision" in run(CANVAS).out
+    decide(f'{PAIR}add = 1\nreason = "the appeal"')
+    assert run(CANVAS).status == 0
+
+
+@pytest.mark.parametrize("decision", [MAIL, PAIR.replace("Bo Lund", "Cy Ek")])
+def test_a_decision_needs_a_look_once_its_student_hands_in(decision):
+    hand_in(TEAM)
+    decide(decision)
+    run(CANVAS)
+    hand_in(TEAM | {"ekcy_4003_9002_exercise1.py": ONE})
+    assert "resubmitted since your decision" in run(CANVAS).out
+    assert read_filled() == ["11"]
+
+
+def test_a_partner_of_a_submission_that_needs_a_look_has_no_grade():
+    hand_in({"red_4001_9001_link.txt": "https://example.org/work"})
+    decide(PAIR)
+    assert run(CANVAS).status == 1
+    assert read_filled() == []
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ('[students.red]\nsame_as = "4001"', "names their own submission"),
+        (PAIR.replace("red", "blue"), "no submission from blue, nor a row in the sheet"),
+        (PAIR.replace("red", "4003"), "has handed in nothing"),
+        (PAIR + '[students.4003]\nsame_as = "4002"', "shares the submission red_4001"),
+        (PAIR + 'total = 1\nreason = "a"', "not with total or file"),
+        (PAIR + "add = 1", "the reason is missing"),
+        ('[students.4003]\nfile = "a.py"\nreason = "a"', "needs a submission of their own"),
+    ],
+)
+def test_a_mistake_in_sharing_is_refused(text, message):
+    hand_in(TEAM)
+    decide(text)
+    status, _, err = run(CANVAS)
+    assert (status, message in " ".join(err.split())) == (2, True)
+
+
+def test_a_name_that_an_absent_namesake_has_too_is_refused():
+    hand_in({"Cy Ek_701_assignsubmission_file/a.py": ALL})
+    decide(MAIL)
+    assert (
+        "may be Cy Ek_701 or Participant 703"
+        in run(MOODLE.format("").replace("Ida Holm", "Cy Ek")).err
+    )
+
+
+def test_a_decision_that_was_applied_keeps_its_submission():
+    hand_in({"Red_703_assignsubmission_file/a.py": ALL})
+    decide(MAIL.replace("Cy Ek", "703"))
+    grade()
+    run(MOODLE.format("Red"))
+    assert read_filled("Grade") == ["8", "8"]
+
+
+def test_a_member_of_a_moodle_group_can_have_a_decision_of_their_own():
+    hand_in({"Red_58_assignsubmission_file/a.py": ONE})
+    decide('[students."Bo Lund"]\nadd = 1\nreason = "appeal"')
+    assert run(MOODLE.format("Red")).status == 0
+    assert read_filled("Grade") == ["2", "3"]
+
+
+def test_moodle_gets_feedback_for_a_student_without_a_submission():
+    hand_in({"Ida Holm_701_assignsubmission_file/a.py": ALL})
+    decide(MAIL)
+    assert run(MOODLE.format(""), "--feedback", "back.zip").status == 0
+    assert "Cy Ek_703_assignsubmission_file/feedback.html" in list_feedback()
+
+
+def test_moodle_gets_no_participants_number_where_it_expects_a_groups():
+    hand_in({"Red_58_assignsubmission_file/a.py": ALL})
+    decide(MAIL)
+    assert run(MOODLE.format("Red"), "--feedback", "back.zip").status == 1
+    assert list_feedback() == ["Red_58_assignsubmission_file/feedback.html"]
+
+
+def test_a_folder_with_a_groups_name_is_graded_for_its_members():
+    hand_in({"Cy Ek_703_assignsubmission_file/a.py": ALL, "Red/a.py": ONE})
+    run(MOODLE.format("Red"))
+    assert read_filled("Grade") == ["2", "2", "11"]
+
+
+@pytest.mark.parametrize(
+    ("header", "cell"),
+    [
+        ("Login", "gossip-red"),
+        ("Team", "Gossip-Red"),
+        ("repo_url", "https://example.org/gossip-red.git"),
+    ],
+)
+def test_rows_that_name_one_repository_share_its_grade(header, cell):
+    hand_in({"gossip-red/exercise1.py": ALL})
+    run(f"Name,{header},Points\nIda,{cell},\nBo,{cell},\nCy,other,\n", "--grade-column", "Points")
+    assert read_filled("Points") == ["13", "13", ""]
+
+
+@pytest.mark.parametrize(
+    ("folder", "sheet"),
+    [
+        ("anna", "Fornavn,Efternavn,Points\nAnna,Berg,\nAnna,Dal,\n"),
+        ("20260001", "Name,ID,Points\nIda,20260001,\nBo,20260001,\n"),
+    ],
+)
+def test_namesakes_and_a_repeated_number_share_no_grade(folder, sheet):
+    hand_in({f"{folder}/exercise1.py": ALL})
+    assert run(sheet, "--grade-column", "Points").status == 1
+    assert read_filled("Points") == ["", ""]
+
+
+def test_the_overview_shows_who_has_no_grade():
+    hand_in(TEAM)
+    decide(PAIR)
+    run(CANVAS)
+    page = read(Path("grades.html").read_text("utf-8"))
+    assert "Ek, Cy no submission Lund, Bo same as red_4001 11 2 13 11 graded" in page
+    assert list(rows()) == ["Lund, Bo (4002)", "red_4001"]
