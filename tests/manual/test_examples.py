@@ -1,6 +1,7 @@
 """Whoever follows a page gets what it shows. Students' pages are followed in a handout."""
 
 import json
+import re
 import shlex
 import shutil
 import socket
@@ -127,10 +128,15 @@ def test_a_download_is_graded_with_the_decisions_of_the_page(instructor):
         download.write(SOLUTION, "Sam Young_752_assignsubmission_file/exercise1_final.py")
     header = "Identifier,Full name,Grade,Maximum Grade,Feedback comments"
     rows = ("Participant 748,Nia Ulm,,10,", "Participant 752,Sam Young,,10,")
-    instructor.write("worksheet.csv", "\n".join([header, *rows, ""]))
+    partner = "Participant 753,Uma Voss,,10,"
+    instructor.write("worksheet.csv", "\n".join([header, *rows, partner, ""]))
     instructor.follow("docs/how-to/grade-a-class.md")  # saves the decisions
     instructor.follow("docs/how-to/grade-a-class.md", provided="download")
     assert "Nia Ulm,9" in instructor.read("worksheet-filled.csv")
+    assert re.findall(r"(?:Young|Voss),(\d+)", instructor.read("worksheet-filled.csv")) == [
+        "9",
+        "9",
+    ]
     assert (instructor.folder / "feedback.zip").exists()
 
 

@@ -62,12 +62,15 @@ def _list_lines(grade: Grade, report: Report) -> Iterator[_Line]:
     maximum = scale.lecture_maximum
     capped_total = scale.cap(grade.total, grade.deducted)
     if capped_total < grade.total:
+        yield _Line("Total before the cap", f"{grade.total:g}", is_sum=True)
         label = f"Points above the assignment's maximum of {maximum:g} do not count"
         if grade.deducted:
             label += ", and do not make up for a deduction"
         yield _Line(label, _format_change(capped_total - grade.total))
     if scale.factor != 1:
-        yield _Line("Together", format_points(capped_total, maximum), is_sum=True)
+        yield _Line(
+            "Total in the lecture's points", format_points(capped_total, maximum), is_sum=True
+        )
     label = "Total" if scale.factor == 1 else "Total, converted to the assignment's maximum"
     yield _Line(label, format_points(grade.sheet_points, scale.maximum), is_sum=True)
 

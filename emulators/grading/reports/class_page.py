@@ -136,14 +136,13 @@ class ClassOverview:
             *self._render_equal_files(),
             f'<script type="module">\n{script}</script>',
         ]
-        subtitle = format_quantity(len(self._grades), "grade")
-        return render_page(self._lecture, subtitle, self._render_header(len(entries)), body)
+        return render_page(self._lecture, "Class overview", self._render_header(len(entries)), body)
 
     def _render_header(self, reason_count: int) -> Iterator[str]:
         counts = Counter(grade.status for grade in self._grades)
-        statuses = [f"{counts[status]} {status}" for status in Status if counts[status]]
+        statuses = [f"{status}: {counts[status]}" for status in Status if counts[status]]
         if self._absent_students:
-            statuses.append(f"{len(self._absent_students)} {NO_SUBMISSION}")
+            statuses.append(f"{NO_SUBMISSION}: {len(self._absent_students)}")
         yield f"<p><strong>{' · '.join(statuses)}</strong></p>"
 
         links = []

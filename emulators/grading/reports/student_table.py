@@ -81,7 +81,7 @@ def _render_cells(row: TableRow) -> dict[str, str]:
     }
     for header, number in numbers.items():
         if number is not None:
-            text = f"<b>{number:g}</b>" if header == "total" else f"{number:g}"
+            text = f"<b>{number:g}</b>" if header in ("total", "in the sheet") else f"{number:g}"
             cells[header] = f"<td>{text}</td>"
     start_tag = '<td class="unsettled">' if grade.total is None else "<td>"
     return cells | {"status": f"{start_tag}{grade.status}</td>"}

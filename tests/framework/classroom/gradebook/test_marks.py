@@ -126,7 +126,7 @@ def test_marks_count_before_the_cap_and_add_after_it():
     page = read_page()
     assert "Total: 11 of 14 points" in page
     assert "cases 11 of 11 Bonus cases 2 of 2 Task 3.1, marked by hand 3 of 3" in page
-    assert "late −3 Points above" in page
+    assert "late −3 Total before the cap 13 Points above" in page
     assert "deduction −2 Total 11 of 14 points" in page
     assert "Why <b>?" in page
 
@@ -134,7 +134,7 @@ def test_marks_count_before_the_cap_and_add_after_it():
 def test_marks_count_in_the_maximum_that_is_scaled():
     mark(Ida="0", Bo="1")
     assert fill("--scale", maximum=100)["Bo"]["Grade"] == "21.43"
-    assert "Together 3 of 14 points Total, converted" in read_page("Bo Łund_8")
+    assert "in the lecture's points 3 of 14 points Total, converted" in read_page("Bo Łund_8")
 
 
 def test_a_changed_mark_is_in_the_history():

@@ -259,7 +259,7 @@ def test_who_needs_a_look_is_named_and_is_in_no_figure():
     overview.add(unsure, report, b"pass", "")
     text = read(overview.render())
     assert re.search(
-        "2 graded · 1 needs a look.*<Ben> needs a look: two versions.*Median 3.5", text
+        "graded: 2 · needs a look: 1.*<Ben> needs a look: two versions.*Median 3.5", text
     )
     assert re.search(r"The third holds\. third, .* 1 1 The first holds.* 2 The second", text)
 
