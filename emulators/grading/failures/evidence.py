@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import default_exercises_folder
+from emulators.events.model import is_step_event
 from emulators.events.recording_reader import Recorded
 from emulators.grading.execution.builtin_checks import NO_FAILURE_CHECK
 from emulators.grading.execution.graded_run import GradedRun, format_exemptions
@@ -167,7 +168,10 @@ def _is_same_run(repetition: GradedRun, run: GradedRun) -> bool:
 
 
 def _select_played_events(run: GradedRun) -> range:
+    """Return which events to play. Idle rounds after the last step may fill only half of them."""
     stop = min(run.length + _EVENTS_AFTER_VIOLATION, len(run.trace))
+    step_starts = (index for index, event in enumerate(run.trace) if is_step_event(event))
+    stop = min(stop, max(step_starts, default=0) + MAX_PLAYED_EVENTS // 2)
     return range(max(0, stop - MAX_PLAYED_EVENTS), stop)
 
 

@@ -112,6 +112,14 @@ def test_short_run_is_played_beyond_its_failure(tmp_path):
     assert [step.number for step in story.steps] == list(range(len(story.steps)))
 
 
+def test_idle_rounds_do_not_crowd_out_the_played_steps(tmp_path):
+    idles = "[self.medium.wait_for_next_round() for _ in range(600)]"
+    submission = submitted(tmp_path, f"{idles}; {RAISES}")
+    evidence = evidence_of(submission.runs(types=("sync",), devices=(2,), seeds=1, max_rounds=700))
+    assert "send" in [row.kind for row in story_of(evidence).rows]
+    assert "no such key" in evidence.played["end"]["text"]
+
+
 @pytest.mark.slow
 def test_end_of_a_long_run_keeps_the_step_numbers_of_the_explanation(tmp_path):
     [verdict] = verdicts(handed_in(tmp_path, f"{SENDS.format(600)}; {RAISES}"), CASES[:1])
