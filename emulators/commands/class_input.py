@@ -222,7 +222,7 @@ class ClassInput:
         submissions: set[str] = set()
         errors = []
         for name in dict.fromkeys(self._request.again):
-            matches = [self.roster.get_group(match) or match for match in self.roster.find(name)]
+            matches = self.roster.find_work(name)
             if not matches:
                 errors.append(self.roster.describe_mismatch(name))
             elif not any(map(self.roster.has_handed_in, matches)):

@@ -29,46 +29,50 @@ _MAX_LISTED_BACKUPS = 5
 
 
 def write_output(
-    options: ClassRequest,
-    given: ClassInput,
+    request: ClassRequest,
+    class_input: ClassInput,
     grades: Sequence[Grade],
-    page_of: Callable[[str], Path],
-    history: GradeHistory | None = None,
+    get_page_path: Callable[[str], Path],
+    history: GradeHistory,
 ) -> bool:
     """Write the gradebook and the other requested files, and say what is left to do.
 
-    `given` is the input of the class. `page_of` returns the path of a submission's HTML report.
+    `get_page_path` returns the path of a submission's HTML report.
     The result is whether every student has a grade, and has it in each of these files.
     """
-    backup_note = _write_gradebook(given, grades, options.lecture)
-    _report_grades(given, grades, backup_note)
-    if history is not None:
-        history.commit()
+    backup_note = _write_gradebook(class_input, grades, request.lecture)
+    _report_grades(class_input, grades, backup_note)
+    history.commit()
     is_complete = all(grade.total is not None for grade in grades)
-    if given.sheet is not None and given.filled_sheet_path is not None:
-        filled_sheet = given.sheet.fill(
-            grades, given.roster.assign_rows([grade.student.submission for grade in grades])
+    if class_input.sheet is not None and class_input.filled_sheet_path is not None:
+        filled_sheet = class_input.sheet.fill(
+            grades, class_input.roster.assign_rows([grade.student.submission for grade in grades])
         )
-        _write_sheet(given, filled_sheet, given.filled_sheet_path)
+        _write_sheet(class_input, filled_sheet, class_input.filled_sheet_path)
         if not filled_sheet.is_complete:
             is_complete = False
-    if options.feedback:
-        with given.written_files.replacing(options.feedback):
-            pages = _iter_student_pages(given, grades, page_of)
-            feedback = write_feedback(options.feedback, given.download.system, pages)
-            given.show(*feedback.lines)
+    if request.feedback:
+        with class_input.written_files.replacing(request.feedback):
+            pages = list(_iter_student_pages(class_input, grades, get_page_path))
+            feedback = write_feedback(request.feedback, class_input.download.system, pages)
+            class_input.show(*feedback.lines)
         if not feedback.is_complete:
             is_complete = False
 
-    # Those who only share a submission need nothing once that has a grade.
-    own_grades = [grade for grade in grades if grade.note]
+    # Those who share a submission without a grade get theirs as soon as that has one.
+    open_names = {grade.student.submission for grade in grades if grade.total is None}
+    own_grades = [
+        grade
+        for grade in grades
+        if grade.shared_from is None or grade.shared_from.submission not in open_names
+    ]
     if any(grade.unsettled_marks for grade in grades):
-        given.show(
-            f"Enter the marks in the sheets in {given.paths.marks}, or in copies that you put "
-            "there, and run the same command again."
+        class_input.show(
+            f"Enter the marks in the sheets in {class_input.paths.marks}, or in copies that you "
+            "put there, and run the same command again."
         )
     if undecided_names := _list_submissions(own_grades, Status.NEEDS_A_LOOK):
-        _ask_for_decisions(given, undecided_names, options.lecture)
+        _ask_for_decisions(class_input, undecided_names, request.lecture)
     if ungraded_names := _list_submissions(own_grades, Status.NOT_GRADED):
         remedy = "run the same command again"
         if any("your suite" in grade.note for grade in grades):
@@ -161,9 +165,11 @@ def _iter_student_pages(
 ) -> Iterator[StudentPage]:
     """Yield the report of each student who has a grade, unless their group's reaches them."""
     roster = class_input.roster
+    personal_names = {grade.student.submission for grade in grades if not grade.is_only_shared}
     for grade in grades:
         name = grade.student.submission
-        if grade.total is None:
+        # An author with a decision of their own gets that report, in place of the submission's.
+        if grade.total is None or roster.get_author(name) in personal_names:
             continue
         source = grade.shared_from
         if source and grade.is_only_shared and roster.receives_feedback_on(name, source.submission):

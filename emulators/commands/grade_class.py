@@ -28,7 +28,8 @@ from emulators.classroom.batch.os_isolation import (
 from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.classroom.batch.submitted_files import Entry
 from emulators.classroom.batch.worker_answer import has_suite_load_error
-from emulators.classroom.downloads.contents import list_other_files
+from emulators.classroom.downloads.archives import DownloadItem
+from emulators.classroom.downloads.contents import hash_contents, list_other_files
 from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
@@ -47,7 +48,7 @@ from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
 from emulators.course.catalog import current_course
-from emulators.grading.grades import Grade
+from emulators.grading.grades import Concern, Grade
 from emulators.grading.reports.class_page import ClassOverview
 from emulators.grading.reports.student_page import render_student_page
 from emulators.grading.verdicts.report import Report
@@ -162,7 +163,7 @@ class _GradingSession:
         self._written_files = class_input.written_files
         self._roster = class_input.roster
         self._decisions = class_input.decisions.students
-        self._other_files: dict[str, list[str]] = {}
+        self._works: dict[str, Work] = {}
         self._sharers: dict[str, list[str]] = defaultdict(list)
         """The students who get the grade of each submission by a decision."""
         for name, decision in self._decisions.items():
@@ -192,11 +193,13 @@ class _GradingSession:
             else:
                 job = GradingJob(self._request.lecture, Entry(make_portable(name)))
                 record = GradingRecord(
-                    job.entry.name, "", job.lecture, "", problem="nothing was handed in"
+                    job.entry.name, "", job.lecture, "", problem="no program was handed in"
                 )
             grades += self._publish_grades(name, job, record, overview)
 
         graded_names = {grade.student.submission for grade in grades}
+        for name in filter(self._roster.get_owner, self._roster.students.keys() - graded_names):
+            self._remove_page(name)
         overview.add_absent_students(self._roster.list_absent_students(graded_names))
         with self._written_files.replacing(self._input.paths.overview):
             write_text(self._input.paths.overview, overview.render())
@@ -212,8 +215,7 @@ class _GradingSession:
         for hand_in in with_progress("Reading", self._hand_ins, "submissions"):
             job = self._store.create_job(hand_in)
             self.history.add_submission(hand_in, job)
-            other_files = list_other_files(hand_in.attempts[-1], job.entry.file)
-            self._other_files[hand_in.student.submission] = other_files
+            self._add_work(hand_in.student.submission, hand_in.attempts[-1], job.entry.file)
             if not self._request.cluster:
                 _install_imported_packages(job.entry)
             if hand_in.student.submission in self._input.submissions_to_regrade:
@@ -224,6 +226,8 @@ class _GradingSession:
                 folder = self._store.results / job.entry.name
                 result_paths.append(folder / SUBMISSION_FOLDER)
                 result_paths.extend(filter(has_bookmarks, folder.glob("*.jsonl")))
+        for name in self._decisions.keys() - self._works.keys():
+            self._add_work(name, items=[], program="")
         return pending_hand_ins, result_paths
 
     def _refuse_typed_totals(self) -> None:
@@ -241,7 +245,7 @@ class _GradingSession:
     def _add_sheet_of_marks(self) -> None:
         """Write a sheet for what is to be marked by hand, so that this can begin right away."""
         works = [
-            self._describe_work(name)
+            self._works[name]
             for name in self._list_own_grades()
             if self._decisions.get(name, Decision()).total is None
         ]
@@ -258,12 +262,20 @@ class _GradingSession:
             if self._input.decisions.get_source(name) == name
         ]
 
-    def _describe_work(self, name: str) -> Work:
-        return Work(
-            self._roster.students[name],
-            self.history.get_files_hash(name),
-            self.history.has_resubmitted(name),
-            self._other_files.get(name, ()),
+    def _add_work(self, name: str, items: Sequence[DownloadItem], program: str) -> None:
+        """Note what a student has handed in, and who shares it. `program` is the file to grade."""
+        student = self._roster.students[name]
+        partners = [
+            self._roster.students[sharer].name
+            for sharer in self._sharers[name]
+            if self._roster.get_owner(sharer) != name
+        ]
+        if partners:
+            student = replace(student, members=(*(student.members or [student.name]), *partners))
+        files_hash = hash_contents(items, with_docs=True) if self._input.hand_marked else ""
+        other_files = list_other_files(items, program)
+        self._works[name] = Work(
+            student, files_hash, self.history.has_resubmitted(name), other_files
         )
 
     def _discard_result(self, job: GradingJob) -> None:
@@ -343,12 +355,12 @@ class _GradingSession:
         if record.trouble:
             self._discard_result(job)
         report = self._store.build_report(record, self._input.cases)
-        work = self._describe_work(name)
+        work = self._works[name]
         decision = self._decisions.get(name)
         marking = self._input.mark_sheets.get_marking(work)
         grade = compute_grade(work.student, record, report, decision, job.entry.unread, marking)
         grade = replace(grade, other_files=tuple(work.other_files), scale=self._input.scale)
-        grade = self.history.compare(grade, decision)
+        grade = self._check_members(self.history.compare(grade, decision))
         page = self._write_page(grade, report, job, record)
         overview.add(grade, report, _get_graded_source(job, record), page)
 
@@ -361,15 +373,42 @@ class _GradingSession:
             grades.append(shared_grade)
         return grades
 
+    def _check_members(self, grade: Grade) -> Grade:
+        """Return a group's grade with the concerns about members who have no row of their own."""
+        name = grade.student.submission
+        members = self._roster.list_members(name)
+        concerns = dict(grade.concerns)
+        if self._roster.may_lack_members(name) and set(self._sharers[name]).issubset(members):
+            concerns[Concern.GROUP] = "give each other member a decision with same_as"
+
+        changes = [concerns[Concern.CHANGED]] if Concern.CHANGED in concerns else []
+        for member in members:
+            if member in self._decisions:
+                continue
+            member_grade = share_grade(grade, self._roster.students[member], Decision())
+            change = self.history.compare(member_grade, None).concerns.get(Concern.CHANGED)
+            if change and self.history.had_decision(member):
+                changes.append(f"for {member} {change}")
+        if changes:
+            concerns[Concern.CHANGED] = "; ".join(changes)
+        return replace(grade, concerns=concerns)
+
+    def _remove_page(self, name: str) -> None:
+        """Remove an earlier page, which would look like a current grade."""
+        page = self._store.get_page_path(make_portable(name))
+        if page.exists():
+            with self._written_files.replacing(page):
+                page.unlink()
+
     def _write_page(
         self, grade: Grade, report: Report, job: GradingJob, record: GradingRecord
     ) -> str:
         """Write a student's page, and return the link to it from the overview, if there is one."""
+        if record.trouble:
+            self._remove_page(grade.student.submission)
+            return ""
         page = self._store.get_page_path(make_portable(grade.student.submission))
         with self._written_files.replacing(page):
-            if record.trouble:
-                page.unlink(missing_ok=True)  # An earlier page would look like a current grade.
-                return ""
             html = render_student_page(report, grade, record.file, job.seeds, job.rests_on)
             write_text(page, html)
         return _make_relative_link(page, self._input.paths.overview)

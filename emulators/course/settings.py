@@ -74,8 +74,7 @@ def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int
     for number, table in tables.items():
         if number not in map(str, lectures):
             raise UsageError(f"{file}: [points.{number}] must name a lecture, as [points.1] does")
-        # With a number, the key is the name of a case.
-        required = [] if type(table.get("required", 0)) in (int, float) else table.pop("required")
+        required = table.pop("required", [])
         if not isinstance(required, list) or not all(isinstance(key, str) for key in required):
             raise UsageError(
                 f'{file}, [points.{number}]: required must be a list, as in required = ["task 3"]'

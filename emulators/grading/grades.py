@@ -86,6 +86,7 @@ class Concern(Enum):
     ZERO = "no case earns points"
     REVIEW = "code to read"
     CHANGED = "changed"
+    GROUP = "perhaps a group"
 
 
 class Mark(NamedTuple):
@@ -188,6 +189,15 @@ class Grade:
     @property
     def unsettled_marks(self) -> list[Mark]:
         """The marks that are needed for a total, but are missing or cannot count."""
-        if any(adjustment.total is not None for adjustment in self.adjustments):
-            return []
-        return [mark for mark in self.marks if mark.points is None]
+        return [] if self.is_total_set else [mark for mark in self.marks if mark.points is None]
+
+    @property
+    def marked_points(self) -> float | None:
+        """The sum of the marks that can count, or None if there are none."""
+        points = [mark.points for mark in self.marks if mark.points is not None]
+        return round(sum(points), POINT_DECIMALS) if points else None
+
+    @property
+    def is_total_set(self) -> bool:
+        """Whether a decision replaces the points of the cases and the marks."""
+        return any(adjustment.total is not None for adjustment in self.adjustments)

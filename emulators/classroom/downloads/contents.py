@@ -40,19 +40,24 @@ _PROJECT_FOLDERS = frozenset(
 )
 """The folders that come with the project, or that its commands write. They may hold solutions.
 Earlier releases had `site` and `player` in place of `web`."""
-_PROJECT_FILES = frozenset(
-    {"LICENSE", "requirements.txt", "course.toml", "pytest.ini", "pyproject.toml", "ex9data"}
-)
-"""What else comes with the project, and is no place for an answer, as its README may be."""
+_PROJECT_FILES = frozenset({"LICENSE", "CHANGELOG.md", "requirements.txt", "ex9data", "docs"})
+"""What else comes with the project, apart from settings and the README, which may have answers."""
+_SETTINGS_SUFFIXES = (".toml", ".ini", ".json")
+_DOCUMENT_SUFFIXES = (".pdf", ".doc", ".docx", ".odt", ".rtf", ".tex", ".txt", ".jpg", ".jpeg")
+"""The project's manual has no such files."""
 
 
 class SubmissionContents:
     """The files of a submission. An archive counts as a folder with the archive's name.
 
-    The files can be read until the exit stack `opened` is closed.
+    The files can be read until the exit stack `opened` is closed. `with_docs` includes the
+    project's folder ``docs``, where a student may have put a document.
     """
 
-    def __init__(self, items: Sequence[DownloadItem], opened: contextlib.ExitStack) -> None:
+    def __init__(
+        self, items: Sequence[DownloadItem], opened: contextlib.ExitStack, with_docs: bool = False
+    ) -> None:
+        self._with_docs = with_docs
         self.files: dict[PurePosixPath, DownloadFile] = {}
         """The files by their paths, the shallowest first."""
         self.obstacles: list[str] = []
@@ -86,7 +91,7 @@ class SubmissionContents:
                 if isinstance(item, DownloadFile):
                     self.unopened_files.append(item)
                 continue
-            student_items = _select_student_items(children)
+            student_items = _select_student_items(children, self._with_docs)
             if self._archive_count or len(student_items) < len(children):
                 self.is_verbatim = False
             pending.extend((path, child) for child in student_items)
@@ -150,13 +155,13 @@ class SubmissionContents:
         return self._content_cache[path]
 
 
-def hash_contents(items: Sequence[DownloadItem]) -> str:
+def hash_contents(items: Sequence[DownloadItem], with_docs: bool = False) -> str:
     """Return a hash of what a student has handed in, however the files are named and packed.
 
     Of large or unreadable files, only the size counts.
     """
     with contextlib.ExitStack() as opened:
-        contents = SubmissionContents(items, opened)
+        contents = SubmissionContents(items, opened, with_docs)
         files = [*contents.files.values(), *contents.unopened_files]
         fingerprints = []
         total_size = 0
@@ -176,7 +181,7 @@ def list_other_files(items: Sequence[DownloadItem], program: str) -> list[str]:
     `program` is the path of the file that is graded, which may have any suffix.
     """
     with contextlib.ExitStack() as opened:
-        contents = SubmissionContents(items, opened)
+        contents = SubmissionContents(items, opened, with_docs=True)
     project_folders = {path.parent for path in contents.files if path.name == RUNNER_SCRIPT}
     paths = [
         path
@@ -188,10 +193,13 @@ def list_other_files(items: Sequence[DownloadItem], program: str) -> list[str]:
 
 
 def _has_come_with_project(path: PurePosixPath, project_folders: set[PurePosixPath]) -> bool:
-    return any(
-        path.relative_to(folder).parts[0] in _PROJECT_FILES
-        for folder in project_folders.intersection(path.parents)
-    )
+    for folder in project_folders.intersection(path.parents):
+        name = path.relative_to(folder).parts[0]
+        if name == "docs" and path.suffix.lower() in _DOCUMENT_SUFFIXES:
+            return False
+        if name in _PROJECT_FILES or name.endswith(_SETTINGS_SUFFIXES):
+            return True
+    return False
 
 
 def _is_nonempty_archive(item: DownloadItem) -> bool:
@@ -205,7 +213,7 @@ def _is_zip_without_suffix(file: DownloadFile) -> bool:
     return first_bytes == _ZIP_SIGNATURE
 
 
-def _select_student_items(items: list[DownloadItem]) -> list[DownloadItem]:
+def _select_student_items(items: list[DownloadItem], with_docs: bool) -> list[DownloadItem]:
     """Return the items of a folder, without hidden ones and those of tools or of the project."""
     names = {item.name for item in items}
     # A student may have created a virtual environment in the very folder that holds the work.
@@ -214,6 +222,8 @@ def _select_student_items(items: list[DownloadItem]) -> list[DownloadItem]:
     skipped_folders = set(_TOOL_FOLDERS)
     if is_project:
         skipped_folders.update(_PROJECT_FOLDERS)
+    if with_docs:
+        skipped_folders.discard("docs")
 
     def is_skipped(item: DownloadItem) -> bool:
         if item.name.startswith("."):

@@ -50,7 +50,7 @@ class Decision(NamedTuple):
         changes = []
         if self.file:
             changes.append("file chosen")
-        if self.same_as:
+        if self.same_as and self.total is None:
             changes.append(f"same as {self.same_as}")
         if self.total is not None:
             changes.append(f"total set to {self.total:g}")
@@ -105,54 +105,80 @@ def read_decisions(
         if not _is_finite_number(weight) or weight < 0:
             mistakes.append(f"the weight of {case_name} must be 0 or more")
 
-    decisions: dict[str, Decision] = {}
-    for name, table in student_tables.items():
-        matches = _find_student(name, roster, decided)
-        if len(matches) != 1:
-            mistakes.append(roster.describe_mismatch(name))
-        table_mistakes = list(_find_decision_mistakes(table, roster))
-        mistakes.extend(f"{name}: {mistake}" for mistake in table_mistakes)
-        if len(matches) != 1 or table_mistakes:
-            continue
-        [submission] = matches
-        if submission in decisions:
-            mistakes.append(f"{submission} appears twice")
-        decisions[submission] = _resolve_sharing(submission, Decision(**table), roster)
-    if not mistakes:
-        mistakes.extend(_find_sharing_mistakes(decisions, roster))
+    decisions, student_mistakes = _read_students(student_tables, roster, decided)
+    mistakes.extend(student_mistakes)
     if mistakes:
         raise UsageError(f"{file}: {'; '.join(mistakes)}")
     return Decisions(weights, decisions)
 
 
-def _find_student(name: str, roster: Roster, decided: Collection[str]) -> list[str]:
-    """Return whom a table may be about. One that was applied before keeps its submission."""
-    matches = roster.find(name)
-    submissions = [match for match in matches if roster.has_handed_in(match)]
-    return submissions if len(submissions) == 1 and submissions[0] in decided else matches
+def _read_students(
+    tables: Mapping[str, Any], roster: Roster, decided: Collection[str]
+) -> tuple[dict[str, Decision], list[str]]:
+    """Return the decisions by the exact names of their students, and the mistakes in the tables."""
+    decisions: dict[str, Decision] = {}
+    mistakes = []
+    is_sharing = any(isinstance(table, dict) and "same_as" in table for table in tables.values())
+    for name, table in tables.items():
+        matches = roster.find(name)
+        submissions = list(filter(roster.has_handed_in, matches))
+        # Canvas has the same id for a group's submission and for one member. That matters only if
+        # others share the submission. A name that was applied before keeps its meaning.
+        is_one_grade = roster.find_work(name) == submissions and not is_sharing
+        if len(submissions) == 1 and (is_one_grade or submissions[0] in decided):
+            matches = submissions
+
+        table_mistakes = [
+            f"{name}: {mistake}" for mistake in _find_decision_mistakes(table, roster)
+        ]
+        if len(matches) != 1:
+            table_mistakes.insert(0, roster.describe_mismatch(name))
+        mistakes.extend(table_mistakes)
+        if table_mistakes:
+            continue
+        student, decision = _resolve_sharing(matches[0], Decision(**table), roster)
+        if student in decisions:
+            mistakes.append(f"{student} appears twice")
+        decisions[student] = decision
+    if mistakes:
+        return decisions, mistakes
+
+    mistakes.extend(_find_sharing_mistakes(decisions, roster))
+    for name, table in tables.items():
+        if "same_as" not in table:
+            continue
+        member, *_ = roster.find(table["same_as"])
+        if roster.get_owner(member) and member in decisions:
+            mistakes.append(
+                f"{name}: {member} has a decision of their own, so name a submission in same_as, "
+                f"such as {decisions[member].same_as}"
+            )
+    return decisions, mistakes
 
 
-def _resolve_sharing(submission: str, decision: Decision, roster: Roster) -> Decision:
-    """Return a decision whose `same_as` is the exact name of the submission that is shared."""
-    [source] = roster.find(decision.same_as) if decision.same_as else [submission]
-    if group := roster.get_group(source):
-        return decision._replace(same_as=group)
-    return decision._replace(same_as=source) if decision.same_as else decision
+def _resolve_sharing(name: str, decision: Decision, roster: Roster) -> tuple[str, Decision]:
+    """Return whom a decision is about, and the decision with the exact name of what they share."""
+    if not decision.same_as:
+        return name, decision._replace(same_as=roster.get_owner(name) or "")
+    [source] = roster.find_work(decision.same_as)
+    if source == name:  # The decision is for the author alone, and not for those who share.
+        name = roster.get_author(name) or name
+    return name, decision._replace(same_as=source)
 
 
 def _find_sharing_mistakes(decisions: Mapping[str, Decision], roster: Roster) -> Iterator[str]:
     for name, decision in decisions.items():
         source = decision.same_as
         if decision.file and not roster.has_handed_in(name):
-            yield f"{name}: file needs a submission of their own"
+            yield f"{name}: file needs the name of a submission"
         if not source:
             continue
         if source == name:
-            yield f"{name}: same_as names their own submission"
+            yield f"{name}: same_as names this very submission"
         elif source in decisions and decisions[source].same_as:
             yield f"{name}: {source} shares the submission {decisions[source].same_as}; name that"
         elif source not in decisions and not roster.has_handed_in(source):
-            yield f"{name}: {source} has handed in nothing, and has no decision to share"
+            yield f"{name}: the download has nothing from {source}, who has no decision either"
 
 
 def _find_unknown_keys(
@@ -177,7 +203,7 @@ def _find_decision_mistakes(table: Any, roster: Roster) -> Iterator[str]:
         source = table["same_as"]
         if not isinstance(source, str):
             yield "same_as must be a name in quotes"
-        elif len(roster.find(source)) != 1:
+        elif len(roster.find_work(source)) != 1:
             yield roster.describe_mismatch(source)
         if "total" in table or "file" in table:
             yield "same_as can be combined with add, but not with total or file"

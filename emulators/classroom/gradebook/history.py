@@ -65,8 +65,9 @@ class _Basis(msgspec.Struct):
     """The files of the first grading, which marks without a version are about."""
     marks: str = ""
     needs_marks: bool = False
+    shared_from: str | None = None
+    """The submission whose grade the student gets, if that is not their own."""
     shared_files: str | None = None
-    """The files of the submission whose grade the student gets, if that is not their own."""
     decided_shared_files: str | None = None
     shared_decision: str = ""
 
@@ -122,7 +123,7 @@ class GradeHistory:
             warn(f"{self._file} cannot be read, so the reasons for changed grades are incomplete")
         for name in roster.students:
             # Whoever had a grade without a submission keeps their history when they hand one in.
-            former_name = roster.get_former_name(name)
+            former_name = roster.get_author(name)
             if name not in self._previous and former_name in self._previous:
                 self._previous[name] = self._previous.pop(former_name)
 
@@ -143,9 +144,9 @@ class GradeHistory:
                 basis.files = basis.decided_files = self._files[name]
         self._previous[name] = basis
 
-    def get_files_hash(self, name: str) -> str:
-        """Return the hash of what a student has handed in, which may be nothing."""
-        return self._files[name]
+    def had_decision(self, name: str) -> bool:
+        """Return whether there was a decision about a student at the last grading."""
+        return name in self._previous and bool(self._previous[name].decision)
 
     def has_resubmitted(self, name: str) -> bool:
         """Return whether a student's files are others than when they were first graded."""
@@ -191,7 +192,8 @@ class GradeHistory:
             needs_marks=grade.status is Status.NEEDS_MARKS,
         )
         if grade.shared_from:
-            source = self._current[grade.shared_from.submission]
+            new.shared_from = grade.shared_from.submission
+            source = self._current[new.shared_from]
             new.shared_files = new.decided_shared_files = source.files
             new.shared_decision = source.decision
         old = self._previous.get(name)
@@ -203,8 +205,8 @@ class GradeHistory:
 
         if decision:
             new.decided_files = _find_decided_files(decision, old, new)
-        if decision and decision.changes_points and not _has_new_decision(old, new):
-            new.decided_shared_files = old.decided_shared_files
+        if decision and decision.changes_points and new.shared_files:
+            new.decided_shared_files = _find_decided_shared_files(decision, old, new)
         if decision and decision.total is not None:
             new.decided_maximum = _find_decided_maximum(old, new)
         if reasons := _explain_outdated_decision(grade, new):
@@ -280,7 +282,8 @@ def _explain_outdated_decision(grade: Grade, basis: _Basis) -> list[str]:
             result = "does not get that submission's grade"
         reasons.append(f"{verb} resubmitted since your decision, and {result}")
     if grade.shared_from and basis.decided_shared_files != basis.shared_files:
-        reasons.append(f"{grade.shared_from.submission} has resubmitted since your decision")
+        verb = "has" if basis.decided_shared_files else "may have"
+        reasons.append(f"{grade.shared_from.submission} {verb} resubmitted since your decision")
     if basis.decided_maximum != basis.maximum:
         origin = "may have been set for another maximum"
         if basis.decided_maximum is not None:
@@ -293,11 +296,28 @@ def _find_decided_files(decision: Decision, old: _Basis, new: _Basis) -> str | N
     """Return the hash of the files that a decision was made about, or None if that is unknown."""
     if not _has_new_decision(old, new):
         return old.decided_files
-    # If the files are new too, either may have come first. A deduction is taken to be for the
-    # late file.
-    if old.files != new.files and (decision.total is not None or decision.add > 0):
-        return None
-    return new.files
+    return None if old.files != new.files and _may_precede_files(decision) else new.files
+
+
+def _find_decided_shared_files(decision: Decision, old: _Basis, new: _Basis) -> str | None:
+    """Like `_find_decided_files`, but for the submission whose grade the student gets."""
+    if not _has_new_decision(old, new):
+        return old.decided_shared_files
+    return (
+        None
+        if _has_new_shared_files(old, new) and _may_precede_files(decision)
+        else new.shared_files
+    )
+
+
+def _may_precede_files(decision: Decision) -> bool:
+    """Return whether a new decision may be about the old files, although there are new ones."""
+    # A deduction is taken to be for the late file.
+    return decision.total is not None or decision.add > 0
+
+
+def _has_new_shared_files(old: _Basis, new: _Basis) -> bool:
+    return old.shared_from == new.shared_from and old.shared_files != new.shared_files
 
 
 def _find_decided_maximum(old: _Basis, new: _Basis) -> str | None:
@@ -319,9 +339,15 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("new points for the cases")
     elif old.maximum not in (None, new.maximum) and old.course == new.course:
         reasons.append("a change to the key required in course.toml")
-    if old.marks != new.marks and old.points == new.points:
+    # For other files or tasks, the marks differ even if nobody has entered any.
+    is_same_work = (old.files, old.shared_files, old.points) == (
+        new.files,
+        new.shared_files,
+        new.points,
+    )
+    if old.marks != new.marks and is_same_work:
         reasons.append(_NEW_MARKS)
-    if old.shared_decision != new.shared_decision:
+    if old.shared_decision != new.shared_decision and old.shared_from == new.shared_from:
         reasons.append("a decision about the shared submission")
     if old.options not in (None, new.options):
         reasons.append("other options or another Python")
@@ -333,7 +359,7 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("changes that are not on record")
     elif old.files != new.files:
         reasons.append("a new file" if old.files else "perhaps a new file")
-    elif old.shared_files != new.shared_files and not _has_new_decision(old, new):
+    elif _has_new_shared_files(old, new):
         reasons.append("a new file")
     return reasons
 

@@ -27,10 +27,13 @@ from emulators.classroom.sheets.layout import SheetColumn, find_column
 from emulators.classroom.sheets.names import fold_text
 from emulators.classroom.sheets.reading import read_table, split_into_columns
 from emulators.classroom.sheets.table import NO_VALUES_MESSAGE, parse_number, sanitize_message
+from emulators.classroom.sheets.workbook import WorkbookTable
 from emulators.grading.grades import Mark, Student
 
 _TASK_HEADER = re.compile(r"task ?(?P<label>[\w.]+)(?: ?\(of (?P<maximum>[\d.,]+)\))?")
 """A folded header such as ``task 1 (of 2)``."""
+_COMMENT_HEADER = re.compile(r"(task ?[\w.]+ )?comments?")
+"""Any other column may hold the markers' private notes."""
 _NAME_HEADERS = ("submission", "name", "student", "full name", "login")
 _VERSION_DIGITS = 6
 
@@ -59,7 +62,8 @@ class Marking(NamedTuple):
 class _Row(NamedTuple):
     """A row of a sheet of marks."""
 
-    file: Path
+    file: str
+    """Its path within the folder of marks."""
     number: int
     version: str
     cells: Mapping[str, str]
@@ -68,7 +72,7 @@ class _Row(NamedTuple):
 
     @property
     def location(self) -> str:
-        return f"{self.file.name}, row {self.number}"
+        return f"{self.file}, row {self.number}"
 
     def is_about(self, work: Work) -> bool:
         return self.version == work.version if self.version else not work.is_resubmission
@@ -87,25 +91,29 @@ class MarkSheets:
         self._folder = folder
         self._roster = roster
         self._decisions = decisions
-        self._team_leaders: dict[str, str] = {}
-        """The first member of each team, where a download has a copy of the work for each."""
+        self._teams: dict[str, list[Student]] = {}
+        """The members of each team, where a download has a copy of the work for each."""
         for student in roster.students.values():
             if student.group:
-                self._team_leaders.setdefault(student.group, student.submission)
+                self._teams.setdefault(student.group, []).append(student)
         self._rows: dict[str, list[_Row]] = defaultdict(list)
         """The rows about each piece of work, by the result of `_identify_work`."""
 
         if folder.is_file():
             raise UsageError(f"{folder} must be a folder, with the sheets of marks in it")
-        for file in find_paths(folder, "*"):
+        for file in find_paths(folder, "**/*"):
             if file.is_file() and not file.name.startswith("."):
                 self._read_sheet(file)
 
     def _identify_work(self, name: str) -> str:
         """Return the submission that stands for a student's work, which they may share."""
-        source = self._decisions.get_source(name)
-        source = self._decisions.get_source(self._roster.get_group(source) or source)
-        return self._team_leaders.get(self._roster.students[source].group, source)
+        source = name
+        if not self._roster.has_handed_in(name):  # Work that is set aside keeps its own marks.
+            source = self._roster.get_owner(name) or self._decisions.get_source(name)
+        return self._list_team(self._roster.students[source])[0].submission
+
+    def _list_team(self, student: Student) -> list[Student]:
+        return self._teams.get(student.group, [student])
 
     # -- reading
 
@@ -113,6 +121,10 @@ class MarkSheets:
         table = read_table(file)
         if table.lacks_values:
             raise UsageError(f"{table.label}: {NO_VALUES_MESSAGE}")
+        if isinstance(table, WorkbookTable) and table.has_other_filled_sheets:
+            raise UsageError(
+                f"{file} has several tabs: save each that has marks as a file of its own"
+            )
         _, columns = split_into_columns(table, is_header=_is_header)
         name_columns = (find_column(columns, header) for header in _NAME_HEADERS)
         name_column = next(filter(None, name_columns), None)
@@ -120,20 +132,22 @@ class MarkSheets:
             raise UsageError(f'{table.label} needs a column "submission" that names the students')
         task_columns = self._find_task_columns(columns, table.label)
         version_column = find_column(columns, "version")
-        comment_columns = [column for column in columns if _is_comment_header(column.header)]
+        comment_columns = [
+            column for column in columns if _COMMENT_HEADER.fullmatch(fold_text(column.header))
+        ]
 
         names = name_column.cells
         all_candidates = match_cells(list(names.values()), self._roster.students)
         for (index, name), candidates in zip(names.items(), all_candidates, strict=True):
             comments = (column.cells[index] for column in comment_columns)
             row = _Row(
-                file,
+                file.relative_to(self._folder).as_posix(),
                 number=index + 1,
                 version=fold_text(version_column.cells[index]) if version_column else "",
                 cells={task: column.cells[index] for task, column in task_columns.items()},
                 comment=" ".join(filter(None, comments)),
             )
-            matches = sorted(candidates) or self._roster.find(normalize_cell(name))
+            matches = sorted(candidates) or self._roster.find_work(normalize_cell(name))
             if problem := self._check_student(name, matches):
                 if row.comment or any(row.cells.values()):
                     raise UsageError(sanitize_message(f"{file}, row {row.number}: {problem}"))
@@ -146,16 +160,19 @@ class MarkSheets:
         """Return the column of each task that a sheet has. Raises `UsageError`."""
         tasks_by_label = {fold_text(task).removeprefix("task "): task for task in self.tasks}
         task_columns = {}
+        columns = [column for column in columns if _is_about_task(column.header)]
+        if not columns:
+            example = next(iter(self.tasks), "task 1")
+            raise UsageError(f'{label} has no column for a task, with a header such as "{example}"')
         for column in columns:
             header = _TASK_HEADER.fullmatch(fold_text(column.header))
-            if header is None:
-                continue
-            task = tasks_by_label.get(header["label"])
-            if task is None:
+            task = tasks_by_label.get(header["label"]) if header else None
+            if header is None or task is None:
                 if column.values:
                     raise UsageError(
-                        f"{label} has marks for task {header['label']}, which this course does not "
-                        "mark by hand: give the task points in course.toml, or delete the column"
+                        f'{label} has marks under "{sanitize_message(column.header)}", but '
+                        f"course.toml has {listed(self.tasks) or 'no task'} to mark by hand: "
+                        "correct one of the two"
                     )
                 continue
             if task in task_columns:
@@ -169,20 +186,14 @@ class MarkSheets:
                     )
                 continue
             task_columns[task] = column
-
-        if not any(_TASK_HEADER.fullmatch(fold_text(column.header)) for column in columns):
-            example = next(iter(self.tasks), "task 1")
-            raise UsageError(f'{label} has no column for a task, with a header such as "{example}"')
         return task_columns
 
     def _check_student(self, name: str, matches: Sequence[str]) -> str | None:
         """Return why a row with this name, which fits these students, cannot have marks."""
         if not name:
             return "it names no student"
-        if len(matches) > 1:
-            return f"{name} may be {' or '.join(matches)}"
-        if not matches:
-            return self._roster.describe_mismatch(name)
+        if len(matches) != 1:
+            return f"{self._roster.describe_mismatch(name)}; correct the name, or delete the row"
         source = self._identify_work(matches[0])
         if not self._roster.has_handed_in(source) and source not in self._decisions.students:
             return f"{name} has no submission, so their marks need a decision with a reason"
@@ -204,7 +215,9 @@ class MarkSheets:
         if not marked_rows:
             return Mark(task, maximum)
         if not current_rows:
-            problem = f"{_quote_marks(task, marked_rows)} for {task} is for an earlier version"
+            problem = (
+                f"{task} was marked for an earlier version, with {_quote_marks(task, marked_rows)}"
+            )
             if blank_rows := [row for row in rows if task in row.cells and row.is_about(work)]:
                 problem += f": mark the new one in {blank_rows[-1].location}"
             return Mark(task, maximum, problem=problem)
@@ -248,9 +261,11 @@ class MarkSheets:
         yield ["submission", "students", "version", "other files", *task_headers, "comment"]
         for work in works:
             student = work.student
-            names = "; ".join(student.members) or student.name
+            names = "; ".join(
+                student.members or [member.name for member in self._list_team(student)]
+            )
             blanks = [None] * (len(task_headers) + 1)
-            yield [student.submission, names, work.version, listed(work.other_files), *blanks]
+            yield [student.submission, names, work.version, ", ".join(work.other_files), *blanks]
 
 
 def _is_header(row: Sequence[str]) -> bool:
@@ -258,8 +273,9 @@ def _is_header(row: Sequence[str]) -> bool:
     return any(map(_TASK_HEADER.fullmatch, headers)) and not set(headers).isdisjoint(_NAME_HEADERS)
 
 
-def _is_comment_header(header: str) -> bool:
-    return not {"comment", "comments"}.isdisjoint(fold_text(header).split())
+def _is_about_task(header: str) -> bool:
+    text = fold_text(header)
+    return text.startswith("task") and not _COMMENT_HEADER.fullmatch(text)
 
 
 def _quote_marks(task: str, rows: Iterable[_Row]) -> str:

@@ -1,8 +1,8 @@
 """Everybody who can have a grade: those who have handed in, and the other students of the sheet.
 
-The download has a `Student` for each submission. The sheet adds one for each row that has no
-submission to itself: a student who has handed in nothing, or a member of a group. Such a student
-gets a row of their own in the gradebook once a decision names them.
+The download has a `Student` for each submission, and the sheet adds one for each row. The latter
+gets a row of their own in the gradebook only once a decision names them. The name of a student who
+has a submission to themselves usually means that submission.
 """
 
 from __future__ import annotations
@@ -33,10 +33,10 @@ class Roster:
         self._matches: dict[str, RowMatch] = {}
         self._by_row: dict[int, str] = {}
         """The student whom each row of the sheet stands for."""
-        self._groups: dict[str, str] = {}
-        """The submission of the group of each member."""
-        self._former_names: dict[str, str] = {}
-        """For a submission, the name that its student had or would have had without it."""
+        self._owners: dict[str, str] = {}
+        """The submission whose grade goes to each student of the sheet, if there is one."""
+        self._authors: dict[str, str] = {}
+        """The student of the sheet behind each submission that is not a group's."""
 
         matches = match_students(submitters, layout) if layout else [RowMatch()] * len(submitters)
         for student, match in zip(submitters, matches, strict=True):
@@ -46,12 +46,10 @@ class Roster:
         if layout:
             self._add_other_students(layout)
 
-        self._by_submission: dict[str, list[str]] = defaultdict(list)
+        self._by_normal_name: dict[str, list[str]] = defaultdict(list)
         self._by_alias: dict[str, list[str]] = defaultdict(list)
         for name in self.students:
-            self._by_submission[_normalize(name)].append(name)
-        for name, former_name in self._former_names.items():
-            self._by_submission[_normalize(former_name)].append(name)
+            self._by_normal_name[_normalize(name)].append(name)
         for student in submitters:
             for alias in _list_aliases(student):
                 self._by_alias[alias].append(student.submission)
@@ -66,16 +64,15 @@ class Roster:
         used_names = {name.casefold() for name in self.students}
         for row in layout.rows:
             student = _build_student(row, layout.system, used_names)
-            owner = owners.get(row.index)
-            if owner is not None and len(self._matches[owner].rows) == 1:
-                self._by_row[row.index] = owner
-                self._former_names[owner] = student.submission
-                continue
-            self.students[student.submission] = student
-            self._matches[student.submission] = RowMatch([row])
-            self._by_row[row.index] = student.submission
-            if owner is not None:
-                self._groups[student.submission] = owner
+            name = student.submission
+            self.students[name] = student
+            self._matches[name] = RowMatch([row])
+            self._by_row[row.index] = name
+            if owner := owners.get(row.index):
+                self._owners[name] = owner
+                match = self._matches[owner]
+                if len(match.rows) == 1 and not match.is_perhaps_group:
+                    self._authors[owner] = name
 
     # -- names
 
@@ -86,14 +83,20 @@ class Roster:
         normalization. Failing that, the result has everybody with this name, number, login, address
         or group, ignoring case.
         """
-        if name in self.students:
-            return [name]
-        if matches := self._by_submission.get(_normalize(name)):
-            return matches
-        matches = list(self._by_alias.get(_normalize(name).casefold(), ()))
-        if self._finder:
-            matches += [self._by_row[row.index] for row in self._finder.find(name)]
-        return list(dict.fromkeys(matches))
+        matches = [name] if name in self.students else self._by_normal_name.get(_normalize(name))
+        if not matches:
+            matches = list(self._by_alias.get(_normalize(name).casefold(), ()))
+            if self._finder:
+                matches += [self._by_row[row.index] for row in self._finder.find(name)]
+        return list(dict.fromkeys(self._get_own_submission(match) or match for match in matches))
+
+    def find_work(self, name: str) -> list[str]:
+        """Like `find`, but a member of a group stands for the group's submission."""
+        return list(dict.fromkeys(self._owners.get(match, match) for match in self.find(name)))
+
+    def _get_own_submission(self, name: str) -> str | None:
+        owner = self._owners.get(name, "")
+        return owner if owner in self._authors else None
 
     def describe_mismatch(self, name: str) -> str:
         """Return a message that a name fits no student, or several."""
@@ -114,27 +117,39 @@ class Roster:
         """Return whether a student has a submission of their own in the download."""
         return name in self._submissions
 
-    def get_group(self, name: str) -> str | None:
-        """Return the submission that a student shares according to the sheet, if any."""
-        return self._groups.get(name)
+    def get_owner(self, name: str) -> str | None:
+        """Return the submission whose grade a student of the sheet gets without any decision."""
+        return self._owners.get(name)
 
-    def get_former_name(self, name: str) -> str | None:
-        """Return the name under which a student was graded if they had handed in nothing then."""
-        return self._former_names.get(name)
+    def get_author(self, submission: str) -> str | None:
+        """Return the student of the sheet who has a submission to themselves, if there is one."""
+        return self._authors.get(submission)
+
+    def list_members(self, submission: str) -> list[str]:
+        """Return the students of the sheet who are known to be in a submission's group."""
+        match = self._matches[submission]
+        if match.doubt or submission in self._authors or not self.has_handed_in(submission):
+            return []
+        return [self._by_row[row.index] for row in match.rows]
+
+    def may_lack_members(self, submission: str) -> bool:
+        """Return whether a submission seems to be a group's, of which only one member is known."""
+        return self._matches[submission].is_perhaps_group
 
     def receives_feedback_on(self, name: str, submission: str) -> bool:
-        """Return whether the course system passes a group's feedback on to this student."""
+        """Return whether the course system passes the feedback on a submission to this student."""
         if self.has_handed_in(name):
             return False
-        return self.get_group(name) == submission or self._matches[submission].is_perhaps_group
+        return self.get_owner(name) == submission or self.may_lack_members(submission)
 
     def address_feedback(self, student: Student, system: System) -> Student:
         """Return a student with the number, if any, by which `system` knows them for feedback."""
-        name = student.submission
-        if self.has_handed_in(name) and student.system is system:
-            return student
+        name = self._get_own_submission(student.submission) or student.submission
+        if self.has_handed_in(name) and self.students[name].system is system:
+            return self.students[name]
         match = self._matches[name]
-        is_worksheet = self._layout is not None and self._layout.system is system is System.MOODLE
+        sheet_system = self._layout.system if self._layout else None
+        is_worksheet = system is System.MOODLE and sheet_system is System.MOODLE
         # In an assignment for groups, Moodle would take a participant's number for a group's.
         if is_worksheet and not self._has_groups and len(match.rows) == 1 and not match.doubt:
             return replace(student, number=match.rows[0].system_id)
@@ -148,9 +163,9 @@ class Roster:
         matches = []
         for name in names:
             match = self._matches[name]
-            if self.has_handed_in(name) and len(match.rows) > 1 and not match.doubt:
+            if self.has_handed_in(name) and match.rows and not match.doubt:
                 rows = [row for row in match.rows if self._by_row[row.index] not in named_students]
-                match = replace(match, rows=rows)
+                match = replace(match, rows=rows, is_group=match.is_group or not rows)
             matches.append(match)
         return matches
 
@@ -159,7 +174,7 @@ class Roster:
         return [
             student
             for name, student in self.students.items()
-            if name not in names and name not in self._groups
+            if name not in names and name not in self._owners
         ]
 
 
@@ -167,7 +182,7 @@ def _add_details(student: Student, match: RowMatch) -> Student:
     """Return a student with what only the sheet says: the members of a group, and lateness."""
     if match.doubt or not match.rows:
         return student
-    if match.is_group:
+    if match.is_group or match.is_perhaps_group:
         student = replace(student, members=tuple(row.label for row in match.rows))
     delays = [row.delay for row in match.rows if row.delay is not None]
     if delays and student.system is System.MOODLE:

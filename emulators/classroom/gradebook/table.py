@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base.errors import UsageError
-from emulators.base.phrases import listed, replace_unprintable
+from emulators.base.phrases import replace_unprintable
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
 from emulators.classroom.batch.record import join_remarks
@@ -123,7 +123,7 @@ def _build_rows(
         row.append(grade.concerns.get(Concern.REVIEW, ""))
         row.append(None if grade.sheet_points == grade.total else grade.sheet_points)
         row.extend([grade.student.delay, "; ".join(grade.student.members)])
-        row.append(listed(grade.other_files))
+        row.append(", ".join(grade.other_files))
         row.extend(mark.points for mark in grade.marks)
         yield row
 

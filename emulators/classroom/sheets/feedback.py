@@ -49,7 +49,7 @@ def check_feedback(path: Path, system: System) -> None:
     _read_provided_folders(path, system)
 
 
-def write_feedback(path: Path, system: System, pages: Iterable[StudentPage]) -> PackedFeedback:
+def write_feedback(path: Path, system: System, pages: Sequence[StudentPage]) -> PackedFeedback:
     """Write an archive of the students' pages. Raises `UsageError`.
 
     If `path` is the archive of empty folders that ILIAS provides, these folders are filled. It is
@@ -75,8 +75,7 @@ def write_feedback(path: Path, system: System, pages: Iterable[StudentPage]) -> 
         names = ", ".join(page.student.submission for page in omitted_pages)
         lines.append(f"No feedback, because {reason}: {names}.")
     if omissions:
-        [first_page, *_], *_ = omissions.values()
-        lines.append(f"Send their reports yourself, from {first_page.path.parent}.")
+        lines.append(f"Send their reports yourself, from {pages[0].path.parent}.")
     if system is System.CANVAS:
         lines.extend(canvas_feedback.warn_of_names(pages_by_entry))
     if system is System.ILIAS and not provided_folders:
@@ -143,10 +142,10 @@ def _assign_entries(
         student = page.student
         if system is System.CANVAS:
             entry = canvas_feedback.name_entry(student)
-            reason_if_missing = "Canvas takes it only for a file that they have uploaded"
+            reason_if_missing = "Canvas has no upload of their own to attach it to"
         elif system is System.MOODLE:
             entry = _add_page_name(_name_moodle_folder(student))
-            reason_if_missing = "the download has no number for them"
+            reason_if_missing = "Moodle has no folder for them alone"
         elif provided_folders:
             entry = _add_page_name(folders_by_user.get(_get_user_id(student)))
             reason_if_missing = f"{path} has no folder for them"

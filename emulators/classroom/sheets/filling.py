@@ -192,26 +192,23 @@ class FilledSheet:
 
     def _fill(self, matches: Sequence[RowMatch]) -> None:
         """Enter each grade whose match is certain."""
-        shared_submissions = {
-            grade.shared_from.submission for grade in self._grades if grade.shared_from
-        }
+        shared_rows: dict[str, list[StudentRow]] = defaultdict(list)
+        for grade, match in zip(self._grades, matches, strict=True):
+            if grade.shared_from:
+                shared_rows[grade.shared_from.submission].extend(match.rows)
+
         for grade, match in zip(self._grades, matches, strict=True):
             self._matched_rows.update(row.index for row in match.rows)
-            is_shared = grade.student.submission in shared_submissions
-            if is_shared and (match.doubt or not match.rows):
-                if not match.is_group:
+            student = grade.student
+            rows_of_sharers = shared_rows[student.submission]
+            if match.doubt and any(row in rows_of_sharers for row in match.rows):
+                continue  # A decision says which of the rows is meant.
+            if not match.rows and not match.doubt and not match.is_group:
+                if rows_of_sharers and student.system is System.FOLDERS:
                     warning = "Without a row of its own, and entered only for those who share it"
-                    self._labels_by_warning[warning].append(_describe_student(grade.student))
-                continue
-            if not match.rows and not match.doubt:
-                self._grades_without_row.append(grade)
-            if match.is_perhaps_group and not is_shared and not grade.shared_from:
-                warning = (
-                    "Possibly groups, for which the download names only one member; give each "
-                    "other member a decision with same_as"
-                )
-                labels = ", ".join(map(self._format_label, match.rows))
-                self._labels_by_warning[warning].append(f"{grade.student.name} ({labels})")
+                    self._labels_by_warning[warning].append(_describe_student(student))
+                else:
+                    self._grades_without_row.append(grade)
             if grade.sheet_points is None:
                 continue
             if match.doubt:

@@ -13,7 +13,7 @@ from __future__ import annotations
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from emulators.classroom.sheets.layout import SheetLayout, StudentRow
 from emulators.classroom.sheets.names import (
@@ -70,7 +70,15 @@ def match_students(students: Sequence[Student], layout: SheetLayout) -> list[Row
             checked_matches.append(RowMatch(match.rows, doubt="several submissions match one row"))
         else:
             checked_matches.append(match)
-    return checked_matches
+
+    # Whether a group's work counts for a member, or a folder in their own name, must be decided.
+    contested_rows = {row.index for match in checked_matches if match.doubt for row in match.rows}
+    return [
+        replace(match, rows=[row for row in match.rows if row.index not in contested_rows])
+        if match.is_group
+        else match
+        for match in checked_matches
+    ]
 
 
 def _count_claims(matches: Iterable[RowMatch]) -> Counter[int]:
@@ -92,7 +100,9 @@ class RowFinder:
         self._by_key = _index_rows(rows, lambda row: [normalize_key(key) for key in row.keys])
         self._by_login_tail = _index_rows(rows, _list_login_tails)
         self._by_name = _index_rows(rows, _spell_row_names)
-        self._by_group = _index_rows(rows, lambda row: map(fold_as_file_name, row.groups))
+        self._by_group = _index_rows(
+            rows, lambda row: [*map(fold_as_file_name, row.groups), *map(_name_clone, row.groups)]
+        )
         download_names = [_get_download_name(student) for student in students]
         self._group_indices = _index_group_columns(rows, download_names)
         self._anonymous_names = {"", "participant", fold_as_file_name(layout.anonymous_name)}
@@ -107,6 +117,9 @@ class RowFinder:
             if self._find_keyed_rows(student, key)
         }
         """The kinds of identifiers that the download and the sheet have in common."""
+        folders = [student for student in students if student.system is System.FOLDERS]
+        self._has_personal_folders = any(map(self._fits_outsider, folders))
+        """Whether a column of groups has the names of folders only by chance, as of partners."""
 
     def find(self, text: str) -> list[StudentRow]:
         """Return the rows that have a name, address, login or number that a person has typed."""
@@ -130,6 +143,8 @@ class RowFinder:
                 return self._match_in_canvas(student)
             if student.system is System.BLACKBOARD and student.login:
                 return self._match_in_blackboard(student)
+        if student.system is System.FOLDERS and (match := self._match_group_folder(student)):
+            return match
         return self._match_in_any_table(student)
 
     def _match_in_moodle(self, student: Student) -> RowMatch:
@@ -202,8 +217,6 @@ class RowFinder:
     def _match_in_any_table(self, student: Student) -> RowMatch:
         """Match by email address, login or student number, and failing that by name."""
         folder_name = student.submission if student.system is System.FOLDERS else ""
-        if member_rows := self._find_members(folder_name):
-            return RowMatch(member_rows, is_group=True)
         keys = _get_keys(student)
         all_keys = [*keys.values(), normalize_key(folder_name)]
         keyed_rows = {
@@ -220,10 +233,33 @@ class RowFinder:
             return RowMatch(doubt="the row with their name has a different address or number")
         return _match_single_row(named_rows, is_by_name=True)
 
-    def _find_members(self, folder_name: str) -> list[StudentRow]:
-        """Return the rows that name a folder as their group's, or as a login that they share."""
-        if rows := self._by_group[fold_as_file_name(folder_name)]:
-            return rows
+    def _match_group_folder(self, student: Student) -> RowMatch | None:
+        """Match a folder to the rows that name it as their group's, or as a shared login."""
+        folder_name = fold_as_file_name(student.submission)
+        rows = self._by_group[folder_name]
+        if not rows:
+            rows = self._find_rows_sharing_login(student.submission)
+            return RowMatch(rows, is_group=True) if rows else None
+        if self._has_personal_folders:
+            # A number may be a student's just as well as a group's.
+            return RowMatch(doubt=_SEVERAL_ROWS) if folder_name.isdigit() else None
+        addresses = {
+            fold_text(cell).rstrip("/").removesuffix(".git")
+            for row in rows
+            for cell in row.groups
+            if "/" in cell and _name_clone(cell) == folder_name
+        }
+        if len(addresses) > 1:
+            return RowMatch(rows, doubt=_SEVERAL_ROWS)
+        return RowMatch(rows, is_group=True)
+
+    def _fits_outsider(self, student: Student) -> bool:
+        """Return whether a folder has the name of a group, and of a student who is not in it."""
+        member_rows = self._by_group[fold_as_file_name(student.submission)]
+        own_rows = self._match_in_any_table(student).rows if member_rows else ()
+        return any(row not in member_rows for row in own_rows)
+
+    def _find_rows_sharing_login(self, folder_name: str) -> list[StudentRow]:
         key = normalize_key(folder_name)
         rows = self._by_key[key]
         # An address or a number that occurs twice is a mistake, and a name is that of namesakes.
@@ -267,6 +303,12 @@ def _match_single_row(rows: Sequence[StudentRow], is_by_name: bool = False) -> R
 
 def _get_download_name(student: Student) -> str:
     return fold_as_file_name(student.name or student.group)
+
+
+def _name_clone(address: str) -> str:
+    """Return the folded name of the folder into which git clones a repository."""
+    _, _, name = address.rstrip("/").rpartition("/")
+    return fold_as_file_name(name.removesuffix(".git"))
 
 
 def _is_same_person(download_name: str, full_name: str) -> bool:

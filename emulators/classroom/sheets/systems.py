@@ -311,14 +311,10 @@ def guess_layout(columns: Sequence[SheetColumn], written: Sequence[SheetColumn])
         text_columns = _guess_name_columns(other_columns)
         # The first text column may hold logins instead of names.
         rows = _guess_rows(text_columns, (key_columns or text_columns[:1]) + number_columns)
-    rows = [replace(row, groups=_read_groups(group_columns, row.index)) for row in rows]
+    rows = [
+        replace(row, groups=[column.cells[row.index] for column in group_columns]) for row in rows
+    ]
     return SheetLayout(system=None, rows=rows, reserved_columns=reserved_columns)
-
-
-def _read_groups(columns: Sequence[SheetColumn], row_index: int) -> list[str]:
-    """Return a row's groups. The address of a repository stands for the folder of its clone."""
-    cells = [column.cells[row_index] for column in columns]
-    return [cell.rstrip("/").rpartition("/")[2].removesuffix(".git") for cell in cells]
 
 
 def _guess_rows(

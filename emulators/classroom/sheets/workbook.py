@@ -47,6 +47,7 @@ _SUFFIXES_BY_CONTENT_TYPE = {
     "template.main": ".xltx",
 }
 _FORMULA_TAG = re.compile(r"<(?:\w+:)?f[ >]")
+_VALUE_TAG = re.compile(r"<(?:\w+:)?(?:v|is)>")
 _MERGED_RANGE = re.compile(r"""<(?:\w+:)?mergeCell ref=["']([\w:]+)""")
 
 
@@ -87,6 +88,16 @@ class WorkbookTable:
             address.sheet == self._title and not self._has_value(address.row, address.column)
             for address in self._formulas
         )
+
+    @property
+    def has_other_filled_sheets(self) -> bool:
+        """Whether the workbook has values on other sheets, which are not in `rows`."""
+        with _translate_workbook_errors(self._path):
+            return any(
+                _VALUE_TAG.search(self._read_sheet_xml(title))
+                for title in self._xml_paths
+                if title != self._title
+            )
 
     def _has_value(self, row: int, column: int) -> bool:
         try:

@@ -38,19 +38,21 @@ def describe_unsettled_marks(grade: Grade) -> list[str]:
 
 
 def _find_reasons(grade: Grade) -> Iterator[str]:
+    note = grade.note
+    if grade.status in (Status.NEEDS_A_LOOK, Status.NOT_GRADED) and note:
+        yield note
+        note = ""
     if change := grade.concerns.get(Concern.CHANGED):
         yield f"{Concern.CHANGED.value} {change}"
-    note = grade.note
     if zero_reason := grade.concerns.get(Concern.ZERO):
         yield f"{Concern.ZERO.value}: {zero_reason}"
         note = note.removeprefix(zero_reason).removeprefix("; ")
     if note:
         yield f"{grade.status}: {note}" if grade.status is Status.NO_PROGRAM else note
 
-    marked_points = [mark.points for mark in grade.marks if mark.points is not None]
-    if marked_points and not grade.shared_from:
-        marks = format_quantity(sum(marked_points), "point")
-        if any(adjustment.total is not None for adjustment in grade.adjustments):
+    if grade.marked_points is not None and not grade.shared_from:
+        marks = format_quantity(grade.marked_points, "point")
+        if grade.is_total_set:
             yield f"your total replaces its marks of {marks}"
         elif grade.status is Status.NEEDS_A_LOOK:
             yield f"a total has to include its marks of {marks}"
@@ -61,5 +63,6 @@ def _find_reasons(grade: Grade) -> Iterator[str]:
         yield lateness if student.late == "yes" else f"perhaps {lateness}"
     if grade.decision and not grade.is_only_shared:
         yield grade.decision
-    if review := grade.concerns.get(Concern.REVIEW):
-        yield f"{Concern.REVIEW.value}: {review}"
+    for concern in (Concern.GROUP, Concern.REVIEW):
+        if concern in grade.concerns:
+            yield f"{concern.value}: {grade.concerns[concern]}"

@@ -71,8 +71,7 @@ def render_student_page(
 
     total = f"<strong>{_format_total(grade)}</strong>"
     calculation = render_calculation(grade, student_report)
-    is_total_set = any(adjustment.total is not None for adjustment in grade.adjustments)
-    if grade.points is None or (is_total_set and not file):  # No case has a say.
+    if grade.points is None or (grade.is_total_set and not file):  # No case has a say.
         return render_page(lecture, name, [f"<p>{total}</p>", *header], calculation)
 
     header = [*_render_score(student_report, total), *header, *_render_notes(student_report)]

@@ -6,6 +6,7 @@ students. The script for both is ``class_page.js``.
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -46,9 +47,7 @@ def render_student_table(rows: Sequence[TableRow]) -> Iterator[str]:
     yield '<div class="card scroll" tabindex="0"><table id="student-table"><thead><tr>'
     yield "".join(f"<th><button>{header}</button></th>" for header in headers)
     yield "</tr></thead><tbody>"
-    for row in sorted(
-        rows, key=lambda row: (row.student.name or row.student.submission).casefold()
-    ):
+    for row in sorted(rows, key=_fold_name):
         cells = _render_cells(row)
         html = "".join(cells.get(header, "<td></td>") for header in headers)
         yield f'<tr data-outcomes="{row.outcomes}">{html}</tr>'
@@ -60,6 +59,11 @@ def render_student_table(rows: Sequence[TableRow]) -> Iterator[str]:
         )
 
 
+def _fold_name(row: TableRow) -> str:
+    """Return a key that sorts a letter with an accent beside the plain one."""
+    return unicodedata.normalize("NFKD", row.student.name or row.student.submission).casefold()
+
+
 def _render_cells(row: TableRow) -> dict[str, str]:
     """Return the cells that a row has, by their headers."""
     grade = row.grade
@@ -69,12 +73,9 @@ def _render_cells(row: TableRow) -> dict[str, str]:
     if grade is None:
         return cells | {"status": f'<td class="absent">{NO_SUBMISSION}</td>'}
 
-    marked_points = [mark.points for mark in grade.marks if mark.points is not None]
     numbers = {
         "points": grade.points,
-        "of these by hand": sum(marked_points)
-        if marked_points and grade.points is not None
-        else None,
+        "of these by hand": None if grade.points is None else grade.marked_points,
         "bonus": grade.bonus,
         "total": grade.total,
         "in the sheet": grade.sheet_points,

@@ -193,7 +193,7 @@ def test_only_a_team_shares_its_files(folder, total):
 def test_somebody_who_was_added_keeps_nobody_from_feedback():
     hand_in({"Anna.py": ALL, "Ida_7_assignsubmission_file/a.py": ALL})
     out = grade("--feedback", "feedback.zip").out
-    assert ("Feedback for 1 is in" in out, "no number for them: Anna" in out) == (True, True)
+    assert ("Feedback for 1 is in" in out, "no folder for them alone: Anna" in out) == (True, True)
 
 
 @pytest.mark.slow
@@ -554,7 +554,7 @@ OUTPUT = ("--fill", "sheet.csv", "--feedback", "back.zip")
 )
 def test_whatever_was_edited_is_kept_once(file, graded):
     Path("sheet.csv").write_text(SHEET)
-    assert "kept as" not in grade(*OUTPUT).out
+    assert grade(*OUTPUT).out.count("kept as") == 1  # The gradebook gains what the sheet says.
     edited = Path(file).read_bytes() + b" "
     Path(file).write_bytes(edited)
     copy = Path(file).with_stem(f"{Path(file).stem}-before1")
@@ -753,7 +753,7 @@ def test_a_change_is_announced_once_and_stays_in_the_log():
 @pytest.mark.parametrize(
     ("decision", "change"),
     [
-        ('[students.dan]\nadd = -1\nreason = "late"', "from 13 to 12, after a new decision\n"),
+        ('[students.dan]\nadd = -1\nreason = "late"', "from 13 to 12, after a new decision;"),
         ("[weights]\nfifty_devices = 0", "from 13 of 11 to 12 of 10, after new points for the"),
     ],
 )
@@ -826,7 +826,7 @@ def test_a_total_for_another_maximum_is_flagged_until_it_is_confirmed(files):
     decide(BY_HAND)
     regrade(files)
     decide(BY_HAND + MORE_POINTS)
-    assert "gus: changed from 11 to no grade, after new points" in grade().out
+    assert "changed from 11 to no grade, after new points" in grade().out
     assert f"gus: needs a look: {OUTDATED_TOTAL}" in grade().out
     assert rows()["gus"]["total"] == ""
     decide(BY_HAND.replace("full", "half") + MORE_POINTS)

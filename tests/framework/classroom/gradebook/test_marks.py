@@ -4,6 +4,7 @@ import csv
 import io
 from pathlib import Path
 
+import openpyxl
 import pytest
 
 from emulators.classroom.sheets import read_table, write_workbook
@@ -73,6 +74,7 @@ def read_page(name="Ida Holm_7"):
     return read(Path(f"grades.results/{name}.html").read_text("utf-8"))
 
 
+@pytest.mark.slow
 def test_the_sheet_names_each_students_other_files(first_output):
     assert f"To mark by hand: {SHEET}" in first_output
     header, bo, ida = read_table(SHEET).rows
@@ -80,6 +82,7 @@ def test_the_sheet_names_each_students_other_files(first_output):
     assert (bo[3], ida[3], rows()["Ida Holm_7"]["other files"]) == ("", "proof.pdf", "proof.pdf")
 
 
+@pytest.mark.slow
 def test_a_class_without_any_marks_has_no_grades_and_no_long_list(first_output):
     assert "2 need marks" in first_output
     assert "To look at" not in first_output
@@ -99,6 +102,7 @@ def test_marks_from_two_assistants_count():
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("first", "second", "reason"),
     [
@@ -131,12 +135,14 @@ def test_marks_count_before_the_cap_and_add_after_it():
     assert "Why <b>?" in page
 
 
+@pytest.mark.slow
 def test_marks_count_in_the_maximum_that_is_scaled():
     mark(Ida="0", Bo="1")
     assert fill("--scale", maximum=100)["Bo"]["Grade"] == "21.43"
     assert "in the lecture's points 3 of 14 points Total, converted" in read_page("Bo Łund_8")
 
 
+@pytest.mark.slow
 def test_a_changed_mark_is_in_the_history():
     mark(Ida="3", Bo="0")
     grade()
@@ -152,12 +158,16 @@ def test_a_mark_that_comes_back_after_a_resubmission_does_not_count():
     hand_in(FILES | {f"{IDA}/proof.pdf": "%PDF, better"})
     grade()
     mark(Ida="1", Bo="0")
-    assert "earlier version: mark the new one in marks-2.csv, row 2" in grade().out
+    assert (
+        "earlier version, with “1” (anna.csv, row 3): mark the new one in marks-2.csv"
+        in grade().out
+    )
     mark("marks-2.csv", SHEET.with_name("marks-2.csv"), Ida="3")
     grade()
     assert get_totals() == ["2", "16"]
 
 
+@pytest.mark.slow
 def test_a_typed_sheet_counts_until_the_student_resubmits():
     SHEET.with_name("mine.csv").write_text("Week 1\nName;Task 3.1\nida holm;1\n8;2\n")
     grade()
@@ -168,6 +178,7 @@ def test_a_typed_sheet_counts_until_the_student_resubmits():
         assert get_totals() == ["4", ""]
 
 
+@pytest.mark.slow
 def test_a_sheet_in_the_code_page_of_windows_keeps_its_marks():
     mark(Ida="1", Bo="2")
     path = SHEET.with_name("anna.csv")
@@ -176,6 +187,7 @@ def test_a_sheet_in_the_code_page_of_windows_keeps_its_marks():
     assert get_totals() == ["4", "14"]
 
 
+@pytest.mark.slow
 def test_a_total_needs_no_marks_and_replaces_them():
     mark(Ida="1")
     decide('[students.7]\ntotal = 5\nreason = "oral"\n[students.8]\ntotal = 6\nreason = "oral"')
@@ -183,6 +195,7 @@ def test_a_total_needs_no_marks_and_replaces_them():
     assert get_totals() == ["6", "5"]
 
 
+@pytest.mark.slow
 def test_work_on_paper_alone_is_marked_after_a_decision():
     decide('[students."Cy Ek"]\nreason = "handed in on paper"')
     fill()
@@ -190,12 +203,14 @@ def test_work_on_paper_alone_is_marked_after_a_decision():
     assert fill()["Cy"]["Grade"] == "2"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "message"),
     [
         ("name,task 3.1\nIda Hol,1\n", "row 2: there is no submission from Ida Hol"),
         ("name,task 3.1\n,1\n", "row 2: it names no student"),
-        ("name,task 2\nIda Holm,1\n", "task 2, which this course does not mark by hand"),
+        ("name,task 2\nIda Holm,1\n", 'under "task 2", but course.toml has task 3.1'),
+        ("name,task 3.1 (Ben)\nIda Holm,1\n", 'under "task 3.1 (Ben)"'),
         ("name,task 3.1 (of 2)\nIda Holm,1\n", "out of 2 for task 3.1, which is now worth 3"),
         ("name,task 3.1,Task 3.1\nIda Holm,1,2\n", "two columns"),
         ("name,points\nIda Holm,1\n", "no column for a task"),
@@ -208,6 +223,49 @@ def test_a_sheet_whose_marks_would_be_lost_is_refused(text, message):
     assert (status, message in " ".join(err.split())) == (2, True)
 
 
+@pytest.mark.slow
+def test_a_workbook_with_marks_on_another_tab_is_refused():
+    mark("anna.xlsx", Ida="1")
+    book = openpyxl.load_workbook(SHEET.with_name("anna.xlsx"))
+    book.copy_worksheet(book.active)
+    book.save(SHEET.with_name("anna.xlsx"))
+    assert "several tabs" in grade().err
+
+
+@pytest.mark.slow
+def test_a_sheet_in_a_subfolder_counts():
+    (SHEET.parent / "ben").mkdir()
+    (SHEET.parent / "ben" / "marks.csv").write_text("name,task 3.1\nIda Holm,2\n")
+    mark(Ida="1")
+    assert "“2” (ben/marks.csv, row 2)" in grade().out
+
+
+@pytest.mark.slow
+def test_a_private_column_does_not_reach_the_student():
+    SHEET.with_name("mine.csv").write_text("name,task 3.1,my comment\nIda Holm,1,copied?\n")
+    grade()
+    assert "Total: 14" in read_page()
+    assert "copied" not in read_page()
+
+
+@pytest.mark.slow
+def test_a_mark_for_work_that_is_set_aside_does_not_count_for_the_partner():
+    SHEET.with_name("mine.csv").write_text("name,task 3.1\n8,0\n7,3\n")
+    decide('[students.8]\nsame_as = "Ida Holm"')
+    grade()
+    assert get_totals() == ["16", "16"]
+
+
+@pytest.mark.slow
+def test_a_document_in_the_projects_manual_is_named_and_has_a_version():
+    project = {f"{IDA}/{name}": "" for name in ("exercise_runner.py", "ruff.toml", "docs/a.md")}
+    for text in ("%PDF", "%PDF, better"):
+        hand_in(FILES | project | {f"{IDA}/docs/more.pdf": text})
+        grade()
+    assert read_table(SHEET.with_name("marks-3.csv")).rows[1][3] == "proof.pdf, docs/more.pdf"
+
+
+@pytest.mark.slow
 def test_moodles_lateness_is_in_the_gradebook():
     fill()
     lateness = [(row["late"], row["how late"]) for row in rows().values()]

@@ -52,6 +52,7 @@ def list_feedback():
         return archive.namelist()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["Cy Ek", "Ek, Cy", "4003", "s3", "CY@example.org"])
 def test_a_decision_may_name_a_student_without_a_submission(name):
     hand_in(TEAM)
@@ -65,11 +66,12 @@ def test_a_partner_gets_the_grade_and_the_report():
     decide(PAIR)
     status, out, _ = run(CANVAS, "--feedback", "back.zip")
     assert (status, read_filled(), list_feedback()) == (0, ["11", "11"], list(TEAM))
-    assert "Possibly groups" not in out
+    assert "perhaps a group" not in out
     page = read(Path("grades.results/Lund, Bo (4002).html").read_text("utf-8"))
     assert "Total: 11 of 11 points · 10 passed The submission that counted: red" in page
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("for_both", "for_partner", "grades"),
     [(-3, 1, ["8", "9"]), (1, -3, ["11", "8"]), (-20, 1, ["0", "1"])],
@@ -83,6 +85,84 @@ def test_a_partners_add_comes_after_that_of_the_submission(for_both, for_partner
     assert read_filled() == grades
 
 
+@pytest.mark.slow
+def test_a_canvas_group_that_nobody_shares_is_listed():
+    hand_in(TEAM)
+    assert "red_4001: perhaps a group: give each other member" in run(CANVAS).out
+
+
+@pytest.mark.slow
+def test_a_decision_for_the_member_whom_canvas_names_stays_theirs():
+    hand_in(TEAM)
+    decide(f'{PAIR}[students."Ida Holm"]\nadd = -1\nreason = "migraine"')
+    run(CANVAS, "--feedback", "back.zip")
+    assert read_filled() == ["10", "11"]
+    assert b"migraine" not in zipfile.Path("back.zip", *TEAM).read_bytes()
+
+
+@pytest.mark.slow
+def test_a_decision_can_be_for_an_author_alone():
+    upload = "holmida_4001_9001_exercise1.py"
+    hand_in({upload: ONE})
+    for_ida = '[students.s1]\nsame_as = "Ida Holm"\nadd = 1\nreason = "appeal"'
+    decide(PAIR.replace("red", "Ida Holm") + for_ida)
+    run(CANVAS, "--feedback", "back.zip")
+    assert read_filled() == ["3", "2"]
+    assert b"Total: 3 of" in zipfile.Path("back.zip", upload).read_bytes()
+
+
+@pytest.mark.slow
+def test_a_partners_new_add_beside_a_resubmission_needs_a_look():
+    hand_in({"red_4001_9001_exercise1.py": ONE})
+    decide(PAIR)
+    run(CANVAS)
+    hand_in(TEAM)
+    decide(f'{PAIR}add = 1\nreason = "appeal"')
+    assert "may have resubmitted since your decision" in run(CANVAS).out
+
+
+@pytest.mark.slow
+def test_a_total_for_work_by_mail_needs_a_look_once_the_group_hands_in():
+    others = {"Cy Ek_703_assignsubmission_file/a.py": ALL}
+    hand_in(others)
+    decide(MAIL.replace("Cy Ek", "Bo Lund"))
+    run(MOODLE.format("Red"))
+    hand_in(others | {"Red_58_assignsubmission_file/a.py": ALL})
+    assert "Red_58 may have resubmitted since your decision" in run(MOODLE.format("Red")).out
+
+
+@pytest.mark.slow
+def test_a_members_change_is_listed_when_their_decision_comes_and_goes():
+    hand_in({"Red_58_assignsubmission_file/a.py": ONE})
+    run(MOODLE.format("Red"))
+    decide('[students."Bo Lund"]\nadd = 1\nreason = "appeal"')
+    assert "Bo Lund (702): changed from 2 to 3, after a new" in run(MOODLE.format("Red")).out
+    decide("")
+    assert "for Bo Lund (702) from 3 to 2, after the removal" in run(MOODLE.format("Red")).out
+    assert not Path("grades.results/Bo Lund (702).html").exists()
+
+
+@pytest.mark.slow
+def test_a_member_with_a_folder_of_their_own_gets_neither_grade():
+    hand_in({"Red_58_assignsubmission_file/a.py": ONE, "Bo Lund/a.py": ALL})
+    assert run(MOODLE.format("Red")).status == 1
+    assert read_filled("Full name") == ["Ida Holm"]
+
+
+@pytest.mark.slow
+def test_an_author_without_a_row_is_reported_although_a_partner_has_one():
+    hand_in({"dalida_4009_9001_exercise1.py": ALL})
+    decide(PAIR.replace("red", "4009"))
+    assert "Enter by hand: 11 for dalida" in run(CANVAS).out
+
+
+def test_a_column_of_partners_does_not_swap_their_grades():
+    hand_in({"ida/exercise1.py": ALL, "bo/exercise1.py": ONE})
+    run("Name,Login,Pair,Points\nIda H,ida,bo,\nBo L,bo,ida,\n", "--grade-column", "Points")
+    assert read_filled("Points") == ["13", "2"]
+
+
+@pytest.mark.slow
 def test_a_partner_follows_a_resubmission():
     hand_in({"red_4001_9001_exercise1.py": ONE})
     decide(PAIR)
@@ -91,6 +171,7 @@ def test_a_partner_follows_a_resubmission():
     assert "Lund, Bo (4002): changed from 2 to 13, after a new file" in run(CANVAS).out
 
 
+@pytest.mark.slow
 def test_a_partners_add_needs_a_look_after_a_resubmission():
     hand_in({"red_4001_9001_exercise1.py": ONE})
     decide(f'{PAIR}add = 1\nreason = "appeal"')
@@ -102,6 +183,7 @@ def test_a_partners_add_needs_a_look_after_a_resubmission():
     assert run(CANVAS).status == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("decision", [MAIL, PAIR.replace("Bo Lund", "Cy Ek")])
 def test_a_decision_needs_a_look_once_its_student_hands_in(decision):
     hand_in(TEAM)
@@ -112,6 +194,7 @@ def test_a_decision_needs_a_look_once_its_student_hands_in(decision):
     assert read_filled() == ["11"]
 
 
+@pytest.mark.slow
 def test_a_partner_of_a_submission_that_needs_a_look_has_no_grade():
     hand_in({"red_4001_9001_link.txt": "https://example.org/work"})
     decide(PAIR)
@@ -119,16 +202,19 @@ def test_a_partner_of_a_submission_that_needs_a_look_has_no_grade():
     assert read_filled() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ('[students.red]\nsame_as = "4001"', "names their own submission"),
+        ('[students.red]\nsame_as = "4001"', "names this very submission"),
+        (PAIR + MAIL.replace("Cy Ek", "4001"), "4001 may be red_4001 or Holm, Ida (4001)"),
+        (PAIR.replace("red", "Ida Holm") + MAIL.replace("Cy Ek", "Ida Holm"), "name a submission"),
         (PAIR.replace("red", "blue"), "no submission from blue, nor a row in the sheet"),
-        (PAIR.replace("red", "4003"), "has handed in nothing"),
+        (PAIR.replace("red", "4003"), "the download has nothing from Ek, Cy"),
         (PAIR + '[students.4003]\nsame_as = "4002"', "shares the submission red_4001"),
         (PAIR + 'total = 1\nreason = "a"', "not with total or file"),
         (PAIR + "add = 1", "the reason is missing"),
-        ('[students.4003]\nfile = "a.py"\nreason = "a"', "needs a submission of their own"),
+        ('[students.4003]\nfile = "a.py"\nreason = "a"', "needs the name of a submission"),
     ],
 )
 def test_a_mistake_in_sharing_is_refused(text, message):
@@ -138,6 +224,7 @@ def test_a_mistake_in_sharing_is_refused(text, message):
     assert (status, message in " ".join(err.split())) == (2, True)
 
 
+@pytest.mark.slow
 def test_a_name_that_an_absent_namesake_has_too_is_refused():
     hand_in({"Cy Ek_701_assignsubmission_file/a.py": ALL})
     decide(MAIL)
@@ -147,6 +234,7 @@ def test_a_name_that_an_absent_namesake_has_too_is_refused():
     )
 
 
+@pytest.mark.slow
 def test_a_decision_that_was_applied_keeps_its_submission():
     hand_in({"Red_703_assignsubmission_file/a.py": ALL})
     decide(MAIL.replace("Cy Ek", "703"))
@@ -162,6 +250,7 @@ def test_a_member_of_a_moodle_group_can_have_a_decision_of_their_own():
     assert read_filled("Grade") == ["2", "3"]
 
 
+@pytest.mark.slow
 def test_moodle_gets_feedback_for_a_student_without_a_submission():
     hand_in({"Ida Holm_701_assignsubmission_file/a.py": ALL})
     decide(MAIL)
@@ -169,6 +258,7 @@ def test_moodle_gets_feedback_for_a_student_without_a_submission():
     assert "Cy Ek_703_assignsubmission_file/feedback.html" in list_feedback()
 
 
+@pytest.mark.slow
 def test_moodle_gets_no_participants_number_where_it_expects_a_groups():
     hand_in({"Red_58_assignsubmission_file/a.py": ALL})
     decide(MAIL)
@@ -176,6 +266,7 @@ def test_moodle_gets_no_participants_number_where_it_expects_a_groups():
     assert list_feedback() == ["Red_58_assignsubmission_file/feedback.html"]
 
 
+@pytest.mark.slow
 def test_a_folder_with_a_groups_name_is_graded_for_its_members():
     hand_in({"Cy Ek_703_assignsubmission_file/a.py": ALL, "Red/a.py": ONE})
     run(MOODLE.format("Red"))
@@ -196,23 +287,28 @@ def test_rows_that_name_one_repository_share_its_grade(header, cell):
     assert read_filled("Points") == ["13", "13", ""]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("folder", "sheet"),
     [
         ("anna", "Fornavn,Efternavn,Points\nAnna,Berg,\nAnna,Dal,\n"),
+        ("1", "Name,ID,Group,Points\nIda,1,2,\nBo,2,1,\n"),
+        ("work", "Name,Repo,Points\nIda,example.org/ida/work,\nBo,example.org/bo/work,\n"),
         ("20260001", "Name,ID,Points\nIda,20260001,\nBo,20260001,\n"),
     ],
 )
-def test_namesakes_and_a_repeated_number_share_no_grade(folder, sheet):
+def test_rows_that_fit_a_folder_by_chance_share_no_grade(folder, sheet):
     hand_in({f"{folder}/exercise1.py": ALL})
     assert run(sheet, "--grade-column", "Points").status == 1
     assert read_filled("Points") == ["", ""]
 
 
+@pytest.mark.slow
 def test_the_overview_shows_who_has_no_grade():
     hand_in(TEAM)
     decide(PAIR)
     run(CANVAS)
     page = read(Path("grades.html").read_text("utf-8"))
     assert "Ek, Cy no submission Lund, Bo same as red_4001 11 2 13 11 graded" in page
+    assert "red Holm, Ida; Lund, Bo 11" in page
     assert list(rows()) == ["Lund, Bo (4002)", "red_4001"]

@@ -36,7 +36,7 @@ def test_moodle_gets_a_page_for_everybody_who_has_a_number(tmp_path, page):
     pages = [StudentPage(ida, page), StudentPage(Student("Default", System.MOODLE), page)]
     lines, is_complete = write_feedback(path, System.MOODLE, pages)
     assert contents(path) == {"Ida Holm_731_assignsubmission_file/feedback.html": b"<p>Well"}
-    assert lines[1] == "No feedback, because the download has no number for them: Default."
+    assert lines[1] == "No feedback, because Moodle has no folder for them alone: Default."
     assert not is_complete
 
 

@@ -313,10 +313,9 @@ def test_row_that_contradicts_the_download_is_not_filled(fill, sheet, ida):
     assert (filled.cells, filled.is_complete) == ({(2, 2): "9.5"}, False)
 
 
-def test_a_group_of_canvas_is_told(fill):
-    assert (
-        "Possibly groups" in fill(CANVAS, grade(System.CANVAS, "red", "4021"), title="Gossip").said
-    )
+def test_a_group_of_canvas_fills_the_row_of_the_member_it_names(fill):
+    filled = fill(CANVAS, grade(System.CANVAS, "red", "4021"), title="Gossip")
+    assert filled.cells == {(3, 5): "9.5"}
 
 
 def test_a_grade_stays_within_what_the_system_takes(fill):
