@@ -127,7 +127,6 @@ class ClassOverview:
         script = Path(__file__).with_name("class_page.js").read_text(encoding="utf-8")
         style = Path(__file__).with_name("class_page.css").read_text(encoding="utf-8")
         body = [
-            f"<style>\n{style}</style>",
             *render_student_table(self._list_table_rows()),
             *self._render_reasons(entries),
             *_render_points(self._grades),
@@ -136,7 +135,8 @@ class ClassOverview:
             *self._render_equal_files(),
             f'<script type="module">\n{script}</script>',
         ]
-        return render_page(self._lecture, "Class overview", self._render_header(len(entries)), body)
+        header = self._render_header(len(entries))
+        return render_page(self._lecture, "Class overview", header, body, style)
 
     def _render_header(self, reason_count: int) -> Iterator[str]:
         counts = Counter(grade.status for grade in self._grades)

@@ -20,7 +20,9 @@ _RUN_DATA_TAG = '<script type="application/json" class="run">'
 """Starts the line in which `render_run` stores a run. A page with such a line gets the player."""
 
 
-def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[str]) -> str:
+def render_page(
+    lecture: int, about: str, header: Iterable[str], body: Iterable[str], more_style: str = ""
+) -> str:
     """Return a whole HTML document, with the player embedded if the body contains a run.
 
     `about` is a text that names the student or the class. `header` and `body` are lines of HTML.
@@ -32,7 +34,7 @@ def render_page(lecture: int, about: str, header: Iterable[str], body: Iterable[
         '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width, initial-scale=1">',
         f"<title>{subtitle}, {title}</title>",
-        f"<style>\n{style}</style>\n</head>\n<body>\n<main>",
+        f"<style>\n{style}{more_style}</style>\n</head>\n<body>\n<main>",
         f"<header>\n<h1>{title}</h1>\n<p>{subtitle}</p>",
         *header,
         "</header>",

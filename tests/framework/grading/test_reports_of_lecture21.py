@@ -71,3 +71,9 @@ def test_plain_run_notices_a_lost_shard(tmp_path):
     answer = command(*program, "--type", "async", "--devices", 6, "--seed", 4, "--quiet")
     assert answer.status == 1
     assert re.search(r"Finished, but no group has shard \d", answer.out)
+
+
+def test_shard_that_moves_while_locked_fails_the_search(tmp_path):
+    grader = judging(21, mutant(21, "moves_locked_shard", tmp_path))
+    verdict = grader.grade(grader.cases["every_order_of_a_move_and_a_transaction"])
+    assert verdict.outcome == "failed"

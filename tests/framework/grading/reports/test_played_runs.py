@@ -24,6 +24,7 @@ from emulators.grading.verdicts.verdict import Verdict
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.packing import pack_description, unpack_description
 from emulators.visualization.story import Story
+from tests.framework.command_line import command
 from tests.framework.grading.small_submissions import CASES, handed_in, report, verdicts
 
 RAISES = "{}['no such key']"
@@ -172,3 +173,9 @@ def test_syntax_error_quotes_its_line(tmp_path):
     [verdict] = verdicts(handed_in(tmp_path, "if self.index = 0: pass"), CASES[:1])
     assert verdict.details == ("11  if self.index = 0: pass\n       ^\n",)
     assert "\n" not in verdict.happened
+
+
+def test_syntax_error_shows_its_line_in_the_terminal(tmp_path):
+    (tmp_path / "exercise1.py").write_text("if ready = 0: pass\n")
+    out = command("grade", "--lecture", 1, "--exercises", tmp_path).out
+    assert out.count("1  if ready = 0: pass\n") == 1

@@ -75,7 +75,7 @@ def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tm
     for form in REPORT_FORMATS:
         write_report(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")
-        assert len(text) < (len(embedded_player) + 20_500 if form == "html" else 20_000)
+        assert len(text) < 20_000 + (len(embedded_player) if form == "html" else 0)
         assert not re.search("[\x00-\x08\x0b-\x1f\u202e]", text)
         {"junit": ET.fromstring, "html": Page}.get(form, json.loads)(text)
 
