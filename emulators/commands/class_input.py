@@ -245,7 +245,9 @@ class ClassInput:
             )
         if self._request.decisions or file.exists():
             old_rows = match_rows(read_gradebook(self.paths.gradebook), self.roster.students)
-            decided = [name for name, row in old_rows.by_submission.items() if row.get("decision")]
+            decided = {
+                name: row.get("decision", "") for name, row in old_rows.by_submission.items()
+            }
             return read_decisions(file, lecture, self._suite, self.roster, decided)
         return Decisions()
 

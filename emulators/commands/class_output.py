@@ -89,8 +89,7 @@ def _write_gradebook(class_input: ClassInput, grades: Sequence[Grade], lecture: 
     gradebook = class_input.paths.gradebook
     written_files = class_input.written_files
     old_rows = read_gradebook(gradebook)
-    submissions = [grade.student.submission for grade in grades]
-    dropped_count = match_rows(old_rows, submissions).missing_count
+    dropped_count = match_rows(old_rows, class_input.roster.students).missing_count
     with written_files.replacing(gradebook, always_copy=True):
         write_gradebook(gradebook, grades, class_input.cases, lecture)
     copy = written_files.copies.get(gradebook)

@@ -155,7 +155,7 @@ class SubmissionContents:
         return self._content_cache[path]
 
 
-def hash_contents(items: Sequence[DownloadItem], with_docs: bool = False) -> str:
+def hash_contents(items: Sequence[DownloadItem], with_docs: bool = True) -> str:
     """Return a hash of what a student has handed in, however the files are named and packed.
 
     Of large or unreadable files, only the size counts.

@@ -7,7 +7,7 @@ student's total, chooses which of their files is graded, or gives them another s
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -83,11 +83,11 @@ class Decisions:
 
 
 def read_decisions(
-    file: Path, lecture: int, cases: Sequence[Case], roster: Roster, decided: Collection[str] = ()
+    file: Path, lecture: int, cases: Sequence[Case], roster: Roster, decided: Mapping[str, str]
 ) -> Decisions:
     """Read a file of decisions. Raises one `UsageError` that names all mistakes in it.
 
-    `decided` are the submissions that had a decision at the last grading.
+    `decided` has the text of each submission's decision at the last grading.
     """
     document = read_toml(file, "decisions")
     if "lecture" not in document:
@@ -113,24 +113,18 @@ def read_decisions(
 
 
 def _read_students(
-    tables: Mapping[str, Any], roster: Roster, decided: Collection[str]
+    tables: Mapping[str, Any], roster: Roster, decided: Mapping[str, str]
 ) -> tuple[dict[str, Decision], list[str]]:
     """Return the decisions by the exact names of their students, and the mistakes in the tables."""
     decisions: dict[str, Decision] = {}
     mistakes = []
-    is_sharing = any(isinstance(table, dict) and "same_as" in table for table in tables.values())
     for name, table in tables.items():
+        table_mistakes = [f"{name}: {text}" for text in _find_decision_mistakes(table, roster)]
         matches = roster.find(name)
-        submissions = list(filter(roster.has_handed_in, matches))
-        # Canvas has the same id for a group's submission and for one member. That matters only if
-        # others share the submission. A name that was applied before keeps its meaning.
-        is_one_grade = roster.find_work(name) == submissions and not is_sharing
-        if len(submissions) == 1 and (is_one_grade or submissions[0] in decided):
-            matches = submissions
-
-        table_mistakes = [
-            f"{name}: {mistake}" for mistake in _find_decision_mistakes(table, roster)
-        ]
+        if len(matches) > 1 and not table_mistakes:
+            # A decision that was applied before stays with its student, whoever the sheet adds.
+            text = str(Decision(**table))
+            matches = [match for match in matches if decided.get(match) == text] or matches
         if len(matches) != 1:
             table_mistakes.insert(0, roster.describe_mismatch(name))
         mistakes.extend(table_mistakes)
@@ -148,7 +142,7 @@ def _read_students(
         if "same_as" not in table:
             continue
         member, *_ = roster.find(table["same_as"])
-        if roster.get_owner(member) and member in decisions:
+        if roster.get_submission(member) and member in decisions:
             mistakes.append(
                 f"{name}: {member} has a decision of their own, so name a submission in same_as, "
                 f"such as {decisions[member].same_as}"
@@ -159,7 +153,7 @@ def _read_students(
 def _resolve_sharing(name: str, decision: Decision, roster: Roster) -> tuple[str, Decision]:
     """Return whom a decision is about, and the decision with the exact name of what they share."""
     if not decision.same_as:
-        return name, decision._replace(same_as=roster.get_owner(name) or "")
+        return name, decision._replace(same_as=roster.get_submission(name) or "")
     [source] = roster.find_work(decision.same_as)
     if source == name:  # The decision is for the author alone, and not for those who share.
         name = roster.get_author(name) or name
@@ -172,6 +166,8 @@ def _find_sharing_mistakes(decisions: Mapping[str, Decision], roster: Roster) ->
         if decision.file and not roster.has_handed_in(name):
             yield f"{name}: file needs the name of a submission"
         if not source:
+            if decision.add < 0 and decision.total is None and not roster.has_handed_in(name):
+                yield f"{name} has no submission to deduct points from: add same_as or total"
             continue
         if source == name:
             yield f"{name}: same_as names this very submission"

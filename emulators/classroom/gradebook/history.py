@@ -70,6 +70,8 @@ class _Basis(msgspec.Struct):
     shared_files: str | None = None
     decided_shared_files: str | None = None
     shared_decision: str = ""
+    covers_docs: bool = False
+    """Whether the hashes cover a project's folder ``docs``. Those of earlier releases do not."""
 
 
 class _HistoryFile(msgspec.Struct):
@@ -121,16 +123,42 @@ class GradeHistory:
             pass
         except OSError, ValueError, msgspec.DecodeError:
             warn(f"{self._file} cannot be read, so the reasons for changed grades are incomplete")
-        for name in roster.students:
-            # Whoever had a grade without a submission keeps their history when they hand one in.
-            former_name = roster.get_author(name)
-            if name not in self._previous and former_name in self._previous:
-                self._previous[name] = self._previous.pop(former_name)
+        self._first_files: dict[str, str | None] = {}
+        self._follow_new_names(roster)
+
+    def _follow_new_names(self, roster: Roster) -> None:
+        """Give each new submission the history of the work that its students had before.
+
+        That may have come by mail, or from another member of a group, or have had no files at all.
+        """
+        for name in roster.students.keys() - self._previous.keys():
+            members = [member for member in roster.list_members(name) if member in self._previous]
+            for member in members:
+                basis = self._previous[member]
+                if basis.shared_from is None:  # The member had work of their own.
+                    self._first_files[name] = basis.files
+                elif basis.shared_from not in roster.students and name not in self._previous:
+                    self._rename(basis.shared_from, name)
+            author = roster.get_author(name)
+            if name not in self._previous and author in self._previous:
+                self._previous[name] = self._previous.pop(author)
+
+    def _rename(self, former_name: str, name: str) -> None:
+        if former_name not in self._previous:
+            return
+        self._previous[name] = msgspec.structs.replace(self._previous[former_name])
+        for basis in self._previous.values():
+            if basis.shared_from == former_name:
+                basis.shared_from = name
+                basis.decision = basis.decision.replace(former_name, name, 1)
 
     def add_submission(self, hand_in: HandIn, job: GradingJob) -> None:
         """Take note of a student's files. Without a history, use their old row and result."""
         name = hand_in.student.submission
         self._files[name] = hash_contents(hand_in.attempts[-1])
+        if name in self._previous and not self._previous[name].covers_docs:
+            earlier_hash = hash_contents(hand_in.attempts[-1], with_docs=False)
+            _replace_hash(self._previous[name], earlier_hash, self._files[name])
         row = self._rows.get(name)
         if name in self._previous or row is None:
             return
@@ -144,17 +172,19 @@ class GradeHistory:
                 basis.files = basis.decided_files = self._files[name]
         self._previous[name] = basis
 
-    def had_decision(self, name: str) -> bool:
-        """Return whether there was a decision about a student at the last grading."""
-        return name in self._previous and bool(self._previous[name].decision)
+    def get_files_hash(self, name: str) -> str:
+        """Return the hash of what a student has handed in, which may be nothing."""
+        return self._files[name]
 
     def has_resubmitted(self, name: str) -> bool:
         """Return whether a student's files are others than when they were first graded."""
         return self._get_first_files(name) != self._files[name]
 
     def _get_first_files(self, name: str) -> str:
-        old = self._previous.get(name)
-        return (old and (old.first_files or old.files)) or self._files[name]
+        first_files = self._first_files.get(name)
+        if old := self._previous.get(name):
+            first_files = old.first_files or old.files
+        return first_files or self._files[name]
 
     def find_typed_totals(self, decisions: Mapping[str, Decision]) -> dict[str, str]:
         """Return the totals in the gradebook that the last grading did not give, by submission.
@@ -190,6 +220,7 @@ class GradeHistory:
             first_files=self._get_first_files(name),
             marks=", ".join(_format_total(mark.points) for mark in grade.marks),
             needs_marks=grade.status is Status.NEEDS_MARKS,
+            covers_docs=True,
         )
         if grade.shared_from:
             new.shared_from = grade.shared_from.submission
@@ -220,6 +251,18 @@ class GradeHistory:
             if not old.needs_marks or _list_reasons(old, new) != [_NEW_MARKS]:
                 grade = replace(grade, concerns={**grade.concerns, Concern.CHANGED: change})
         return grade
+
+    def compare_member(self, grade: Grade) -> str | None:
+        """Record the grade of a student without a row or a decision of their own.
+
+        Return its change if they had a decision. Any other change is that of their submission.
+        """
+        name = grade.student.submission
+        had_decision = name in self._previous and self._previous[name].decision
+        self.compare(grade, decision=None)
+        if not had_decision:
+            self._changes.pop(name, None)
+        return self._changes.get(name)
 
     def _read_maximum(self, name: str) -> str | None:
         """Return the maximum in the old gradebook, if that has a row for the submission."""
@@ -271,6 +314,14 @@ class GradeHistory:
         self.save()
 
 
+def _replace_hash(basis: _Basis, earlier_hash: str, new_hash: str) -> None:
+    """Convert the hashes that an earlier release has stored for files that are still the same."""
+    if basis.files == earlier_hash:
+        basis.files = new_hash
+    if basis.decided_files == earlier_hash:
+        basis.decided_files = new_hash
+
+
 def _explain_outdated_decision(grade: Grade, basis: _Basis) -> list[str]:
     """Return what has changed since the decision about a grade was made."""
     reasons = []
@@ -303,11 +354,9 @@ def _find_decided_shared_files(decision: Decision, old: _Basis, new: _Basis) -> 
     """Like `_find_decided_files`, but for the submission whose grade the student gets."""
     if not _has_new_decision(old, new):
         return old.decided_shared_files
-    return (
-        None
-        if _has_new_shared_files(old, new) and _may_precede_files(decision)
-        else new.shared_files
-    )
+    if _has_new_shared_files(old, new) and _may_precede_files(decision):
+        return None
+    return new.shared_files
 
 
 def _may_precede_files(decision: Decision) -> bool:
@@ -340,12 +389,8 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
     elif old.maximum not in (None, new.maximum) and old.course == new.course:
         reasons.append("a change to the key required in course.toml")
     # For other files or tasks, the marks differ even if nobody has entered any.
-    is_same_work = (old.files, old.shared_files, old.points) == (
-        new.files,
-        new.shared_files,
-        new.points,
-    )
-    if old.marks != new.marks and is_same_work:
+    has_same_files = old.files == new.files and old.shared_files == new.shared_files
+    if old.marks != new.marks and has_same_files and old.points == new.points:
         reasons.append(_NEW_MARKS)
     if old.shared_decision != new.shared_decision and old.shared_from == new.shared_from:
         reasons.append("a decision about the shared submission")

@@ -109,7 +109,7 @@ class MarkSheets:
         """Return the submission that stands for a student's work, which they may share."""
         source = name
         if not self._roster.has_handed_in(name):  # Work that is set aside keeps its own marks.
-            source = self._roster.get_owner(name) or self._decisions.get_source(name)
+            source = self._roster.get_submission(name) or self._decisions.get_source(name)
         return self._list_team(self._roster.students[source])[0].submission
 
     def _list_team(self, student: Student) -> list[Student]:

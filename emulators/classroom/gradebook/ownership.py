@@ -136,6 +136,10 @@ def _is_later_download(owner: Owner, results: Path, hand_ins: Sequence[HandIn]) 
         return False
     old_hashes = read_file_hashes(results)
     unchanged_names = [
-        name for name in owner.submissions if old_hashes.get(name) == hash_contents(attempts[name])
+        name
+        for name in owner.submissions
+        if old_hashes.get(name) == hash_contents(attempts[name])
+        or old_hashes.get(name)
+        == hash_contents(attempts[name], with_docs=False)  # earlier releases
     ]
     return len(unchanged_names) > len(owner.submissions) * _MAX_SHARE

@@ -27,13 +27,13 @@ class Roster:
     def __init__(self, submitters: Sequence[Student], layout: SheetLayout | None = None) -> None:
         self.students: dict[str, Student] = {}
         """Everybody, by the name of their submission."""
-        self._submissions = {student.submission for student in submitters}
+        self._submitters = {student.submission for student in submitters}
         self._layout = layout
         self._finder = RowFinder(submitters, layout) if layout else None
         self._matches: dict[str, RowMatch] = {}
         self._by_row: dict[int, str] = {}
         """The student whom each row of the sheet stands for."""
-        self._owners: dict[str, str] = {}
+        self._submission_by_student: dict[str, str] = {}
         """The submission whose grade goes to each student of the sheet, if there is one."""
         self._authors: dict[str, str] = {}
         """The student of the sheet behind each submission that is not a group's."""
@@ -43,36 +43,35 @@ class Roster:
             self.students[student.submission] = _add_details(student, match)
             self._matches[student.submission] = match
         self._has_groups = any(match.is_group for match in matches)
-        if layout:
-            self._add_other_students(layout)
-
-        self._by_normal_name: dict[str, list[str]] = defaultdict(list)
         self._by_alias: dict[str, list[str]] = defaultdict(list)
-        for name in self.students:
-            self._by_normal_name[_normalize(name)].append(name)
         for student in submitters:
             for alias in _list_aliases(student):
                 self._by_alias[alias].append(student.submission)
+        if layout:
+            self._add_other_students(layout)
+        self._by_normal_name: dict[str, list[str]] = defaultdict(list)
+        for name in self.students:
+            self._by_normal_name[_normalize(name)].append(name)
 
     def _add_other_students(self, layout: SheetLayout) -> None:
-        owners = {
+        submission_by_row = {
             row.index: submission
             for submission, match in self._matches.items()
             for row in match.rows
             if not match.doubt
         }
-        used_names = {name.casefold() for name in self.students}
+        used_names = {name.casefold() for name in [*self.students, *self._by_alias]}
         for row in layout.rows:
             student = _build_student(row, layout.system, used_names)
             name = student.submission
             self.students[name] = student
             self._matches[name] = RowMatch([row])
             self._by_row[row.index] = name
-            if owner := owners.get(row.index):
-                self._owners[name] = owner
-                match = self._matches[owner]
-                if len(match.rows) == 1 and not match.is_perhaps_group:
-                    self._authors[owner] = name
+            if submission := submission_by_row.get(row.index):
+                self._submission_by_student[name] = submission
+                match = self._matches[submission]
+                if len(match.rows) == 1 and not match.is_group and not match.is_perhaps_group:
+                    self._authors[submission] = name
 
     # -- names
 
@@ -92,11 +91,15 @@ class Roster:
 
     def find_work(self, name: str) -> list[str]:
         """Like `find`, but a member of a group stands for the group's submission."""
-        return list(dict.fromkeys(self._owners.get(match, match) for match in self.find(name)))
+        return list(
+            dict.fromkeys(
+                self._submission_by_student.get(match, match) for match in self.find(name)
+            )
+        )
 
     def _get_own_submission(self, name: str) -> str | None:
-        owner = self._owners.get(name, "")
-        return owner if owner in self._authors else None
+        submission = self._submission_by_student.get(name)
+        return submission if submission in self._authors else None
 
     def describe_mismatch(self, name: str) -> str:
         """Return a message that a name fits no student, or several."""
@@ -115,20 +118,20 @@ class Roster:
 
     def has_handed_in(self, name: str) -> bool:
         """Return whether a student has a submission of their own in the download."""
-        return name in self._submissions
+        return name in self._submitters
 
-    def get_owner(self, name: str) -> str | None:
+    def get_submission(self, name: str) -> str | None:
         """Return the submission whose grade a student of the sheet gets without any decision."""
-        return self._owners.get(name)
+        return self._submission_by_student.get(name)
 
     def get_author(self, submission: str) -> str | None:
         """Return the student of the sheet who has a submission to themselves, if there is one."""
         return self._authors.get(submission)
 
     def list_members(self, submission: str) -> list[str]:
-        """Return the students of the sheet who are known to be in a submission's group."""
+        """Return the students of the sheet behind a submission: its author, or its group."""
         match = self._matches[submission]
-        if match.doubt or submission in self._authors or not self.has_handed_in(submission):
+        if match.doubt or not self.has_handed_in(submission):
             return []
         return [self._by_row[row.index] for row in match.rows]
 
@@ -140,7 +143,7 @@ class Roster:
         """Return whether the course system passes the feedback on a submission to this student."""
         if self.has_handed_in(name):
             return False
-        return self.get_owner(name) == submission or self.may_lack_members(submission)
+        return self.get_submission(name) == submission or self.may_lack_members(submission)
 
     def address_feedback(self, student: Student, system: System) -> Student:
         """Return a student with the number, if any, by which `system` knows them for feedback."""
@@ -163,9 +166,11 @@ class Roster:
         matches = []
         for name in names:
             match = self._matches[name]
-            if self.has_handed_in(name) and match.rows and not match.doubt:
+            if self.has_handed_in(name) and match.rows:
                 rows = [row for row in match.rows if self._by_row[row.index] not in named_students]
-                match = replace(match, rows=rows, is_group=match.is_group or not rows)
+                match = replace(
+                    match, rows=match.rows if match.doubt else rows, is_superseded=not rows
+                )
             matches.append(match)
         return matches
 
@@ -174,7 +179,7 @@ class Roster:
         return [
             student
             for name, student in self.students.items()
-            if name not in names and name not in self._owners
+            if name not in names and name not in self._submission_by_student
         ]
 
 
@@ -186,8 +191,9 @@ def _add_details(student: Student, match: RowMatch) -> Student:
         student = replace(student, members=tuple(row.label for row in match.rows))
     delays = [row.delay for row in match.rows if row.delay is not None]
     if delays and student.system is System.MOODLE:
-        # A member of a group may have an extension that the others lack.
-        late = "yes" if all(delays) else "perhaps" if any(delays) else "no"
+        late = "yes" if all(delays) else "no"
+        if any(delays) and not all(delays):  # Only some members have an extension.
+            late = "perhaps"
         student = replace(student, late=late, delay=max(delays))
     return student
 

@@ -201,9 +201,10 @@ class FilledSheet:
             self._matched_rows.update(row.index for row in match.rows)
             student = grade.student
             rows_of_sharers = shared_rows[student.submission]
-            if match.doubt and any(row in rows_of_sharers for row in match.rows):
-                continue  # A decision says which of the rows is meant.
-            if not match.rows and not match.doubt and not match.is_group:
+            is_row_chosen = not match.is_group and any(row in rows_of_sharers for row in match.rows)
+            if match.is_superseded or (match.doubt and is_row_chosen):
+                continue
+            if not match.rows and not match.doubt:
                 if rows_of_sharers and student.system is System.FOLDERS:
                     warning = "Without a row of its own, and entered only for those who share it"
                     self._labels_by_warning[warning].append(_describe_student(student))

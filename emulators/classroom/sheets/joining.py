@@ -49,6 +49,8 @@ class RowMatch:
     """Whether the submission may be from a group, of which only this member is known."""
     is_group: bool = False
     """Whether the sheet names the submission as these students' group, even if it has only one."""
+    is_superseded: bool = False
+    """Whether the submission has no rows only because their students have grades of their own."""
 
 
 def match_students(students: Sequence[Student], layout: SheetLayout) -> list[RowMatch]:
@@ -67,7 +69,7 @@ def match_students(students: Sequence[Student], layout: SheetLayout) -> list[Row
         # A match by name cannot contest a match by an identifier, which is more reliable.
         claims = all_claims if match.is_by_name else identifier_claims
         if not match.doubt and any(claims[row.index] > 1 for row in match.rows):
-            checked_matches.append(RowMatch(match.rows, doubt="several submissions match one row"))
+            checked_matches.append(replace(match, doubt="several submissions match one row"))
         else:
             checked_matches.append(match)
 
@@ -75,7 +77,7 @@ def match_students(students: Sequence[Student], layout: SheetLayout) -> list[Row
     contested_rows = {row.index for match in checked_matches if match.doubt for row in match.rows}
     return [
         replace(match, rows=[row for row in match.rows if row.index not in contested_rows])
-        if match.is_group
+        if match.is_group and not match.doubt
         else match
         for match in checked_matches
     ]
@@ -117,9 +119,13 @@ class RowFinder:
             if self._find_keyed_rows(student, key)
         }
         """The kinds of identifiers that the download and the sheet have in common."""
-        folders = [student for student in students if student.system is System.FOLDERS]
-        self._has_personal_folders = any(map(self._fits_outsider, folders))
-        """Whether a column of groups has the names of folders only by chance, as of partners."""
+        self._is_also_outsider = {
+            student.submission: self._fits_outsider(student)
+            for student in students
+            if student.system is System.FOLDERS
+            and self._by_group[fold_as_file_name(student.submission)]
+        }
+        """For each folder with a group's name, whether a student outside it has that name too."""
 
     def find(self, text: str) -> list[StudentRow]:
         """Return the rows that have a name, address, login or number that a person has typed."""
@@ -240,9 +246,13 @@ class RowFinder:
         if not rows:
             rows = self._find_rows_sharing_login(student.submission)
             return RowMatch(rows, is_group=True) if rows else None
-        if self._has_personal_folders:
-            # A number may be a student's just as well as a group's.
-            return RowMatch(doubt=_SEVERAL_ROWS) if folder_name.isdigit() else None
+        is_also_outsider = self._is_also_outsider
+        if folder_name.isdigit() and any(is_also_outsider.values()):
+            return RowMatch(doubt=_SEVERAL_ROWS)  # The folders may have students' numbers.
+        if len(is_also_outsider) > 1 and all(is_also_outsider.values()):
+            return None  # The column names each student's partner.
+        if is_also_outsider[student.submission]:
+            return RowMatch(doubt=_SEVERAL_ROWS)
         addresses = {
             fold_text(cell).rstrip("/").removesuffix(".git")
             for row in rows
@@ -254,9 +264,9 @@ class RowFinder:
         return RowMatch(rows, is_group=True)
 
     def _fits_outsider(self, student: Student) -> bool:
-        """Return whether a folder has the name of a group, and of a student who is not in it."""
+        """Return whether a folder with a group's name also has that of a student outside it."""
         member_rows = self._by_group[fold_as_file_name(student.submission)]
-        own_rows = self._match_in_any_table(student).rows if member_rows else ()
+        own_rows = self._match_in_any_table(student).rows
         return any(row not in member_rows for row in own_rows)
 
     def _find_rows_sharing_login(self, folder_name: str) -> list[StudentRow]:

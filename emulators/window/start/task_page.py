@@ -132,7 +132,7 @@ class TaskPage(QScrollArea):
             self._replace_cards(case_names)
         self._update_cards(work)
         self._update_summary(work)
-        if work.outline.note or case_names:
+        if work.outline.note or case_names or work.task.hand_points:
             self.note.setText(work.outline.note)
         else:
             self.note.setText(

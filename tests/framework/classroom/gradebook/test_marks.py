@@ -270,3 +270,15 @@ def test_moodles_lateness_is_in_the_gradebook():
     fill()
     lateness = [(row["late"], row["how late"]) for row in rows().values()]
     assert lateness == [("no", ""), ("yes", "3 days 1 hour late")]
+
+
+@pytest.mark.slow
+def test_a_typed_mark_does_not_count_for_a_new_document_in_the_projects_manual():
+    SHEET.with_name("mine.csv").write_text("name,task 3.1\nIda Holm,1\n")
+    project = {f"{IDA}/exercise_runner.py": ""}
+    Path("grades.results/.history").unlink()
+    for text, total in (("%PDF", "14"), ("%PDF, better", "")):
+        Path("grades.csv").unlink()
+        hand_in(FILES | project | {f"{IDA}/docs/more.pdf": text})
+        grade()
+        assert get_totals()[1] == total

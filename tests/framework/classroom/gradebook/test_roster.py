@@ -213,6 +213,8 @@ def test_a_partner_of_a_submission_that_needs_a_look_has_no_grade():
         (PAIR.replace("red", "4003"), "the download has nothing from Ek, Cy"),
         (PAIR + '[students.4003]\nsame_as = "4002"', "shares the submission red_4001"),
         (PAIR + 'total = 1\nreason = "a"', "not with total or file"),
+        ('[students.4001]\nadd = 1\nreason = "a"', "4001 may be red_4001 or"),
+        ('[students.4002]\nadd = -1\nreason = "a"', "no submission to deduct points from"),
         (PAIR + "add = 1", "the reason is missing"),
         ('[students.4003]\nfile = "a.py"\nreason = "a"', "needs the name of a submission"),
     ],
@@ -292,6 +294,7 @@ def test_rows_that_name_one_repository_share_its_grade(header, cell):
     ("folder", "sheet"),
     [
         ("anna", "Fornavn,Efternavn,Points\nAnna,Berg,\nAnna,Dal,\n"),
+        ("max", "Name,Login,Team,Points\nIda,ida,max,\nMo,max,red,\n"),
         ("1", "Name,ID,Group,Points\nIda,1,2,\nBo,2,1,\n"),
         ("work", "Name,Repo,Points\nIda,example.org/ida/work,\nBo,example.org/bo/work,\n"),
         ("20260001", "Name,ID,Points\nIda,20260001,\nBo,20260001,\n"),
@@ -312,3 +315,53 @@ def test_the_overview_shows_who_has_no_grade():
     assert "Ek, Cy no submission Lund, Bo same as red_4001 11 2 13 11 graded" in page
     assert "red Holm, Ida; Lund, Bo 11" in page
     assert list(rows()) == ["Lund, Bo (4002)", "red_4001"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("sheet", "name", "before", "after"),
+    [
+        (CANVAS, "red", "red_4001_9001_a.py", "red_4002_9002_a.py"),
+        (MOODLE.format(""), "Cy Ek", "Cy Ek/a.py", "Cy Ek_703_assignsubmission_file/a.py"),
+    ],
+    ids=["other member", "mail"],
+)
+def test_a_total_needs_a_look_if_a_resubmission_has_another_name(sheet, name, before, after):
+    others = {"ekcy_4003_9000_a.py": ALL, "dal_4004_9003_a.py": ALL}
+    if sheet != CANVAS:
+        others = {
+            f"{who}_assignsubmission_file/a.py": ALL for who in ("Ida Holm_701", "Bo Lund_702")
+        }
+    hand_in(others | {before: ONE})
+    partner = '[students."Ida Holm"]\nsame_as = "red"\n' + PAIR if sheet == CANVAS else ""
+    decide(MAIL.replace("Cy Ek", name) + partner)
+    run(sheet)
+    hand_in(others | {after: ALL})
+    assert "has resubmitted since your decision" in run(sheet).out
+
+
+@pytest.mark.slow
+def test_a_members_reason_stays_private_if_the_other_member_is_contested():
+    hand_in({"Red_58_assignsubmission_file/a.py": ONE, "Bo Lund/a.py": ALL})
+    decide('[students."Ida Holm"]\nadd = 1\nreason = "migraine"')
+    run(MOODLE.format("Red"), "--feedback", "back.zip")
+    page = zipfile.Path("back.zip", "Red_58_assignsubmission_file/feedback.html")
+    assert b"migraine" not in page.read_bytes()
+
+
+@pytest.mark.slow
+def test_a_contested_group_is_reported_while_a_member_has_no_grade():
+    hand_in({"red/a.py": ALL, "bo/a.py": ONE})
+    decide('[students.ida]\nsame_as = "red"')
+    sheet = "Name,Login,Team,Points\nI H,ida,red,\nB L,bo,red,\nC E,cy,red,\n"
+    assert (
+        "several submissions match one row: bo, red" in run(sheet, "--grade-column", "Points").out
+    )
+
+
+@pytest.mark.slow
+def test_an_authors_own_decision_is_listed_as_a_change():
+    hand_in({"Ida Holm_701_assignsubmission_file/a.py": ONE})
+    run(MOODLE.format(""))
+    decide('[students.701]\nsame_as = "Ida Holm"\nadd = 1\nreason = "appeal"')
+    assert "Ida Holm (701): changed from 2 to 3" in run(MOODLE.format("")).out
