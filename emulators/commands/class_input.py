@@ -248,7 +248,9 @@ class ClassInput:
             decided = {
                 name: row.get("decision", "") for name, row in old_rows.by_submission.items()
             }
-            return read_decisions(file, lecture, self._suite, self.roster, decided)
+            return read_decisions(
+                file, lecture, self._suite, self.roster, decided, has_marks=bool(self.hand_marked)
+            )
         return Decisions()
 
     def _find_unused_decisions(self) -> Path | None:

@@ -83,11 +83,17 @@ class Decisions:
 
 
 def read_decisions(
-    file: Path, lecture: int, cases: Sequence[Case], roster: Roster, decided: Mapping[str, str]
+    file: Path,
+    lecture: int,
+    cases: Sequence[Case],
+    roster: Roster,
+    decided: Mapping[str, str],
+    has_marks: bool,
 ) -> Decisions:
     """Read a file of decisions. Raises one `UsageError` that names all mistakes in it.
 
-    `decided` has the text of each submission's decision at the last grading.
+    `decided` has the text of each submission's decision at the last grading. `has_marks` is whether
+    the lecture has tasks that are marked by hand, which earn points without any submission.
     """
     document = read_toml(file, "decisions")
     if "lecture" not in document:
@@ -107,6 +113,10 @@ def read_decisions(
 
     decisions, student_mistakes = _read_students(student_tables, roster, decided)
     mistakes.extend(student_mistakes)
+    for name, decision in decisions.items():
+        has_points = has_marks or roster.has_handed_in(name) or decision.total is not None
+        if decision.add and not has_points and not decision.same_as:
+            mistakes.append(f"{name} has no submission to add to: write same_as or total")
     if mistakes:
         raise UsageError(f"{file}: {'; '.join(mistakes)}")
     return Decisions(weights, decisions)
@@ -166,8 +176,6 @@ def _find_sharing_mistakes(decisions: Mapping[str, Decision], roster: Roster) ->
         if decision.file and not roster.has_handed_in(name):
             yield f"{name}: file needs the name of a submission"
         if not source:
-            if decision.add < 0 and decision.total is None and not roster.has_handed_in(name):
-                yield f"{name} has no submission to deduct points from: add same_as or total"
             continue
         if source == name:
             yield f"{name}: same_as names this very submission"

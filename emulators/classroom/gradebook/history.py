@@ -406,6 +406,8 @@ def _list_reasons(old: _Basis, new: _Basis) -> list[str]:
         reasons.append("a new file" if old.files else "perhaps a new file")
     elif _has_new_shared_files(old, new):
         reasons.append("a new file")
+    elif old.shared_from != new.shared_from and not _has_new_decision(old, new):
+        reasons.append("a change of the submission that counts")
     return reasons
 
 

@@ -214,7 +214,7 @@ def test_a_partner_of_a_submission_that_needs_a_look_has_no_grade():
         (PAIR + '[students.4003]\nsame_as = "4002"', "shares the submission red_4001"),
         (PAIR + 'total = 1\nreason = "a"', "not with total or file"),
         ('[students.4001]\nadd = 1\nreason = "a"', "4001 may be red_4001 or"),
-        ('[students.4002]\nadd = -1\nreason = "a"', "no submission to deduct points from"),
+        ('[students.4002]\nadd = -1\nreason = "a"', "no submission to add to"),
         (PAIR + "add = 1", "the reason is missing"),
         ('[students.4003]\nfile = "a.py"\nreason = "a"', "needs the name of a submission"),
     ],
