@@ -50,9 +50,9 @@ class ClassResult(CommandResult):
     """
 
     grades: Sequence[Grade]
-    """The rows of the gradebook. Each has the `student`, the `points` and `bonus` from the cases
-    and the `marks`, the `total` that counts (None if there is no grade), that total as the filled
-    sheet gets it in `sheet_points`, a `note` for the instructor, and a `comment` for the student.
+    """The rows of the gradebook. Each has `student`, `points`, `bonus`, `marks`, `total` (None
+    without a grade), the uploaded `sheet_points`, the instructor's `note` and the student's
+    `comment`.
     """
     gradebook: Path
     """The path of the gradebook."""

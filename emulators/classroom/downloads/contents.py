@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import os
 from collections import deque
 from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
 from emulators.bootstrap.file_locations import RUNNER_SCRIPT
 from emulators.classroom.batch.submitted_files import MAX_BYTES, Unreadable
@@ -23,6 +24,7 @@ from emulators.classroom.downloads.archives import (
     open_archive,
 )
 from emulators.classroom.downloads.programs import EXERCISE_NUMBER
+from emulators.course.catalog import current_course
 from emulators.course.manifest import content_digest
 
 MAX_LISTED_FILES = 20_000
@@ -40,11 +42,7 @@ _PROJECT_FOLDERS = frozenset(
 )
 """The folders that come with the project, or that its commands write. They may hold solutions.
 Earlier releases had `site` and `player` in place of `web`."""
-_PROJECT_FILES = frozenset({"LICENSE", "CHANGELOG.md", "requirements.txt", "ex9data", "docs"})
-"""What else comes with the project, apart from settings and the README, which may have answers."""
 _SETTINGS_SUFFIXES = (".toml", ".ini", ".json")
-_DOCUMENT_SUFFIXES = (".pdf", ".doc", ".docx", ".odt", ".rtf", ".tex", ".txt", ".jpg", ".jpeg")
-"""The project's manual has no such files."""
 
 
 class SubmissionContents:
@@ -193,11 +191,11 @@ def list_other_files(items: Sequence[DownloadItem], program: str) -> list[str]:
 
 
 def _has_come_with_project(path: PurePosixPath, project_folders: set[PurePosixPath]) -> bool:
+    """Return whether a file in a project is the course's. The README may have answers, though."""
     for folder in project_folders.intersection(path.parents):
-        name = path.relative_to(folder).parts[0]
-        if name == "docs" and path.suffix.lower() in _DOCUMENT_SUFFIXES:
-            return False
-        if name in _PROJECT_FILES or name.endswith(_SETTINGS_SUFFIXES):
+        name = path.relative_to(folder)
+        is_in_course = any(os.path.isfile(Path(root, name)) for root in current_course().roots)
+        if name.suffix in _SETTINGS_SUFFIXES or (is_in_course and str(name) != "README.md"):
             return True
     return False
 

@@ -2,7 +2,7 @@
 
 Canvas takes a file only under the ids of a user and of a file that this user has uploaded. It
 attaches the file to a comment, for all members of a group, and gives it the name of that upload. So
-a page arrives as ``exercise1.py`` or ``work.zip``, and has to make sense under that name. See
+a page arrives as ``program.py`` or ``work.zip``, and has to make sense under that name. See
 `generate_comments_from_files` in Canvas's ``app/models/abstract_assignment.rb``.
 """
 

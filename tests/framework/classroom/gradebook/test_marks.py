@@ -258,7 +258,9 @@ def test_a_mark_for_work_that_is_set_aside_does_not_count_for_the_partner():
 
 @pytest.mark.slow
 def test_a_document_in_the_projects_manual_is_named_and_has_a_version():
-    project = {f"{IDA}/{name}": "" for name in ("exercise_runner.py", "ruff.toml", "docs/a.md")}
+    project = {
+        f"{IDA}/{name}": "" for name in ("exercise_runner.py", "ruff.toml", "docs/README.md")
+    }
     for text in ("%PDF", "%PDF, better"):
         hand_in(FILES | project | {f"{IDA}/docs/more.pdf": text})
         grade()
