@@ -180,23 +180,31 @@ def list_other_files(items: Sequence[DownloadItem], program: str) -> list[str]:
     """
     with contextlib.ExitStack() as opened:
         contents = SubmissionContents(items, opened, with_docs=True)
-    project_folders = {path.parent for path in contents.files if path.name == RUNNER_SCRIPT}
-    paths = [
-        path
-        for path in contents.files
-        if path.suffix not in (".py", ".pyc") and str(path) != program
-        if not _has_come_with_project(path, project_folders)
-    ]
-    return [*map(str, paths), *(file.name for file in contents.unopened_files)]
+        project_folders = {path.parent for path in contents.files if path.name == RUNNER_SCRIPT}
+        paths = []
+        for path, file in contents.files.items():
+            if path.suffix in (".py", ".pyc") or str(path) == program:
+                continue
+            names = [path.relative_to(folder) for folder in project_folders & set(path.parents)]
+            if not any(_has_come_with_project(name, file) for name in names):
+                paths.append(str(path))
+    return [*paths, *(file.name for file in contents.unopened_files)]
 
 
-def _has_come_with_project(path: PurePosixPath, project_folders: set[PurePosixPath]) -> bool:
-    """Return whether a file in a project is the course's. The README may have answers, though."""
-    for folder in project_folders.intersection(path.parents):
-        name = path.relative_to(folder)
-        is_in_course = any(os.path.isfile(Path(root, name)) for root in current_course().roots)
-        if name.suffix in _SETTINGS_SUFFIXES or (is_in_course and str(name) != "README.md"):
+def _has_come_with_project(name: PurePosixPath, file: DownloadFile) -> bool:
+    """Return whether a file with this path in a project is the course's, and not filled in."""
+    if name.suffix in _SETTINGS_SUFFIXES:
+        return True
+    for root in current_course().roots:
+        original = Path(root, name)
+        if not os.path.isfile(original):
+            continue
+        if name.parts[0] == "docs":  # A handout rewrites the links in these pages.
             return True
+        with contextlib.suppress(OSError, Unreadable):
+            original_digest = content_digest(original.read_bytes())
+            if file.size <= MAX_BYTES and content_digest(file.read()) == original_digest:
+                return True
     return False
 
 

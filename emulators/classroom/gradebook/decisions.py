@@ -15,6 +15,7 @@ from typing import Any, NamedTuple
 from emulators.base.input_limits import read_toml
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.classroom.gradebook.roster import Roster
+from emulators.classroom.gradebook.table import normalize_cell
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import POINT_DECIMALS
 from emulators.grading.reports.text_report import format_quantity
@@ -133,7 +134,7 @@ def _read_students(
         matches = roster.find(name)
         if len(matches) > 1 and not table_mistakes:
             # A decision that was applied before stays with its student, whoever the sheet adds.
-            text = str(Decision(**table))
+            text = normalize_cell(str(Decision(**table)))
             matches = [match for match in matches if decided.get(match) == text] or matches
         if len(matches) != 1:
             table_mistakes.insert(0, roster.describe_mismatch(name))

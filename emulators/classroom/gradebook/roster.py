@@ -60,7 +60,12 @@ class Roster:
             for row in match.rows
             if not match.doubt
         }
-        used_names = {name.casefold() for name in [*self.students, *self._by_alias]}
+        # A row must not take a name that has so far meant a submission without a row.
+        matched = set(submission_by_row.values())
+        aliases = [
+            alias for alias, names in self._by_alias.items() if not matched.issuperset(names)
+        ]
+        used_names = {name.casefold() for name in [*self.students, *aliases]}
         for row in layout.rows:
             student = _build_student(row, layout.system, used_names)
             name = student.submission

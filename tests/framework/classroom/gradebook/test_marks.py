@@ -268,6 +268,16 @@ def test_a_document_in_the_projects_manual_is_named_and_has_a_version():
 
 
 @pytest.mark.slow
+def test_a_file_of_the_course_is_named_only_if_it_is_filled_in():
+    for name in ("answers.md", "notes.md"):
+        Path(name).write_text("Answer:")
+    project = {"exercise_runner.py": "", "answers.md": "Answer: 4", "notes.md": "Answer:"}
+    hand_in(FILES | {f"{BO}/{name}": text for name, text in project.items()})
+    grade()
+    assert rows()["Bo Łund_8"]["other files"] == "answers.md"
+
+
+@pytest.mark.slow
 def test_moodles_lateness_is_in_the_gradebook():
     fill()
     lateness = [(row["late"], row["how late"]) for row in rows().values()]

@@ -239,7 +239,7 @@ def test_a_name_that_an_absent_namesake_has_too_is_refused():
 @pytest.mark.slow
 def test_a_decision_that_was_applied_keeps_its_submission():
     hand_in({"Red_703_assignsubmission_file/a.py": ALL})
-    decide(MAIL.replace("Cy Ek", "703"))
+    decide(MAIL.replace("Cy Ek", "703").replace("by mail", "by mail\\n"))
     grade()
     run(MOODLE.format("Red"))
     assert read_filled("Grade") == ["8", "8"]
@@ -365,3 +365,13 @@ def test_an_authors_own_decision_is_listed_as_a_change():
     run(MOODLE.format(""))
     decide('[students.701]\nsame_as = "Ida Holm"\nadd = 1\nreason = "appeal"')
     assert "Ida Holm (701): changed from 2 to 3" in run(MOODLE.format("")).out
+
+
+@pytest.mark.slow
+def test_a_total_for_a_row_with_only_a_name_needs_a_look_once_its_student_hands_in():
+    others = {"Holm_Ida_iholm_6021/a.py": ALL, "Lund_Bo_blund_6022/a.py": ALL}
+    decide(MAIL)
+    for files in (others, others | {"Ek_Cy_cek_6023/a.py": ALL}):
+        hand_in(files)
+        out = run("Name,Points\nIda Holm,\nBo Lund,\nCy Ek,\n", "--grade-column", "Points").out
+    assert "has resubmitted since your decision" in out
