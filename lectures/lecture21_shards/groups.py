@@ -43,10 +43,6 @@ class GroupProperty(Property):
         self.groups: dict[int, GroupState] = {}
         self._turns: dict[int, Event] = {}  # only for the report, so a search may skip them
 
-    def fork(self) -> Property:
-        """Return the default copy. Without this, a search makes a deep one, which loses events."""
-        return super().fork()
-
     def on_receive(self, event: Event) -> None:
         """Note that a turn begins."""
         self._turns[event.device] = event

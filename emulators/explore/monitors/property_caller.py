@@ -88,6 +88,8 @@ class PropertyCaller:
         self.is_in_user_code = False
         """Whether a user's property is running right now."""
         self._doubts: dict[str, None] = {}  # an ordered set
+        self._notes: dict[str, Callable[[str], None]] = {}
+        """Each property's events share one `note`, so that equal ones have equal snapshots."""
         self._initial_external_states = [
             (checker, _external_state(checker)) for checker in properties if self.is_sealed(checker)
         ]
@@ -131,12 +133,13 @@ class PropertyCaller:
         if kind in MESSAGE_KINDS:
             subject = as_envelope(subject)
         event = _TimelessEvent(kind, time, device, subject)
-        event.note = partial(self._note_missing_value, checker)
+        note = partial(self._note_missing_value, checker.name)
+        event.note = self._notes.setdefault(checker.name, note)
         return event
 
-    def _note_missing_value(self, checker: Property, description: str) -> None:
+    def _note_missing_value(self, name: str, description: str) -> None:
         """Record a warning that a property has read a time or a round number during a search."""
-        self._doubts[f"{checker.name} reads {description}, which a search does not have"] = None
+        self._doubts[f"{name} reads {description}, which a search does not have"] = None
 
     def call(
         self,

@@ -20,6 +20,7 @@ from typing import Any, NamedTuple, NoReturn
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import StudentError, describe
 from emulators.EmulatorStub import EmulatorStub
+from emulators.events.model import Event
 from emulators.inspection.attributes import (
     IMMUTABLE_TYPES,
     attributes_of,
@@ -243,6 +244,9 @@ class _SnapshotPickler(pickle.Pickler):
         if issubclass(cls, EmulatorStub):
             return self._share(_ReadOnlyEmulator(value))
         if cls.__module__.startswith(_ENGINE_PACKAGES):
+            if issubclass(cls, Event):  # A search has its own kind, and a property may store one.
+                attributes = {name: _AlwaysShared(item) for name, item in vars(value).items()}
+                return tuple.__new__, (cls, tuple(value)), attributes
             return Unseen, (cls.__name__,)
         return self._reduce_object(value)
 

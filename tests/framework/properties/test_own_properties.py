@@ -127,6 +127,23 @@ class Punctual(Property):
         if event.time > 10**9:
             self.violated("late")
 
+class OneSend(Property):
+    first = None
+
+    def on_change(self, event):
+        pass
+
+    def on_send(self, event):
+        if self.first:
+            self.violated("a second message", self.first, event)
+        self.first = event
+
+class PunctualInHindsight(OneSend):
+    def on_send(self, event):
+        if self.first and self.first.time > 10**9:
+            self.violated("late")
+        self.first = event
+
 class Patient(Property):
     rounds = 0
 
@@ -249,9 +266,15 @@ def test_a_network_that_is_never_quiet_is_not_judged(ask):
     assert (status, "the network was never quiet" in out) == (3, True)
 
 
-def test_a_search_has_no_time_and_says_so(ask):
-    status, out, _ = ask("explore --strategy bfs", "Right", "safety.py:Punctual")
+@pytest.mark.parametrize("name", ["Punctual", "PunctualInHindsight"])
+def test_a_search_has_no_time_and_says_so(ask, name):
+    status, out, _ = ask("explore --strategy bfs", "Right", f"safety.py:{name}")
     assert (status, "reads the time of an event" in out) == (3, True)
+
+
+def test_a_property_that_inspects_devices_can_keep_an_event_in_a_search(ask):
+    status, out, _ = ask("explore --strategy bfs", "Right", "safety.py:OneSend")
+    assert (status, "a second message" in out) == (1, True)
 
 
 def test_a_search_goes_on_while_a_property_counts_rounds(ask):
