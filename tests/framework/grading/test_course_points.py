@@ -121,6 +121,14 @@ def test_a_required_bonus_fails_the_untouched_exercise(tmp_path):
 
 
 @pytest.mark.slow
+def test_the_text_of_a_handout_names_a_required_bonus_task(tmp_path):
+    (tmp_path / "course.toml").write_text('[points.4]\nrequired = ["task 5"]\n', "utf-8")
+    assert command("handout", tmp_path / "out", "--course", tmp_path, "--lectures", 4).status == 0
+    text = (tmp_path / "out/docs/lectures/04.md").read_text("utf-8")
+    assert "## Tasks\n\n**Required in this course, although this page says bonus: task 5.**" in text
+
+
+@pytest.mark.slow
 def test_students_see_the_points_but_not_the_names_of_hidden_cases(set_points, tmp_path):
     set_points('"task 1" = 40\nsecret = 7\n"task 2" = 5\nrequired = ["extra"]')
     handout = tmp_path / "handout"
