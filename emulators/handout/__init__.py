@@ -10,6 +10,7 @@ hidden_data       refuses data files that only hidden cases read
 markdown          finds the links, anchors and code in a text
 links             resolves the links in the texts, and finds dead ones
 front_pages       generates files for the handout, such as its README
+bonus_notice      says in a lecture's text where a course gives bonus points
 template_points   refuses a template that is a solution, of its lecture or of another
 suite_checks      tests a course's own suites with its solutions and mutants
 missing_files     refuses a lecture that uses files which students would not get

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -12,16 +11,12 @@ from typing import NamedTuple
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import IS_INSTALLED, PROVIDED_COURSE_DIR
 from emulators.course.catalog import current_course
-from emulators.course.settings import LecturePoints
-from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
 from emulators.handout import links
+from emulators.handout.bonus_notice import update_bonus_notice
 from emulators.handout.file_selection import FileSelection, is_media_file
 from emulators.handout.front_pages import LECTURE_TEXT_PATH, build_front_pages
 from emulators.handout.hidden_data import check_for_hidden_data
 from emulators.handout.leaks import check_for_leaks
-from emulators.handout.task_texts import parse_tasks
-
-_TASKS_HEADING = re.compile(rb"^## +Tasks *\r?\n", re.MULTILINE)
 
 
 class StudentFiles(NamedTuple):
@@ -55,9 +50,8 @@ def collect_student_files(numbers: Sequence[int], with_hidden: bool = False) -> 
     for name, text in build_front_pages(course, numbers, contents, with_hidden).items():
         contents[name] = text.encode()
     for number in numbers:
-        name = f"docs/lectures/{number:02}.md"
-        if name in contents and course.get_points(number) != LecturePoints():
-            contents[name] = _announce_required_tasks(number, contents[name])
+        if (name := f"docs/lectures/{number:02}.md") in contents:
+            contents[name] = update_bonus_notice(number, contents[name])
     warnings = selection.warnings + list(_check_links(selection))
 
     is_false_link = partial(_is_false_link, selection)
@@ -65,22 +59,6 @@ def collect_student_files(numbers: Sequence[int], with_hidden: bool = False) -> 
     contents |= {name: links.remove_dead_links(name, contents, is_false_link) for name in texts}
     unique_warnings = list(dict.fromkeys(warnings))
     return StudentFiles(dict(sorted(contents.items())), unique_warnings)
-
-
-def _announce_required_tasks(number: int, text: bytes) -> bytes:
-    """Return a lecture's text with a line that names the bonus tasks which the course requires."""
-    cases = load_cases(number) if current_course().suite_path(number).is_file() else []
-    keys = [f"task {case.task}" for case in cases if case.points and not case.bonus]
-    whole_tasks = {key.partition(".")[0] for key in (*keys, *load_hand_marked_tasks(number))}
-    tasks = parse_tasks(text.decode("utf-8-sig", "replace"))
-    labels = [task.label for task in tasks if task.bonus and f"task {task.label}" in whole_tasks]
-    if not labels:
-        return text
-    names = ", ".join(f"task {label}" for label in labels)
-    line = f"\n**Required in this course, although this page says bonus: {names}.**\n".encode()
-    if line in text:  # The course is itself a handout.
-        return text
-    return _TASKS_HEADING.sub(lambda heading: heading.group() + line, text, count=1)
 
 
 def _check_links(selection: FileSelection) -> Iterator[str]:

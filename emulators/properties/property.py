@@ -261,7 +261,8 @@ class Property(PropertyInterface):
         """Return a value that is equal for equal states of this property.
 
         Two copies with equal states must reach the same verdict in every continuation. Leave out
-        times and serial numbers unless they matter. By default, private attributes are left out.
+        times and serial numbers unless they matter. By default, private attributes are left out,
+        unless a property of the search inspects devices.
         """
         return tuple(
             frozen(value) for name, value in vars(self).items() if not name.startswith("_")

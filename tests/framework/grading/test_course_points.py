@@ -10,6 +10,7 @@ import pytest
 from emulators.checklists.outline import build_outline
 from emulators.course.catalog import current_course, using_course
 from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
+from emulators.handout.bonus_notice import update_bonus_notice
 from tests.framework.command_line import ROOT, command, refusal
 
 SUITE = '''
@@ -121,11 +122,28 @@ def test_a_required_bonus_fails_the_untouched_exercise(tmp_path):
 
 
 @pytest.mark.slow
-def test_the_text_of_a_handout_names_a_required_bonus_task(tmp_path):
-    (tmp_path / "course.toml").write_text('[points.4]\nrequired = ["task 5"]\n', "utf-8")
-    assert command("handout", tmp_path / "out", "--course", tmp_path, "--lectures", 4).status == 0
-    text = (tmp_path / "out/docs/lectures/04.md").read_text("utf-8")
-    assert "## Tasks\n\n**Required in this course, although this page says bonus: task 5.**" in text
+def test_the_text_of_a_handout_names_the_remaining_bonus(tmp_path):
+    (tmp_path / "course.toml").write_text('[points.7]\nrequired = ["task 3"]\n', "utf-8")
+    assert command("handout", tmp_path / "out", "--course", tmp_path, "--lectures", 7).status == 0
+    text = (tmp_path / "out/docs/lectures/07.md").read_text("utf-8")
+    assert "## Tasks\n\n**Bonus points in this course, whatever this page says: none.**" in text
+
+
+@pytest.mark.parametrize(
+    ("points", "bonus"),
+    [
+        ('required = ["task 5"]', "task 6, task 7"),
+        ('required = ["task 5.1"]', "part of task 5, task 6, task 7"),
+        ('"task 5.proof" = 2', "part of task 5, task 6, task 7"),
+        ("", None),
+    ],
+)
+def test_the_notice_on_bonus_points_replaces_an_earlier_one(tmp_path, points, bonus):
+    (tmp_path / "course.toml").write_text(f"[points.4]\n{points}\n", "utf-8")
+    notice = "\n**Bonus points in this course, whatever this page says: {}.**\n"
+    with using_course(tmp_path):
+        text = update_bonus_notice(4, f"## Tasks\n{notice.format('none')}\nRead.".encode())
+    assert text.decode() == f"## Tasks\n{notice.format(bonus) if bonus else ''}\nRead."
 
 
 @pytest.mark.slow

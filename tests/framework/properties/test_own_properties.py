@@ -144,6 +144,14 @@ class PunctualInHindsight(OneSend):
             self.violated("late")
         self.first = event
 
+class KeepsEvent(OneSend):
+    def on_send(self, event):
+        self.first = event
+
+class KeepsFields(OneSend):
+    def on_send(self, event):
+        self.first = tuple(event)
+
 class Patient(Property):
     rounds = 0
 
@@ -275,6 +283,14 @@ def test_a_search_has_no_time_and_says_so(ask, name):
 def test_a_property_that_inspects_devices_can_keep_an_event_in_a_search(ask):
     status, out, _ = ask("explore --strategy bfs", "Right", "safety.py:OneSend")
     assert (status, "a second message" in out) == (1, True)
+
+
+def test_a_kept_event_adds_no_more_states_than_its_fields(ask):
+    results = [
+        json.loads(ask("explore --strategy bfs --json", "Right", f"safety.py:{name}").out)
+        for name in ("KeepsEvent", "KeepsFields")
+    ]
+    assert results[0]["states"] == results[1]["states"]
 
 
 def test_a_search_goes_on_while_a_property_counts_rounds(ask):
