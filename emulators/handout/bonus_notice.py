@@ -6,6 +6,7 @@ import re
 
 from emulators.course.catalog import current_course
 from emulators.course.settings import LecturePoints
+from emulators.grading.cases.hidden_summary import read_hidden_cases
 from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
 
 _OPENING = "**Bonus points in this course, whatever this page says:"
@@ -43,4 +44,6 @@ def _compose_notice(lecture: int) -> str:
     names = [
         f"part of {task}" if task in required_tasks else task for task in dict.fromkeys(bonus_tasks)
     ]
+    if read_hidden_cases(lecture).bonus:  # An earlier handout has removed them from the suite.
+        names.append("hidden cases")
     return f"\n{_OPENING} {', '.join(names) or 'none'}.**\n"

@@ -146,6 +146,13 @@ def test_the_notice_on_bonus_points_replaces_an_earlier_one(tmp_path, points, bo
     assert text.decode() == f"## Tasks\n{notice.format(bonus) if bonus else ''}\nRead."
 
 
+def test_the_notice_on_bonus_points_counts_cases_that_a_handout_has_hidden(set_points, example):
+    set_points('required = ["extra"]')
+    example.suite.write_text(SUITE + 'HIDDEN_CASES = {"cases": 1, "bonus": 3}\n', "utf-8")
+    with using_course(Path.cwd()):
+        assert update_bonus_notice(42, b"## Tasks\n").endswith(b"says: hidden cases.**\n")
+
+
 @pytest.mark.slow
 def test_students_see_the_points_but_not_the_names_of_hidden_cases(set_points, tmp_path):
     set_points('"task 1" = 40\nsecret = 7\n"task 2" = 5\nrequired = ["extra"]')
