@@ -5,6 +5,8 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable
 
+from emulators.visualization.description import COPY_SUFFIX
+
 Measure = Callable[[str], float]
 """A function that returns the width of a text."""
 
@@ -37,8 +39,14 @@ def list_abbreviations(text: str, width: float, measure: Measure) -> list[str]:
     """Return the versions of a text that fit into `width`, the preferred one first.
 
     They are the text itself, and the text without its last words or fields. If none of them fits,
-    the only version is one that is cut off in the middle of a word.
+    the only version is one that is cut off in the middle of a word. Every version of the label of
+    a copy still says that it is one.
     """
+    if text.endswith(COPY_SUFFIX):
+        content = text.removesuffix(COPY_SUFFIX)
+        versions = list_abbreviations(content, width - measure(COPY_SUFFIX), measure)
+        return [version + COPY_SUFFIX for version in versions]
+
     candidates = [text, *_drop_last_words(text), *_drop_last_fields(text)]
     abbreviations = [candidate for candidate in candidates if measure(candidate) <= width]
     if not abbreviations:

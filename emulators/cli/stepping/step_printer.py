@@ -26,7 +26,15 @@ from emulators.runs.run import RunConfig
 from emulators.runs.stepping.message_choice import list_messages_to
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
-from emulators.visualization.description import NOBODY, DeviceView, Failure, KeyMoment, Part, Step
+from emulators.visualization.description import (
+    COPY_SUFFIX,
+    NOBODY,
+    DeviceView,
+    Failure,
+    KeyMoment,
+    Part,
+    Step,
+)
 from emulators.visualization.failure.wording import label_printed_lines
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import collect_device_names
@@ -170,11 +178,13 @@ def print_messages_in_transit(stepper: Stepper, device: int | None, device_names
         return
 
     print(f"Messages in transit{scope}: {len(messages)}")
+    copies = {event.envelope.serial for event in stepper.trace.of("duplicate")}
     for message in messages[:_MAX_LISTED_MESSAGES]:
         envelope = message.envelope
         sender = device_name(envelope.sender, device_names)
         destination = device_name(envelope.destination, device_names)
-        text = f"{format_message(envelope)} from {sender} to {destination}"
+        suffix = COPY_SUFFIX if message.serial in copies else ""
+        text = f"{format_message(envelope)}{suffix} from {sender} to {destination}"
         text += byzantine_sender_note(envelope, stepper.emulator.liars)
         print(f"{message.serial:6}  {text}  ({_describe_arrival(message, stepper.emulator)})")
     if len(messages) > _MAX_LISTED_MESSAGES:

@@ -19,7 +19,9 @@ from emulators.events.envelopes import (
     FIELDS,
     SENDER,
     SERIAL,
+    DuplicateEnvelope,
     Envelope,
+    ForgedEnvelope,
     RawEnvelope,
     open_envelope,
 )
@@ -45,7 +47,7 @@ from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.block_tree import Block
-from emulators.visualization.description import NO_ROW, EventRow, Mark
+from emulators.visualization.description import COPY_SUFFIX, NO_ROW, EventRow, Mark
 from emulators.visualization.narration.device_inspection import DeviceInspector
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 
@@ -174,16 +176,23 @@ class EventRowBuilder:
     ) -> EventRow:
         kind, time, _, envelope = event
         serial = envelope[SERIAL]
-        # A message that is corrupted keeps its serial number, but gets new content.
-        earlier_row = None if kind == "corrupt" else self._row_by_serial.get(serial)
+        earlier_row = self._row_by_serial.get(serial)
+        if earlier_row is not None:  # On its way, a copy may get an envelope like any other.
+            copy_of = earlier_row.copy_of
+        else:
+            copy_of = envelope.original if isinstance(envelope, DuplicateEnvelope) else 0
+
+        if kind == "corrupt":  # The message keeps its serial number, but gets new content.
+            earlier_row = None
         if earlier_row is None:
             text, annotations = self._describe_message(envelope)
+            if copy_of:
+                text += COPY_SUFFIX
         else:
             text = earlier_row.text
             annotations = earlier_row.marks
 
-        # Only an envelope that a fault has replaced by a subclass can need a wording of its own.
-        wording = "" if type(envelope) is tuple else self._describer.special_template(event)
+        is_forged = kind == "corrupt" and isinstance(envelope, ForgedEnvelope)
         row = EventRow(
             row=len(self.rows),
             kind=kind,
@@ -197,7 +206,8 @@ class EventRowBuilder:
             destination=_to_device_index(envelope[DESTINATION]),
             type=envelope[CLASS].__name__,
             marks=annotations,
-            wording=wording,
+            wording=WORDINGS["corrupt:forged"].sentence if is_forged else "",
+            copy_of=copy_of,
         )
         if earlier_row is None:
             self._row_by_serial[serial] = row

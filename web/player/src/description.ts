@@ -99,6 +99,8 @@ export interface EventRow {
   by_person?: boolean;
   /** Whether this is an operation that is drawn only if it explains a failure. */
   is_quiet?: boolean;
+  /** If the message is a copy, the serial number of the one that was duplicated. Its `text` then says so too. */
+  copy_of?: number;
 }
 
 /** What becomes of a message. `flying` means still in transit, and `nobody` that its destination does not exist. */
