@@ -12,6 +12,9 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+COPY_SUFFIX = " (copy)"
+"""Ends the label of a message that is a copy of another."""
+
 
 class Wording(NamedTuple):
     """The short and the long form of one kind of event."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Callable
 
-from emulators.visualization.description import COPY_SUFFIX
+from emulators.events.wording import COPY_SUFFIX
 
 Measure = Callable[[str], float]
 """A function that returns the width of a text."""

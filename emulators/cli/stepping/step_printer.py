@@ -19,7 +19,7 @@ from emulators.cli.stepping.step_text import (
 )
 from emulators.events.text_output import byzantine_sender_note
 from emulators.events.value_text import format_message
-from emulators.events.wording import WORDINGS
+from emulators.events.wording import COPY_SUFFIX, WORDINGS
 from emulators.inspection.source import cached_source_lines
 from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import RunConfig
@@ -27,7 +27,6 @@ from emulators.runs.stepping.message_choice import list_messages_to
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.visualization.description import (
-    COPY_SUFFIX,
     NOBODY,
     DeviceView,
     Failure,

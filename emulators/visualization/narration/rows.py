@@ -42,12 +42,12 @@ from emulators.events.model import (
     is_step_event,
     is_switch_off,
 )
-from emulators.events.wording import WORDINGS, sentence_template
+from emulators.events.wording import COPY_SUFFIX, WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.block_tree import Block
-from emulators.visualization.description import COPY_SUFFIX, NO_ROW, EventRow, Mark
+from emulators.visualization.description import NO_ROW, EventRow, Mark
 from emulators.visualization.narration.device_inspection import DeviceInspector
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 
