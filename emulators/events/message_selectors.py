@@ -1,14 +1,18 @@
 """A selector says which messages a rule, a filter or a condition is about.
 
 A selector is the name of a class or, in double quotes, the beginning of a label. A label is needed
-where one class is drawn in several ways, such as "Request" and "Grant".
+where one class is drawn in several ways, such as "Request" and "Grant". A `MessageRule` adds a
+sender and a destination.
 """
 
 from __future__ import annotations
 
 import re
+from typing import NamedTuple
 
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.events.former_labels import former_label
+from emulators.events.value_text import format_message
 
 
 def is_label_selector(selector: str) -> bool:
@@ -37,3 +41,30 @@ def selects_message(selector: str, class_name: str, label: str) -> bool:
     if not is_label_selector(selector):
         return selector in ("", class_name)
     return label_starts_with(label, selector) or label_starts_with(former_label(label), selector)
+
+
+class MessageRule(NamedTuple):
+    """The messages that a text such as ``Vote from 0 to 1`` describes.
+
+    What the text leaves out matches every message.
+    """
+
+    selector: str = ""
+    sender: int | None = None
+    destination: int | None = None
+
+    def matches(
+        self, class_name: str, label: str, sender: int | None, destination: int | None
+    ) -> bool:
+        """Return whether the rule describes a message."""
+        return (
+            self.sender in (None, sender)
+            and self.destination in (None, destination)
+            and selects_message(self.selector, class_name, label)
+        )
+
+    def matches_envelope(self, raw: RawEnvelope) -> bool:
+        """Return whether the rule describes the message in an envelope."""
+        envelope = as_envelope(raw)
+        label = format_message(raw) if is_label_selector(self.selector) else ""
+        return self.matches(envelope.cls.__name__, label, envelope.sender, envelope.destination)

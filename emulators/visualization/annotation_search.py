@@ -11,7 +11,7 @@ from contextlib import closing
 from itertools import pairwise, repeat
 
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.events.message_selectors import label_starts_with
+from emulators.events.message_selectors import MessageRule, label_starts_with
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.breakpoints import (
     CONDITION_EXAMPLES,
@@ -33,10 +33,12 @@ _STEPS_PER_YIELD = 20
 _KEY_MOMENT = "key moment"
 
 
-def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | None]:
+def seek_annotation(
+    config: RunConfig, stepper: Stepper, word: str, messages: MessageRule | None = None
+) -> Iterator[int | None]:
     """Search for the next step that changes the annotation `word`, and yield its number last.
 
-    A message with that label counts too if the word is capitalized, or names no annotation.
+    One of the `messages` counts too if the word is capitalized, or names no annotation.
     None is yielded for each step on the way, so that the caller can show progress or cancel.
     Raises `UsageError` if there is no such step.
     """
@@ -55,13 +57,14 @@ def seek_annotation(config: RunConfig, stepper: Stepper, word: str) -> Iterator[
         # A change stays highlighted for the rest of its broadcast.
         is_repeated = step.broadcast and _list_values(previous, word) == _list_values(step, word)
         is_change = changes_annotation(step, word) and not is_repeated
-        if is_change or (word[0].isupper() and shows_message(step, rows, word)):
+        is_message = messages is not None and shows_message(step, rows, messages)
+        if is_change or (is_message and word[0].isupper()):
             yield step.number
             return
         annotations = [annotation for device in step.devices for annotation in device.marks]
         known_words.update(map(_get_search_word, annotations))
         is_annotation |= any(_is_called(annotation, word) for annotation in annotations)
-        if message_step is None and shows_message(step, rows, word):
+        if message_step is None and is_message:
             message_step = step.number
         if (
             message_step
@@ -202,12 +205,14 @@ def changes_annotation(step: Step, words: str) -> bool:
     return any(_is_called(annotation, words) for annotation in annotations)
 
 
-def shows_message(step: Step, rows: Sequence[EventRow], words: str) -> bool:
-    """Return whether a step sends or receives a message whose label begins with these words."""
+def shows_message(step: Step, rows: Sequence[EventRow], messages: MessageRule) -> bool:
+    """Return whether a step sends or receives one of these messages."""
     if step.event < 0:
         return False
     event = rows[step.event]
-    return bool(event.type) and label_starts_with(event.text, words)
+    return bool(event.type) and messages.matches(
+        event.type, event.text, event.source, event.destination
+    )
 
 
 def _list_values(step: Step, words: str) -> list[str]:

@@ -26,13 +26,13 @@ from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.signal_handlers import handle_signals
 from emulators.runs.stepping.bookmarks import Bookmark, BookmarksView
-from emulators.runs.stepping.breakpoints import BreakCondition
+from emulators.runs.stepping.breakpoints import BreakCondition, check_message_class
 from emulators.runs.stepping.command_syntax import QueuePosition, parse_message_selection
 from emulators.runs.stepping.live_offer import find_reason_to_go_live
 from emulators.runs.stepping.message_choice import find_first_message, resolve_message_choice
 from emulators.runs.stepping.refusals import NO_BOOKMARKS, check_device_index
-from emulators.runs.stepping.shown_names import ShownDevices, ShownNames
-from emulators.runs.stepping.stepper import Stepper, check_message_class
+from emulators.runs.stepping.shown_names import ShownDevices, ShownNames, SoughtWords
+from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.annotation_search import seek_annotation, seek_key_moment
@@ -161,14 +161,14 @@ class TerminalStepper:
     def run_until(self, condition: str) -> None:
         """Run until a typed condition holds, or until the mark that it names changes."""
         target = ShownNames(self.config, self.stepper).parse_condition(condition)
-        if not isinstance(target, str):
+        if not isinstance(target, SoughtWords):
             self._run_to_condition(target)
             return
 
-        step = _complete_search(seek_annotation(self.config, self.stepper, target))
+        step = _complete_search(seek_annotation(self.config, self.stepper, *target))
         with self._printing_steps():
             self.stepper.go_to(step)
-        print(f"Stopped at {self._describe_position()} ({target})")
+        print(f"Stopped at {self._describe_position()} ({target.text})")
 
     def _run_to_condition(self, condition: BreakCondition) -> None:
         stepper = self.stepper
@@ -273,7 +273,7 @@ class TerminalStepper:
         selection = parse_message_selection(words)
         if selection.device is not None:
             self._check_device(selection.device)
-        check_message_class(selection.class_name, self.stepper.emulator)
+        check_message_class(selection.class_name)
         self.printer.filter = self.printer.filter.with_selection(selection)
 
         if selection.device is None and not selection.class_name:

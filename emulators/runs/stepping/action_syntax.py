@@ -13,9 +13,7 @@ from typing import Any, NamedTuple
 from emulators.base.device_names import NO_NAMES, list_devices
 from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.events.message_selectors import (
-    is_label_selector,
-)
+from emulators.events.message_selectors import MessageRule
 from emulators.scenarios.actions import LINK_BASE, Action
 
 _ActionFields = dict[str, Any]
@@ -25,7 +23,10 @@ _WORD = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|'[^']*'|"[^"]*"|\([^(
 """One word: a quoted string, text in parentheses, a bar, or anything up to a space or a bar."""
 _NUMERIC_USAGES = ("N", "[N]", "D", "A B")
 """The values of `ActionSyntax.usage` that stand for nothing but numbers of messages or devices."""
-_FIELD_BY_PREPOSITION = {"from": "sender", "to": "destination"}
+_RULE = re.compile(
+    r"""(?P<selector>(?!(?:from|to)\b)[^\W\d]\w*|"(?:[^"\\]|\\.)+")?"""
+    r"(?P<route>(?:(?:^| )(?:from|to) \d{1,9})*)"
+)
 _DESCRIPTION_TEMPLATES = {
     "timeout": "time out device {}",
     "move": "move device {} to the side of device {}",
@@ -87,19 +88,27 @@ def _parse_serial_or_rule(words: list[str]) -> _ActionFields:
     """Parse the number of a message, or a rule such as ``all`` or ``Vote from 0 to 1``."""
     if not words or words[0].isdecimal():
         return _parse_serial(words)
-    fields: _ActionFields = {}
-    is_selector = words[0].isidentifier() or is_label_selector(words[0])
-    if is_selector and words[0] not in _FIELD_BY_PREPOSITION:
-        class_name, *words = words
-        # A rule without the name of a class matches every message.
-        fields["message"] = "" if class_name == "all" else class_name
-    # The remaining words come in pairs, such as "from 0". `zip` raises `ValueError` if they do not.
-    for preposition, device in zip(words[::2], words[1::2], strict=True):
-        field = _FIELD_BY_PREPOSITION.get(preposition)
-        if field is None or field in fields:
-            raise ValueError(preposition)
-        fields[field] = parse_number(device)
-    return fields
+    rule = parse_rule(" ".join(words))
+    return {"message": rule.selector, "sender": rule.sender, "destination": rule.destination}
+
+
+def parse_rule(text: str) -> MessageRule:
+    """Parse a text such as ``all`` or ``"Vote yes" from 0 to 1``. Raises `UsageError`."""
+    match = _RULE.fullmatch(text)
+    route = re.findall(r"(from|to) (\d+)", match["route"]) if match else []
+    devices = {preposition: int(device) for preposition, device in route}
+    if match is None or len(devices) < len(route):
+        raise UsageError(
+            f"{text} describes no messages; name a kind, a sender or a destination, as in: "
+            "Vote from 0 to 1"
+        )
+    selector = "" if match["selector"] in (None, "all") else match["selector"]
+    return MessageRule(selector, devices.get("from"), devices.get("to"))
+
+
+def is_rule(text: str) -> bool:
+    """Return whether a text has the form that `parse_rule` reads."""
+    return _RULE.fullmatch(text) is not None
 
 
 def _parse_groups(words: list[str]) -> _ActionFields:

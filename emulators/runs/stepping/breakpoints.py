@@ -1,12 +1,14 @@
 """Breakpoints: conditions at which stepping stops, such as ``round 5`` or ``device 2``.
 
-A condition is a restricted Python expression over `CONDITION_NAMES`, or a shorthand for one.
+A condition is a restricted Python expression over `CONDITION_NAMES`, or a shorthand for one. It may
+also describe messages as a delivery rule does, as in ``Vote to 2``.
 """
 
 from __future__ import annotations
 
 import keyword
 import re
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -15,9 +17,11 @@ from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.time_units import seconds
 from emulators.base.usage_error import closest_match
 from emulators.events.envelopes import Envelope
+from emulators.events.message_selectors import MessageRule, is_label_selector
 from emulators.events.model import Event
 from emulators.inspection.attributes import variables_of
 from emulators.MessageStub import MessageStub
+from emulators.runs.stepping.action_syntax import is_rule, parse_rule
 from emulators.runs.stepping.condition_expressions import ConditionExpression, Evaluation
 from emulators.runs.stepping.condition_values import MISSING
 
@@ -75,12 +79,12 @@ _SHORTHANDS = (
     (re.compile(r"device\s+(\d+)"), "event.device == {}"),
     (re.compile(r"failures?()"), "failures > 0"),  # Every pattern needs a group, even if empty.
     (re.compile(r"violated\s+([a-z_]+)"), "{!r} in violated"),
-    (re.compile(r"([A-Z]\w*)"), "message.type == {!r}"),
 )
 """The pattern of each shorthand, with a template for the expression that it stands for.
 
-Examples are ``round 5``, ``device 2`` (it sends or receives) and ``Vote`` (a type of message).
+Examples are ``round 5`` and ``device 2`` (it sends or receives).
 """
+_CLASS_NAME = re.compile(r"[A-Z]\w*")
 _BARE_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+| #?\d+)*:?")
 """Words such as ``gave up``, ``promised #4`` or ``to 0:``."""
 _TYPO_SIMILARITY = 0.75
@@ -98,7 +102,7 @@ def parse_annotation_name(text: str) -> str:
     first_word, _, _ = text.partition(" ")
     if first_word in CONDITION_NAMES or keyword.iskeyword(first_word):
         return ""
-    if any(pattern.fullmatch(text) for pattern, _ in _SHORTHANDS):
+    if _CLASS_NAME.fullmatch(text) or any(pattern.fullmatch(text) for pattern, _ in _SHORTHANDS):
         return ""
     return text.lower() if _BARE_WORDS.fullmatch(text) else ""
 
@@ -112,20 +116,57 @@ def _resolve_name(name: str, emulator: SteppingEmulator, event: Event | None) ->
     return CONDITION_NAMES[name](emulator, event)
 
 
-class BreakCondition:
-    """A condition that is evaluated after each event.
+class BreakCondition(ABC):
+    """A condition that is evaluated after each event."""
+
+    def __init__(self, text: str, depends_on_event: bool) -> None:
+        self.text = text
+        """The condition as the user typed it."""
+        self.depends_on_event = depends_on_event
+        """Whether the condition is about the latest event, and not only about a lasting state."""
+        self.is_broken = False
+        """Whether an evaluation took too long. The condition then always holds, to stop the run."""
+
+    @abstractmethod
+    def __call__(self, emulator: SteppingEmulator, event: Event | None) -> bool:
+        """Return whether the condition holds after an event."""
+
+    @abstractmethod
+    def validate(self, emulator: SteppingEmulator) -> None:
+        """Raise `UsageError` if the condition names something that the run cannot have."""
+
+    def describe_error(self, emulator: SteppingEmulator) -> str:
+        """Return why the condition could not be evaluated, or an empty string if it could."""
+        return ""
+
+
+class _MessageCondition(BreakCondition):
+    """Holds at the events of the messages that a rule describes."""
+
+    def __init__(self, text: str, rule: MessageRule) -> None:
+        super().__init__(text, depends_on_event=True)
+        self._rule = rule
+
+    def __call__(self, emulator: SteppingEmulator, event: Event | None) -> bool:
+        envelope = event.envelope if event is not None else None
+        return envelope is not None and self._rule.matches_envelope(envelope)
+
+    def validate(self, emulator: SteppingEmulator) -> None:
+        check_message_class(self._rule.selector)
+        for device in (self._rule.sender, self._rule.destination):
+            if device is not None:
+                emulator.port_at(device)  # only to check the index
+
+
+class _ExpressionCondition(BreakCondition):
+    """Holds when an expression is true.
 
     An ordinary error, such as `None < 3` or an unknown attribute, does not stop the run.
     `describe_error` reports it afterward.
     """
 
     def __init__(self, text: str, expression: ConditionExpression) -> None:
-        self.text = text
-        """The condition as the user typed it."""
-        self.depends_on_event = bool(expression.names & EVENT_NAMES)
-        """Whether the condition is about the latest event, and not only about a lasting state."""
-        self.is_broken = False
-        """Whether an evaluation took too long. The condition then always holds, to stop the run."""
+        super().__init__(text, depends_on_event=bool(expression.names & EVENT_NAMES))
         self._expression = expression
         self._last_error = ""
         self._found_attributes: set[str] = set()
@@ -165,13 +206,9 @@ class BreakCondition:
                     f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
                     f"to {len(ids) - 1}"
                 )
-        known_types = find_message_classes()
-        if unknown_types := self._expression.message_types - set(known_types):
-            name = next(iter(unknown_types))
-            match = closest_match(name, known_types)
-            advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
-            raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {advice}")
-        self._validate_attributes(emulator, known_types.values())
+        for name in self._expression.message_types:
+            check_message_class(name)
+        self._validate_attributes(emulator, find_message_classes().values())
 
     def _validate_attributes(
         self, emulator: SteppingEmulator, message_classes: Iterable[type]
@@ -193,7 +230,6 @@ class BreakCondition:
                 )
 
     def describe_error(self, emulator: SteppingEmulator) -> str:
-        """Return why the condition could not be evaluated, or an empty string if it could."""
         never_found = self._unknown_attributes - self._found_attributes
         if not never_found:
             return self._last_error
@@ -202,6 +238,17 @@ class BreakCondition:
         if match := closest_match(name, _device_attribute_names(emulator)):
             text += f" (did you mean {match}?)"
         return text
+
+
+def check_message_class(selector: str | None) -> None:
+    """Raise `UsageError` if a selector names a message class that the program does not have."""
+    if not selector or is_label_selector(selector):
+        return
+    known_types = find_message_classes()
+    if selector not in known_types:
+        match = closest_match(selector, known_types)
+        advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
+        raise UsageError(f"no message is of type {selector!r}; {advice}")
 
 
 def find_message_classes() -> dict[str, type]:
@@ -249,12 +296,19 @@ def parse_condition(
     text = text.strip()
     if not text:
         raise UsageError(f"a condition is missing, {CONDITION_EXAMPLES}")
-    return BreakCondition(text, ConditionExpression(_expand_shorthand(text), names))
+    if _describes_messages(text):
+        return _MessageCondition(text, parse_rule(text))
+    return _ExpressionCondition(text, ConditionExpression(_expand_shorthand(text), names))
+
+
+def _describes_messages(text: str) -> bool:
+    """Return whether a text is a rule. A single word that may belong to an expression is not."""
+    if text.isidentifier() and text != "all":
+        return bool(_CLASS_NAME.fullmatch(text)) and not keyword.iskeyword(text)
+    return is_rule(text)
 
 
 def _expand_shorthand(text: str) -> str:
-    if text in ("True", "False", "None"):  # These would be taken for types of messages.
-        return text
     for pattern, template in _SHORTHANDS:
         if match := pattern.fullmatch(text):
             return template.format(match[1])

@@ -95,7 +95,7 @@ _MOVING_COMMANDS = (
         keyword="until",
         usage="CONDITION",
         description=(
-            "run until a condition holds, such as `Vote` (a message type), `round 5`, `violated` "
+            "run until a condition holds, such as `Vote to 2` (a message), `round 5`, `violated` "
             "or `device[2].leader == 2`"
         ),
         example="until round 5",

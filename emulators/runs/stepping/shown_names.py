@@ -13,22 +13,22 @@ from dataclasses import replace
 from functools import cached_property
 from inspect import isfunction
 from string import Formatter
+from typing import NamedTuple
 
 from emulators.base.device_names import Names, device_name, hides_index, list_devices
 from emulators.base.phrases import BYZANTINE_LABEL
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.event_text import MAX_TEXT_LENGTH
 from emulators.events.message_selectors import (
+    MessageRule,
     is_label_selector,
     label_starts_with,
     normalize_label,
-    selects_message,
 )
 from emulators.events.message_texts import MessageTexts
-from emulators.events.value_text import format_message
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
-from emulators.runs.stepping.action_syntax import describe_action, parse_action
+from emulators.runs.stepping.action_syntax import describe_action, parse_rule
 from emulators.runs.stepping.breakpoints import (
     BreakCondition,
     find_message_classes,
@@ -48,8 +48,17 @@ _COMMANDS_ON_DEVICES = (
 _COMMANDS_ON_ONE_MESSAGE = ("pick", "drop", "delay", "duplicate", "release")
 _DURATION = re.compile(r"\s+for\s+\S+$")
 _CAPITALIZED_WORDS = re.compile(r"(?!(True|False|None)\b)[A-Z][\w #,?:()-]*")
+_QUOTED = re.compile(r"""(["'])((?:(?!\1).)+)\1""")
 _VALUE = r"""'[^']*'|"[^"]*"|\S+"""
 _TYPO_SIMILARITY = 0.85
+
+
+class SoughtWords(NamedTuple):
+    """Words that only the coming steps can explain: an annotation, or a label not yet seen."""
+
+    text: str
+    messages: MessageRule
+    """The messages that are meant, unless an annotation is."""
 
 
 class ShownDevices:
@@ -185,9 +194,17 @@ class ShownNames:
 
     def _translate_rule(self, rule: str) -> str:
         """Translate a text such as ``Vote yes from server 0 to 1``."""
+        name, route = self._split_rule(rule)
+        return f"{self._translate_message(name)} {route}".strip()
+
+    def _split_rule(self, rule: str) -> tuple[str, str]:
+        """Return the words for the kind of message, and the route with indices."""
+        rule = " ".join(rule.replace(",", " ").split())
         name = re.sub(rf"( ?\b(from|to) {self.devices.pattern})+$", "", rule)
-        route = self.devices.translate(rule.removeprefix(name))
-        return self._translate_message(name) + route
+        route = self.devices.translate(rule.removeprefix(name)).strip()
+        if quoted := _QUOTED.fullmatch(name):
+            return _quote(quoted[2]), route
+        return name, route
 
     def _find_message_in_transit(self, text: str) -> str:
         """Return the number of the first message that a text such as ``Vote to 2`` describes."""
@@ -196,14 +213,9 @@ class ShownNames:
             return text
         if first_word not in ("from", "to") and self._find_selector(first_word) is None:
             return text
-        rule = parse_action(f"lose {self._translate_rule(text)}")
+        rule = parse_rule(self._translate_rule(text))
         for message in self._stepper.waiting():
-            envelope = message.envelope
-            if (
-                rule.sender in (None, envelope.sender)
-                and rule.destination in (None, envelope.destination)
-                and selects_message(rule.message, envelope.cls.__name__, format_message(envelope))
-            ):
+            if rule.matches_envelope(message.envelope):
                 return str(message.serial)
         raise UsageError(f"no such message is in transit: {text}")
 
@@ -242,18 +254,21 @@ class ShownNames:
 
     # -- conditions
 
-    def parse_condition(self, text: str) -> BreakCondition | str:
+    def parse_condition(self, text: str) -> BreakCondition | SoughtWords:
         """Return a validated condition, or else the words to look for in the coming steps."""
         text = text.strip()
+        name, route = self._split_rule(text)
         if not text.isdecimal() and re.fullmatch(self.devices.pattern, text):
             expression = f"device {self.devices.find_index(text)}"
-        elif _CAPITALIZED_WORDS.fullmatch(text):
-            selector = self._find_selector(text)
-            if selector is None and not self._is_misspelled_class(text):
-                return text
-            expression = _format_message_test(selector or text)
-        elif words := parse_annotation_name(text):
-            return words
+        elif (
+            route or text == "all" or _QUOTED.fullmatch(text) or _CAPITALIZED_WORDS.fullmatch(text)
+        ):
+            if words := self._find_sought_words(text, name, route):
+                return words
+            expression = self._translate_rule(text)
+            parse_rule(expression)  # only to refuse what `lose` refuses
+        elif annotation := parse_annotation_name(text):
+            return SoughtWords(annotation, MessageRule(_quote(annotation)))
         else:
             expression = re.sub(r"\b([a-z]+)\[(\d+)\]", self._translate_subscript, text)
             expression = re.sub(
@@ -265,6 +280,19 @@ class ShownNames:
         condition.text = text
         condition.validate(self._stepper.emulator)
         return condition
+
+    def _find_sought_words(self, text: str, name: str, route: str) -> SoughtWords | None:
+        """Return the words of a rule for a search, unless the run already tells what they mean.
+
+        A name may be a label that has not been seen, and ``to 3`` may be an annotation.
+        """
+        if name == "all" or is_label_selector(name):
+            return None
+        if not name:
+            return SoughtWords(text, parse_rule(route)) if parse_annotation_name(text) else None
+        if self._find_selector(name) is not None or self._is_misspelled_class(name):
+            return None
+        return SoughtWords(text, parse_rule(f"{_quote(name)} {route}".strip()))
 
     def _translate_subscript(self, match: re.Match[str]) -> str:
         """Translate ``node[41]`` to ``device[6]``."""

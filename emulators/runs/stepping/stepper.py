@@ -11,18 +11,16 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.events.header_schema import StoredViolation
-from emulators.events.message_selectors import (
-    is_label_selector,
-)
 from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
-from emulators.runs.stepping.breakpoints import parse_condition
+from emulators.runs.stepping.breakpoints import check_message_class, parse_condition
 from emulators.runs.stepping.device_state import format_attributes
 from emulators.runs.stepping.refusals import NOTHING_TO_UNDO
 from emulators.scenarios.actions import LIVE_FROM_START, Action, stays_live
@@ -105,12 +103,6 @@ GOES_ON_LIVE_NOTE = "The run goes on live"
 
 def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: ProgramCode) -> bool:
     return branch.seed == seed and branch.actions == actions and branch.program == program
-
-
-def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
-    """Raise `UsageError` if `name` is given, and the program has no message class of that name."""
-    if name and not is_label_selector(name):
-        parse_condition(f"message.type == {name!r}").validate(emulator)
 
 
 class Stepper:
@@ -306,13 +298,17 @@ class Stepper:
             return is_set_up is None or bool(is_set_up(self.emulator.devices))
         return False
 
-    def run_until(self, condition: Callable[[Event], bool], most: float = 1_000_000) -> bool:
+    def run_until(self, condition: Callable[[Event], bool] | str, most: float = 1_000_000) -> bool:
         """Continue until `condition(event)` is true, for at most `most` steps. Return whether it
         became true.
 
         The condition is tested after every step, and once more at the end of the run. A live run
-        stops when it becomes idle.
+        stops when it becomes idle. A text is read as by `until`, such as `"Vote to 2"`.
         """
+        if isinstance(condition, str):
+            typed_condition = parse_condition(condition)
+            typed_condition.validate(self.emulator)
+            condition = partial(typed_condition, self.emulator)
         is_met = False
 
         def test_condition() -> bool:
@@ -594,7 +590,7 @@ class Stepper:
 
     def _apply_action(self, kind: str, subject: int, **details: Any) -> Action:
         """Carry out an action and add it to the branch, forking if the branch already goes on."""
-        check_message_class(details.get("message"), self.emulator)
+        check_message_class(details.get("message"))
         if details.pop("after_step", False) and self._can_complete_step(kind, subject, details):
             details["after_step"] = True
         action = self.emulator.act(kind, subject, **details)

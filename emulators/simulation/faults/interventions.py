@@ -16,12 +16,7 @@ from inspect import signature
 from emulators.base.errors import UsageError
 from emulators.base.time_units import ROUND, ticks
 from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
-from emulators.events.message_selectors import (
-    is_label_selector,
-    selects_message,
-)
 from emulators.events.model import RawEvent
-from emulators.events.value_text import format_message
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.scenarios.attack import Cue
 from emulators.scenarios.message_parts import iter_message_parts, replace_part
@@ -191,17 +186,7 @@ class Interventions:
 
     def rules_for(self, raw: RawEnvelope) -> list[Action]:
         """Return the user's "lose" and "hold" rules that match a message."""
-        envelope = as_envelope(raw)
-        needs_label = any(is_label_selector(rule.message) for rule in self._rules)
-        label = format_message(raw) if needs_label else ""
-        # A rule that leaves out the sender, the destination or the message class matches any.
-        return [
-            rule
-            for rule in self._rules
-            if rule.sender in (None, envelope.sender)
-            and rule.destination in (None, envelope.destination)
-            and selects_message(rule.message, envelope.cls.__name__, label)
-        ]
+        return [rule for rule in self._rules if rule.messages.matches_envelope(raw)]
 
     def _apply_rules(self, target: Port, raw: RawEnvelope) -> None:
         """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""

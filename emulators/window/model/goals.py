@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 
 from emulators.events.model import Event
 from emulators.runs.stepping.breakpoints import BreakCondition
+from emulators.runs.stepping.shown_names import SoughtWords
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.step_filter import StepFilter
 
@@ -74,7 +75,7 @@ class BreakpointList:
     """
 
     def __init__(self) -> None:
-        self.mark_names: list[str] = []
+        self.sought_words: dict[str, SoughtWords] = {}
         self._conditions: dict[str, BreakCondition] = {}
         self._is_still_true: dict[str, bool] = {}
         """For the text of each condition: whether it is a state that held at the previous step."""
@@ -82,20 +83,19 @@ class BreakpointList:
     @property
     def texts(self) -> tuple[str, ...]:
         """All breakpoints, as the window lists them."""
-        return (*self._conditions, *self.mark_names)
+        return (*self._conditions, *self.sought_words)
 
-    def add(self, condition: BreakCondition | str) -> None:
+    def add(self, condition: BreakCondition | SoughtWords) -> None:
         """Add a condition, or the words for an annotation or a message."""
         if isinstance(condition, BreakCondition):
             self._conditions[condition.text] = condition
-        elif condition not in self.mark_names:
-            self.mark_names.append(condition)
+        else:
+            self.sought_words[condition.text] = condition
 
     def remove(self, text: str) -> None:
         """Remove the breakpoint with this text, if there is one."""
         self._conditions.pop(text, None)
-        if text in self.mark_names:
-            self.mark_names.remove(text)
+        self.sought_words.pop(text, None)
 
     def arm(self, emulator: SteppingEmulator, last_event: Event | None) -> None:
         """Record which conditions are already true when the run starts to move.

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from emulators.events.model import Event
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition
-from emulators.runs.stepping.shown_names import ShownNames
+from emulators.runs.stepping.shown_names import ShownNames, SoughtWords
 from emulators.visualization.annotation_search import (
     changes_annotation,
     seek_annotation,
@@ -185,8 +185,8 @@ class RunNavigator(WindowRunState):
         """Run until a typed condition holds, or until the annotation named in the text changes."""
         self.rebuild_if_closed()
         condition = ShownNames(self.config, self.stepper).parse_condition(text)
-        if isinstance(condition, str):
-            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, condition))
+        if isinstance(condition, SoughtWords):
+            self.goal = RunGoal(search=seek_annotation(self.config, self.stepper, *condition))
         else:
             note_if_never_met = f"the run is over; `{text.strip()}` never became true"
             self._run_to_condition(condition, note_if_never_met)
@@ -362,7 +362,7 @@ class RunNavigator(WindowRunState):
         stepper = self.stepper
         deadline = time.perf_counter() + SLICE_SECONDS
         annotation_hit = None
-        if goal.is_play and self._breakpoints.mark_names:
+        if goal.is_play and self._breakpoints.sought_words:
             # Only the description of a step has its annotations, so check them in advance.
             steps_to_check = int(min(max_steps, _MAX_STEPS_CHECKED_FOR_ANNOTATIONS))
             annotation_hit = self._find_annotation_breakpoint(steps_to_check)
@@ -395,8 +395,10 @@ class RunNavigator(WindowRunState):
             step = self.describe_step(number)
             if step.number != number:  # The run ends before this step.
                 continue
-            for words in sorted(self._breakpoints.mark_names):
-                is_message = words[0].isupper() and shows_message(step, self.lookahead.rows, words)
+            for words, messages in self._breakpoints.sought_words.values():
+                has_route = messages.sender is not None or messages.destination is not None
+                means_message = has_route or words[0].isupper()
+                is_message = means_message and shows_message(step, self.lookahead.rows, messages)
                 if is_message or changes_annotation(step, words):
                     return _AnnotationHit(number, words)
         return None

@@ -29,6 +29,7 @@ from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
 from emulators.runs.run import RunConfig, in_steps, open_recording
 from emulators.runs.run_in_steps import OtherProgram, config_of_branch
+from emulators.runs.stepping.breakpoints import check_message_class
 from emulators.runs.stepping.command_syntax import (
     ACTION_KEYWORDS,
     QueuePosition,
@@ -39,7 +40,7 @@ from emulators.runs.stepping.command_syntax import (
 from emulators.runs.stepping.message_choice import resolve_message_choice
 from emulators.runs.stepping.refusals import check_device_index
 from emulators.runs.stepping.shown_names import ShownNames
-from emulators.runs.stepping.stepper import Stepper, check_message_class
+from emulators.runs.stepping.stepper import Stepper
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.scenarios.actions import Action
 from emulators.stand_ins.output_capture import listening_to_output
@@ -101,7 +102,7 @@ class RunController(RunNavigator):
         selection = parse_message_selection(words)
         if selection.device is not None:
             check_device_index(selection.device, len(self.stepper.emulator.ids))
-        check_message_class(selection.class_name, self.stepper.emulator)
+        check_message_class(selection.class_name)
         self.report("filter_checked", self.step_filter.with_selection(selection))
 
     def act_for_form(self, line: str) -> None:

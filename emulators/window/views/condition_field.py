@@ -16,9 +16,9 @@ from emulators.window.widgets.text_fields import LineEdit
 from emulators.window.widgets.theme import MARGIN
 
 _SYNTAX_HELP = (
-    "A role, an annotation, a message type, a round, or an expression over the devices:\n"
-    "leader  ·  Vote  ·  device 3  ·  round 5  ·  time 2.5  ·  failure  ·  device[2].leader == 2\n"
-    "any(d.leader == 2 for d in devices)  ·  message.text == 'hello'"
+    "A role, an annotation, a message, a round, or an expression over the devices:\n"
+    "leader  ·  Vote  ·  Vote from 0 to 1  ·  device 3  ·  round 5  ·  time 2.5  ·  failure\n"
+    "device[2].leader == 2  ·  any(d.leader == 2 for d in devices)  ·  message.text == 'hello'"
 )
 
 

@@ -108,6 +108,44 @@ def test_until_finds_a_label_before_and_after_it_is_first_drawn(typed, word):
         assert format_message(terminal.stepper.last.envelope) == word.capitalize()
 
 
+@pytest.mark.parametrize(
+    "rule",
+    [
+        "Answer from 2",
+        "answer from 2 to 0",
+        '"Answer" from device 2',
+        "'Answer' to 1",
+        "from 2 to 0",
+        "all from 3",
+        "to 2",
+    ],
+)
+def test_until_stops_at_the_first_message_that_lose_would_lose(typed, rule):
+    losses = typed(BULLY, f"lose {rule}", "request 0 elect", "goto 30").stepper.trace.of("lose")
+    stop = typed(BULLY, "request 0 elect", f"until {rule}").stepper.last
+    assert stop.envelope.serial == next(losses).envelope.serial
+
+
+@pytest.mark.parametrize("rule", ["Prepare to 9", "PrepareMesage to 1", "Prepare to 1 to 2"])
+def test_until_refuses_a_rule_in_the_words_of_lose(typed, rule):
+    with pytest.raises(UsageError) as refusal_of_lose:
+        typed(PAXOS, f"lose {rule}")
+    with pytest.raises(UsageError) as refusal_of_until:
+        typed(PAXOS, f"until {rule}")
+    assert str(refusal_of_until.value) == str(refusal_of_lose.value)
+
+
+def test_until_takes_an_expression_that_begins_and_ends_with_a_string(typed):
+    terminal = typed(PAXOS, "request 0 propose 7", 'until "send" != kind != "request"')
+    assert terminal.stepper.last.kind == "receive"
+
+
+def test_run_until_takes_a_rule_in_a_script(typed):
+    stepper = typed(PAXOS, "request 0 propose 7").stepper
+    assert stepper.run_until("PrepareMessage to 2")
+    assert stepper.last.envelope.destination == 2
+
+
 @pytest.mark.slow
 def test_until_takes_an_annotation_with_its_value(typed):
     terminal = typed(PAXOS, "request 0 propose 7", "request 2 propose 9", "until promised #2")

@@ -297,7 +297,7 @@ def test_a_held_message_that_is_lost_holds_up_no_other():
         ("change 1 count [1]", "change cannot take that"),
         ("change 1 count 1e999", "change cannot take such a large number"),
         ("lose from 0 to 7", "there is no device 7"),
-        ("lose from 0 from 1", "lose takes"),
+        ("lose from 0 from 1", "describes no messages"),
         ("lose 1 for 2", "drop takes no seconds"),
         ("crash 1 for -1", "crash lasts from 0 to"),
         ("crash 1 for nan", "crash lasts from 0 to"),
