@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import itertools
+import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -98,7 +99,7 @@ def build_lecture_tasks(
     template: ast.Module,
     algorithms: Sequence[str],
 ) -> list[SiteTask]:
-    """Return the tasks of a lecture. There is at least one, even without a `text` or `cases`.
+    """Return a lecture's tasks by number. There is at least one, even without `text` or `cases`.
 
     `algorithms` are the classes of the template that can be run, with the default one first.
     `hand_marked` has the points of the tasks that are marked by hand.
@@ -115,7 +116,13 @@ def build_lecture_tasks(
     tasks = build_site_tasks(
         lecture.number, task_texts, cases, hand_marked, template, algorithms, description
     )
-    return list(tasks)
+    return sorted(tasks, key=_rank_by_number)
+
+
+def _rank_by_number(task: SiteTask) -> tuple[float, str]:
+    """Return a sort key that puts 2b between 2 and 3, and a task without a number last."""
+    match = re.match(r"(\d+)(.*)", task.label)
+    return (int(match[1]), match[2]) if match else (math.inf, "")
 
 
 def get_lecture_text(lecture: Lecture, text: str, template: ast.Module) -> str:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from PyQt6.QtCore import Qt
-from PyQt6.QtWidgets import QTabWidget
+from PyQt6.QtWidgets import QTabBar, QTabWidget, QToolButton
 
 from emulators.base.outcomes import BAD, SIGNS
 from emulators.commands.request import ProgramRequest
@@ -17,6 +17,7 @@ from emulators.window.start.result_card import CardContent
 from emulators.window.start.run_form import omit_default_folder
 from emulators.window.start.run_view import RunView
 from emulators.window.start.student_work import ResultOrigin
+from emulators.window.start.style import set_name_and_tooltip
 from emulators.window.views.menu_items import escape_ampersands
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.qt_helpers import describe_widget, signal
@@ -39,10 +40,8 @@ class RunTabs(QTabWidget):
     def __init__(self, theme: Theme) -> None:
         super().__init__()
         self._theme = theme
-        self.setTabsClosable(True)
         self.setDocumentMode(True)
         self.setElideMode(Qt.TextElideMode.ElideLeft)
-        self.tabCloseRequested.connect(self.close_tab)
         describe_widget(self, "Runs", "The verdict and the output of each run")
 
     @property
@@ -111,6 +110,7 @@ class RunTabs(QTabWidget):
             self.close_tab(self.indexOf(old_tab))
 
         index = self.addTab(view, "")
+        self._add_close_button(view)
         self.update_titles()
         if view.opens_window:
             self.window_opening.emit()
@@ -118,6 +118,18 @@ class RunTabs(QTabWidget):
             self.setCurrentIndex(index)
         view.start()
         self.changed.emit()
+
+    def _add_close_button(self, view: RunView) -> None:
+        """Give a view's tab a gray cross. Qt's own is red, and would look like a verdict."""
+        button = QToolButton()
+        button.setObjectName("close")
+        button.setText("×")
+        button.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        set_name_and_tooltip(button, "Close", "Close this tab (Ctrl+W)")
+        button.clicked.connect(lambda: self.close_tab(self.indexOf(view)))
+        tab_bar = self.tabBar()
+        assert tab_bar is not None
+        tab_bar.setTabButton(self.indexOf(view), QTabBar.ButtonPosition.RightSide, button)
 
     def _on_ended(self, view: RunView) -> None:
         """Update the tab of a finished command, and report it if its window did not work."""

@@ -200,7 +200,9 @@ class RunView(QWidget):
         if self._is_folded:
             content = content._replace(aside="▸ show why")
         elif content.why.lines:
-            content = content._replace(aside="▾ show output")
+            content = content._replace(
+                aside="▾ show output" if self.output.isHidden() else "▾ hide why"
+            )
         self.card.show_content(content, self.theme, is_unfolded=not self._is_folded)
 
     def _build_card_content(self) -> CardContent:
@@ -261,7 +263,9 @@ class RunView(QWidget):
         hides_output = needed_height > limit and not self._is_folded and self._has_code_lines
         if hides_output:
             limit = available_height
-        self.output.setHidden(hides_output)
+        if hides_output != self.output.isHidden():
+            self.output.setHidden(hides_output)
+            self._update_card()
         self._card_area.setFixedHeight(max(0, min(needed_height, limit)))
 
     def _toggle_folding(self) -> None:

@@ -30,6 +30,8 @@ def build_style_sheet(theme: Theme) -> str:
     #title {{ font-size: {1.6 * size}pt; font-weight: bold }}
     #heading {{ font-size: {1.15 * size}pt; font-weight: bold }}
     #aside {{ color: {theme.muted} }}
+    #close {{ color: {theme.muted}; background: transparent; border: none; border-radius: 4px }}
+    #close:hover {{ color: {theme.text}; background: {hover_color} }}
     #side {{ background: {sidebar_color} }}
     #side QListWidget {{ background: transparent; border: none }}
     #page {{ background: {theme.window}; border: none }}

@@ -9,7 +9,7 @@ from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
 from PyQt6.QtGui import QKeyEvent
 from PyQt6.QtTest import QTest
-from PyQt6.QtWidgets import QApplication
+from PyQt6.QtWidgets import QApplication, QTabBar
 
 from emulators.base.errors import UsageError
 from emulators.checklists.job import Explanation
@@ -115,7 +115,7 @@ def test_runs_show_what_they_print_and_how_they_end(own):
         assert "of 15 messages received" in view.output.toPlainText()
         assert (view.status, view.verdict.text[:8], view.tone) == (0, "Finished", "open")
     assert all(re.fullmatch(r"Talker async [\d:]{8} ○", own.tabs.tabText(row)) for row in range(2))
-    own.tabs.tabCloseRequested.emit(0)
+    own.tabs.tabBar().tabButton(0, QTabBar.ButtonPosition.RightSide).click()
     assert own.tabs.count() == 1
 
 
@@ -364,6 +364,12 @@ def test_every_task_tab_shows_its_whole_title_inside_the_window(start, size):
             title = strip_markdown(task.title).partition(":")[0]
             assert " ".join(tabs.tabText(index).split()).endswith(f"{task.label} {title}")
             assert tabs.rect().contains(tabs.tabRect(index))
+
+
+@pytest.mark.slow
+def test_the_task_tabs_are_in_the_order_of_their_numbers(start):
+    start.lectures.setCurrentRow(1)
+    assert [task.label for task in start.work.outline.tasks] == ["1", "1b", "2", "2b", "3"]
 
 
 def test_names_in_a_hint_are_set_as_code_and_other_markup_stays_text(start):
