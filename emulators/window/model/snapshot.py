@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from emulators.checklists.program_version import ProgramVersion
 from emulators.runs.stepping.bookmarks import BookmarksView
-from emulators.visualization.description import DeviceView, EventRow, Light, Step
+from emulators.visualization.description import DeviceView, EventRow, Light, Place, Step
 from emulators.visualization.sentences import name_device
 from emulators.visualization.story import Caption
 
@@ -82,6 +82,8 @@ class Snapshot:
     """The subtitle: the number of devices, the kind of network, the seed and the lecture."""
     failure_step: int = NO_STEP
     """The step at which the branch is known to fail."""
+    todo_place: Place | None = None
+    """The line of the `todo` that the headline names."""
     caption: Caption | None = None
     is_answered: bool = False
     """Whether the caption is a question whose answer has been revealed."""

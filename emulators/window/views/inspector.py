@@ -48,7 +48,7 @@ class Inspector(QSplitter):
     """Shows the details of the selected device, or else of the one that has acted last.
 
     At the end of the run a wide pane shows the results, until a device is selected. At an
-    exception it shows the line that has raised it. The code is above the state, unless it is
+    exception or a `todo` it shows that line. The code is above the state, unless it is
     hidden.
     """
 
@@ -137,7 +137,9 @@ class Inspector(QSplitter):
         else:
             self.state.show_state(device, session.theme, session.names)
         if session.shows_code:
-            self._show_code(snapshot, device.place)
+            shows_todo = not is_error and session.selected_device == NO_SELECTION
+            todo_place = snapshot.todo_place if shows_todo else None
+            self._show_code(snapshot, todo_place or device.place)
 
     def _find_results(self, snapshot: Snapshot) -> str | None:
         """Return the results that an ended run has printed, unless a device is selected."""

@@ -4,9 +4,10 @@ import pytest
 from PyQt6.QtCore import QPoint, QSize, Qt
 from PyQt6.QtTest import QTest
 
+from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.window.main_window import choose_window_size
-from tests.framework.window.window_helpers import TALK, go_to, press, resize, settled, wait
+from tests.framework.window.window_helpers import TALK, go_to, press, resize, settled, wait, window
 
 Key = Qt.Key
 LAPTOP = QSize(1280, 720)
@@ -134,3 +135,17 @@ def test_the_old_run_goes_on_if_the_saved_file_cannot_be_loaded(opened, mistake)
 def test_the_code_starts_empty_if_the_file_only_imports_the_algorithm(opened):
     shown = opened("from exercises.demo import PingPong as Talker\n")
     assert shown.inspector.code.toPlainText() == ""
+
+
+@pytest.mark.slow
+def test_the_line_of_a_todo_is_highlighted_wherever_the_headline_names_it(app):
+    shown = window(RunConfig(1, "Gossip", "stepping", 3, 1))
+    code = shown.inspector.code
+    lines = []
+    while not shown.session.snapshot.ended:
+        press(shown, Key.Key_Space)
+        if "ot implemented yet" in shown.headline.text:
+            lines += [code.document().findBlockByNumber(row).text() for row in code.marked]
+    assert len(lines) == 2
+    assert all("todo(" in line for line in lines)
+    assert shown.session.close()
