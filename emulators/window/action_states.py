@@ -21,7 +21,7 @@ from emulators.window.views.open_questions import has_open_question, has_pending
 from emulators.window.widgets.labels import shorten_label
 
 SELECT_A_DEVICE = "Select a device first: click it, or press ← or →"
-_BACKWARD_ACTIONS = ("back", "single-back", "change-back", "start")
+_BACKWARD_ACTIONS = ("back", "single-back", "moment-back", "change-back", "start")
 _FORWARD_ACTIONS = ("step", "single", "moment", "moment-clicker", "change", "round")
 _MESSAGE_ACTIONS = ("pick", "drop", "duplicate", "delay", "hold")
 _FAULTS_BY_ACTION = {"crash": "crash", "revive": "restart", "isolate": "isolate"}
@@ -42,7 +42,12 @@ class ActionStates(QObject):
         session.filter_changed.connect(self.update)
         session.code_toggled.connect(self.update)
         session.remote_changed.connect(lambda on: actions.mirror("remote", on))
+        session.busy.connect(self._on_busy_changed)
         questions.changed.connect(self.update)
+
+    def _on_busy_changed(self, is_busy: bool) -> None:
+        if not is_busy:  # Fast-forward from the menu has no key whose release would end it.
+            self._actions.mirror("fast", False)
 
     def update(self) -> None:
         """Give every action the state that fits the current step."""

@@ -61,10 +61,26 @@ def _create_theme_entry(name: str, number: int) -> ActionEntry:
 
 # fmt: off
 ACTIONS: tuple[ActionEntry, ...] = (
-    # -- Run
+    # -- The keys of the original course, which lead the list of all keys
     ActionEntry("step", "Next", ("Space",),
         "Go to the next step (a send, receive or fault), or to the next caption in a captioned run",
         "session.step", repeats=True),
+    ActionEntry("fast", "Fast-forward", ("F",),
+        "Fast-forward while you hold down the key, or from the menu until you pause",
+        "session.fast_forward", is_switch=True, needs_key_held=True),
+    ActionEntry("end", "Run to the end", ("Return", "Enter"),
+        "Go to the end of the run. A live run finishes without waiting for further requests, "
+        "and reports whether it passed", "session.request", ("finish",)),
+    ActionEntry("queue", "Messages in transit", ("Tab",),
+        "Show or hide the list of messages that have been sent but not yet received",
+        "toggle_queue"),
+    ActionEntry("pick", "Deliver next", ("S",),
+        "Deliver the selected message before any other message in transit",
+        "act_on_message", ("pick",), only_for=PROGRAM),
+    ActionEntry("swap", "Swap sync and async", ("E",),
+        "Switch between the synchronous and the asynchronous network",
+        "session.request", ("act", "swap", 0), only_for=PROGRAM),
+    # -- Run
     ActionEntry("back", "Back", ("B",),
         "Go to the previous step, or to the previous caption in a captioned run",
         "session.back", repeats=True),
@@ -77,9 +93,6 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("run", "Play or pause", ("R", "F5"),
         "Play or pause the run. Playback stops at breakpoints. You can still perform actions "
         "while the run is playing", "session.toggle_running"),
-    ActionEntry("fast", "Fast-forward", ("F",),
-        "Fast-forward while you hold down the key",
-        "session.fast_forward", is_switch=True, needs_key_held=True),
     ActionEntry("broadcasts", "Broadcast as one step", ("K",),
         "Treat a device's broadcast to several devices as a single step",
         "session.join_broadcasts", is_switch=True),
@@ -96,6 +109,9 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("moment", "Next key moment", ("Z",),
         "Go to the next step that the lecture is about, or to the next change if the run has no "
         "key moments", "session.request", ("go_to_key_moment",)),
+    ActionEntry("moment-back", "Previous key moment", ("Shift+Z",),
+        "Go to the previous step that the lecture is about, or to the previous change if the run "
+        "has no key moments", "session.request", ("go_to_previous_key_moment",)),
     ActionEntry("moment-clicker", "Next key moment, by clicker", (".",),
         "The same as Z, except in a captioned run. Many clickers send this key to blank the screen",
         "session.request", ("go_to_key_moment",), only_for=PROGRAM),
@@ -120,11 +136,8 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("start", "Go to the start", ("Shift+B", "Ctrl+Home"),
         "Go back to the start of this branch", "session.request", ("go_to", 0)),
     ActionEntry("until", "Run until …", ("U",),
-        "Run until a condition is met. Type a role, a message type, a round or an expression",
+        "Run until a condition is met. Type a role, a message, a round or an expression",
         "footer.ask_until", only_for=PROGRAM),
-    ActionEntry("end", "Run to the end", ("Return", "Enter"),
-        "Go to the end of the run. A live run finishes without waiting for further requests, "
-        "and reports whether it passed", "session.request", ("finish",)),
     # -- Act
     ActionEntry("device", "Act on a device …", ("X",),
         "Open the selected device's menu (requests, timeout, faults), or a list of all devices",
@@ -138,9 +151,6 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("isolate", "Isolate", ("Ctrl+I",),
         "Cut the selected device off from all the others",
         "act_on_device", ("isolate",), only_for=PROGRAM),
-    ActionEntry("pick", "Deliver next", ("S",),
-        "Deliver the selected message before any other message in transit",
-        "act_on_message", ("pick",), only_for=PROGRAM),
     ActionEntry("drop", "Lose", ("Shift+Backspace", "Delete"),
         "Drop the selected message so that it never arrives",
         "act_on_message", ("drop",), only_for=PROGRAM),
@@ -166,9 +176,6 @@ ACTIONS: tuple[ActionEntry, ...] = (
         "Go on without automatic clients, and wait for you instead of ending. If the run has to "
         "start over for that, you are asked first",
         "session.set_live", only_for=PROGRAM, is_switch=True),
-    ActionEntry("swap", "Swap sync and async", ("E",),
-        "Switch between the synchronous and the asynchronous network",
-        "session.request", ("act", "swap", 0), only_for=PROGRAM),
     ActionEntry("type", "Type a command …", ("Ctrl+T",),
         "Type any command of the terminal, for example to go to a step, cut a link in one "
         "direction or call a device's method", "ask_command", only_for=PROGRAM),
@@ -221,9 +228,6 @@ ACTIONS: tuple[ActionEntry, ...] = (
     ActionEntry("bottom", "Show the lists", ("Shift+M", "F8"),
         "Show or hide the lists: events, messages in transit, history, output and more",
         "show_lists", is_switch=True),
-    ActionEntry("queue", "Messages in transit", ("Tab",),
-        "Show or hide the list of messages that have been sent but not yet received",
-        "toggle_queue"),
     ActionEntry("messages", "Events", ("M",),
         "Show a table of all the events in this run", "show_panel", ("Events",)),
     ActionEntry("history", "History", ("H",),

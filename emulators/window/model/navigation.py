@@ -122,6 +122,20 @@ class RunNavigator(WindowRunState):
         changes = search_forward(self.stepper.position, is_change)
         self._set_goal(RunGoal(search=seek_key_moment(self.config, self.stepper, changes)))
 
+    def go_to_previous_key_moment(self) -> None:
+        """Go to the previous key moment or the start. Without key moments, go to a change."""
+        self.rebuild_if_closed()
+        position = self.stepper.position
+        if moment := self.describe_step(max(position - 1, 0)).key_moment:
+            self.go_to(moment.step)
+        elif (
+            self.config.declared_lecture.picture.key_moments
+            or self.describe_step(position).key_moment
+        ):
+            self.go_to(0)
+        else:
+            self.go_to_change(forwards=False)
+
     def _go_to_nearest_stop(self, step_filter: StepFilter, forwards: bool) -> None:
         self.rebuild_if_closed()
         position = self.stepper.position

@@ -180,15 +180,28 @@ class StoryPlayer(QObject):
 
     def go_to_key_moment(self) -> None:
         """Go to the next key moment, question or the end. Without key moments, go to a change."""
+        stops = self._list_key_positions()
+        if not stops:
+            self.go_to_change(forwards=True)
+        elif later_stops := [stop for stop in stops if stop > self._position]:
+            self._move_to(min(later_stops))
+
+    def go_to_previous_key_moment(self) -> None:
+        """Go to the previous key moment, question or the start, or else to a change."""
+        stops = self._list_key_positions()
+        if not stops:
+            self.go_to_change(forwards=False)
+        elif earlier_stops := [stop for stop in stops if stop.step < self._position.step]:
+            self._move_to(StoryPosition(max(earlier_stops).step))  # to a question, not its answer
+
+    def _list_key_positions(self) -> list[StoryPosition]:
+        """Return the key moments, the questions and both ends, or nothing without key moments."""
         key_steps = {step.key_moment.step for step in self._story.steps if step.key_moment}
         if not key_steps:
-            self.go_to_change(forwards=True)
-            return
-        stops = [StoryPosition(step) for step in key_steps]
+            return []
+        stops = [StoryPosition(step) for step in (self._first_step, *key_steps, self._last_step)]
         stops += [position for position, page in self._caption_pages.items() if page.caption.answer]
-        stops.append(StoryPosition(self._last_step))
-        if later_stops := [stop for stop in stops if stop > self._position]:
-            self._move_to(min(later_stops))
+        return stops
 
     def run_to_device_event(self, index: int) -> None:
         """Go to the next message that the device with this index sends or receives."""

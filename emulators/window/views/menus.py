@@ -28,11 +28,15 @@ _ITEMS_BY_MENU = {
     "&Edit": ("undo", "redo", _LINE, "bookmark", "unbookmark"),
     "&Run": (
         "step", "back", "single", "single-back", _LINE,
-        "run", _SPEEDS, _LINE,
+        "run", "fast", _SPEEDS, _LINE,
         "restart", "new-seed",
     ),
     "&Go": ("moment", "round", "until", "end", _LINE, "turn", "turn-back", _BOOKMARKS),
-    "&Act": ("device", "partition", "heal", "release", _LINE, "clients", "swap", _LINE, "type"),
+    "&Act": (
+        "device", "pick", "partition", "heal", "release", _LINE,
+        "clients", "swap", _LINE,
+        "type",
+    ),
     "&Why": ("why", "avoid", "explore"),
     "&View": (
         "lecture", "present", "remote", _LINE,

@@ -11,9 +11,18 @@ from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import KeyMoment, Part
+from emulators.window.action_table import ACTIONS
 from emulators.window.views.bookmark_menu import BookmarkMenu
 from emulators.window.views.open_questions import HIDDEN_TEXT
-from tests.framework.window.window_helpers import SOLUTIONS, TALK, go_to, press, settled, window
+from tests.framework.window.window_helpers import (
+    SOLUTIONS,
+    TALK,
+    go_to,
+    press,
+    settled,
+    wait,
+    window,
+)
 
 Key = Qt.Key
 CONTROL = Qt.KeyboardModifier.ControlModifier
@@ -98,9 +107,28 @@ def count_items(menu):
 @pytest.mark.slow
 def test_the_menus_are_short(opened):
     shown = opened()
-    assert sum(map(count_items, shown.menus.values())) <= 50
+    assert sum(map(count_items, shown.menus.values())) <= 52
     for menu in shown.menus.values():
         assert sum(not action.isSeparator() for action in menu.actions()) <= 10, menu.title()
+
+
+@pytest.mark.slow
+def test_the_original_keys_are_in_the_menus_and_lead_the_list_of_keys(opened):
+    shown = opened()
+    items = [item for menu in shown.menus.values() for item in menu.actions()]
+    leading = [shown.actions_table[entry.id] for entry in ACTIONS[:6]]
+    keys = [action.shortcut().toString() for action in leading]
+    assert keys == ["Space", "F", "Return", "Tab", "S", "E"]
+    assert all(action in items for action in leading)
+
+
+@pytest.mark.slow
+def test_fast_forward_from_the_menu_goes_off_when_the_run_stops(opened):
+    shown = opened()
+    fast = shown.actions_table["fast"]
+    fast.trigger()
+    wait(lambda: not fast.isChecked(), fast.toggled)
+    assert shown.session.snapshot.ended
 
 
 @pytest.mark.slow

@@ -2,12 +2,13 @@
 
 import pytest
 from PyQt6.QtCore import Qt
+from PyQt6.QtTest import QTest
 
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import load_captioned_run
 from emulators.runs.run import RunConfig
 from emulators.scenarios.actions import LIVE_FROM_START
-from tests.framework.window.window_helpers import SOLUTIONS, go_to, press, wait, window
+from tests.framework.window.window_helpers import SOLUTIONS, go_to, press, settled, wait, window
 
 Key = Qt.Key
 
@@ -70,3 +71,23 @@ def test_a_captioned_run_stops_at_its_key_moments_its_questions_and_its_end(app)
         press(shown, Key.Key_Z)
         visited.add(shown.session.snapshot.position)
     assert visited == stops
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("run", [(7, "Bully"), (19, "TwoPhaseCommit"), (6, "PAXOS"), (6, None)])
+def test_shift_z_goes_back_through_the_steps_at_which_z_stops(app, run):
+    lecture, algorithm = run
+    if algorithm is None:
+        shown = window(load_captioned_run(current_course()[lecture]))
+    else:
+        shown = window(RunConfig(lecture, algorithm, "stepping", 4, 1, SOLUTIONS))
+    go_to(shown, 0)
+    stops = {0}
+    while not shown.session.snapshot.ended:
+        press(shown, Key.Key_Z)
+        stops.add(shown.session.snapshot.position)
+    for stop in sorted(stops, reverse=True)[1:]:
+        QTest.keyClick(shown.windowHandle(), Key.Key_Z, Qt.KeyboardModifier.ShiftModifier)
+        settled(shown.session)
+        assert shown.session.snapshot.position == stop
+    assert shown.session.close()
