@@ -12,8 +12,9 @@ from emulators.events.wording import wording_of
 from emulators.explanation.answer import Why
 from emulators.scenarios.fault_kinds import NETWORK_FAULT_EVENTS
 from emulators.visualization.causes import DEVICE_ACTION_KINDS
-from emulators.visualization.diagram.events import ERROR_KINDS, KINDS_WITHOUT_MARKER, ON_ARROW_KINDS
+from emulators.visualization.diagram.events import ERROR_KINDS, KINDS_WITHOUT_MARKER
 from emulators.visualization.failure.chain_focus import HIGHLIGHTED_FAULTS
+from emulators.visualization.history import ON_ARROW_KINDS
 from emulators.visualization.packing import pack_description
 from emulators.visualization.sentences import LABELED_ACTIONS
 from emulators.visualization.story import Story, illustrate_story

@@ -190,7 +190,7 @@ def _draw_run(history: EventIndex, end: Step, rows: Sequence[int], width: float)
     extra_height = _EXTRA_HEIGHT_WITH_LEGEND if legend else _EXTRA_HEIGHT
     height = extra_height + _LANE_HEIGHT * len(end.devices)
 
-    lanes = end.list_lanes()
+    lanes = range(len(end.devices))
     grid = Grid(history, end, Viewport(width, height), lanes, strip=legend, fitted_rows=rows)
     diagram = Diagram(history, end, grid, DiagramChoices())
     return _Panel(diagram.shapes, height)

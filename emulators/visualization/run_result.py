@@ -21,7 +21,7 @@ from emulators.visualization.annotations import (
     describe_briefly,
 )
 from emulators.visualization.description import DeviceView, EventRow, Mark, Step
-from emulators.visualization.network.cards import get_device_kind, list_alarms
+from emulators.visualization.network.cards import get_device_kind
 from emulators.visualization.network.changed_attributes import ChangedAttributes
 from emulators.visualization.sentences import collect_device_names
 
@@ -31,6 +31,8 @@ _MAX_SHARED_VALUE_LENGTH = 30
 _MIN_SILENCE = 50 * ROUND
 """Devices that are still running count as waiting if the run has had no message for this long."""
 _PLACEHOLDER = re.compile(r"\{(name|value|count|total)(?::([^{}]+))?\}")
+
+_FAULTY_FLAGS = frozenset({"crashed", "failed", "liar"})
 
 
 def describe_result(
@@ -47,7 +49,7 @@ def describe_result(
     """
     if end.score is not None:
         return f"{end.score.points} of {plural(end.score.most, 'point')}"
-    correct_views = [view for view in end.devices if not list_alarms(view.flags)]
+    correct_views = [view for view in end.devices if _FAULTY_FLAGS.isdisjoint(view.flags)]
     result = (
         _fill_first_template(templates, correct_views)
         or _count_operations(rows, len(end.devices))

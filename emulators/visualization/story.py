@@ -140,8 +140,7 @@ def assemble_story(
     history.extend(rows)
     device_labels = [view.label for view in devices]
     for span in history.partitions:
-        spare_clients = next((step.spare_clients for step in steps if step.rows > span.start), ())
-        span.text = span.partition.omit_devices(spare_clients).format_name(device_labels)
+        span.text = span.partition.format_name(device_labels)
     names = collect_device_names(devices)
     is_small = len(history) * len(history.lanes) <= _MAX_CAUSAL_PAST_ENTRIES
     return Story(

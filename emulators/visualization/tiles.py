@@ -38,6 +38,8 @@ BADGE_PADDING = 0.9
 _MIN_BOLD_BADGE_PADDING = 0.6
 _MIN_BADGE_PADDING = 0.4
 _DOT_PADDING = 0.3
+_FADED_OPACITY = 0.5
+_FADED_TEXT_OPACITY = 0.8
 _ROUNDING_TOLERANCE = 0.001
 
 
@@ -158,6 +160,25 @@ def highlight(tile: Tile, is_changed: bool = True, rim: float = 0.12) -> Tile:
     y = tile.height + 0.06
     underline = Shape("line", (0.1, y, tile.width - 0.1, y), ink="text", width=0.12)
     return Tile(tile.width, tile.height, (background, *tile.shapes, underline))
+
+
+def fade(tile: Tile) -> Tile:
+    """Turn a tile gray and pale, for what a device showed before it went down."""
+    return replace(tile, shapes=tuple(fade_shape(shape) for shape in tile.shapes))
+
+
+def fade_shape(shape: Shape) -> Shape:
+    """Take the color and the emphasis from a shape. A filled one stays apart from a hollow one."""
+    if shape.kind == "text":
+        return replace(shape, ink="muted", bold=False, opacity=_FADED_TEXT_OPACITY)
+    ink = "muted" if shape.ink else ""
+    if shape.fill in ("", "surface"):
+        fill = shape.fill
+    elif shape.fill == "lit":
+        fill = ""
+    else:
+        fill = "lane"
+    return replace(shape, ink=ink, fill=fill, opacity=_FADED_OPACITY * shape.opacity)
 
 
 # -- combining tiles

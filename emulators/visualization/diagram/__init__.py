@@ -15,6 +15,9 @@ Each event takes the first position that keeps the picture true:
   that the crossing of their arrows is visible.
 - Events share a point only if it can be read as "all arrows in, then all arrows out".
 
+So outside of rounds, columns are in causal order and not in that of time. They have no headings,
+and only the current event is highlighted.
+
 From the back row, a label beside several arrows belongs to none of them. So a message's label lies
 on its arrow or where its broadcast starts, or is left out. There are no leader lines.
 

@@ -53,7 +53,8 @@ def draw_arrows(
     """
     # Of arrows that coincide only one is drawn, because together they would look darker.
     distinct_lines = {
-        (line.tail, line.tip, line.fate, line.relation, line.weight): line for line in lines
+        (line.tail, line.tip, line.rise, line.fate, line.relation, line.weight): line
+        for line in lines
     }
     is_crowded = len(distinct_lines) > MAX_UNCROWDED_ARROWS and not visible.grid.is_fitted
     mesh_lines = []
@@ -166,7 +167,9 @@ def _draw_shaft(line: ArrowLine, end: Point, pen: _Pen) -> list[Shape]:
     """Return the shaft of an arrow up to `end`, or nothing if the head leaves no room for it."""
     if line.rise:
         curve = (*line.tail, *_find_control_point(line), *end)
-        return [Shape("curve", curve, pen.color, width=pen.width, opacity=pen.opacity)]
+        return [
+            Shape("curve", curve, pen.color, width=pen.width, dash=pen.dash, opacity=pen.opacity)
+        ]
     if end.x <= line.tail.x:
         return []
     ends = (*line.tail, *end)

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from itertools import islice
 from typing import NamedTuple
 
@@ -39,9 +40,15 @@ _CONCURRENT_OPACITY = 0.13
 _MAX_OVERDUE_ARROWS = 24
 """How many messages in transit are drawn although they were sent before the left edge."""
 _ARC_RISE = 0.5
+_COPY_BOW = 0.9
+"""How far the middle of a copy's arrow bends away from the straight line."""
+_COPY_TIP_SHIFT = 1.0
+"""How far to the right of the original's head that of a copy stands while it is in transit."""
 _MAX_OFFSET_PER_LANE_SPACING = 0.3
 """Limits how far an arc rises from its lane, and how far short of a lane an arrow stops."""
 _MAX_LANE_GAP = 1.1
+_HELD_UP_REACH = 0.6
+"""How far into the newest column the arrow of a message reaches that a fault keeps on its way."""
 _INCOMING_STUB_LENGTH = 1.5
 _MAX_STUB_LENGTH = 2.0
 _MIN_LOST_ARROW_LENGTH = 0.1
@@ -56,7 +63,7 @@ class ArrowLine(NamedTuple):
     tail: Point
     tip: Point
     rise: float
-    """The height of the arc, for an arrow that stays on its lane. Otherwise 0."""
+    """How far the middle lies above the straight line, for a copy or an arrow along its lane."""
     relation: str
     """The causal relation to the selected event, or "" if causality is not shown."""
     weight: int
@@ -91,16 +98,20 @@ def lay_out_arrows(visible: VisibleEvents) -> list[ArrowLine]:
     if visible.rows and not grid.is_fitted and not grid.axis.is_dense:
         in_transit = visible.history.iter_arrows_in_transit(grid.axis.row_count)
         overdue_arrows = (
-            arrow for arrow in in_transit if grid.row_to_x(arrow.start) < grid.axis.left
+            arrow for arrow in in_transit if grid.row_to_x(arrow.origin) < grid.axis.left
         )
         for arrow in islice(overdue_arrows, _MAX_OVERDUE_ARROWS):
             arrow_by_start[arrow.start] = arrow
 
     weights = _assign_weights(visible)
+    copy_counts: Counter[int] = Counter()
     lines = []
     for start in sorted(arrow_by_start):
         arrow = arrow_by_start[start]
-        line = _lay_out_arrow(visible, arrow, weights.get(arrow.message, ORDINARY))
+        if arrow.origin != start:
+            copy_counts[arrow.origin] += 1
+        weight = weights.get(arrow.message, ORDINARY)
+        line = _lay_out_arrow(visible, arrow, weight, copy_number=copy_counts[arrow.origin])
         if line is not None:
             lines.append(line)
     return lines
@@ -126,8 +137,13 @@ def _assign_weights(visible: VisibleEvents) -> dict[int, int]:
     return weights
 
 
-def _lay_out_arrow(visible: VisibleEvents, arrow: Arrow, weight: int) -> ArrowLine | None:
-    """Return the line for a message, or None if it is out of view or would only be clutter."""
+def _lay_out_arrow(
+    visible: VisibleEvents, arrow: Arrow, weight: int, copy_number: int
+) -> ArrowLine | None:
+    """Return the line for a message, or None if it is out of view or would only be clutter.
+
+    `copy_number` is 0 for an original, 1 for its first copy, and so on.
+    """
     grid = visible.grid
     # The arrow knows the message's final fate, which may still lie ahead at this step.
     if arrow.end is not None and arrow.end < grid.axis.row_count:
@@ -145,6 +161,8 @@ def _lay_out_arrow(visible: VisibleEvents, arrow: Arrow, weight: int) -> ArrowLi
     if ends is None:
         return None
     tail, tip = ends
+    if fate == IN_TRANSIT:
+        tip = Point(tip.x + copy_number * _COPY_TIP_SHIFT, tip.y)
     if tip.x <= grid.left or tail.x >= grid.width:
         return None
 
@@ -159,9 +177,20 @@ def _lay_out_arrow(visible: VisibleEvents, arrow: Arrow, weight: int) -> ArrowLi
     # An arrow from before the left edge still leaves its sender's lane, and not mid-air.
     clipped_tail = tail if has_tail else Point(grid.left, tail.y)
     clipped_tip = tip if has_tip else interpolate_at_x(clipped_tail, tip, grid.width)
+    if copy_number:
+        rise += math.sqrt(copy_number) * _compute_copy_rise(clipped_tail, clipped_tip)
     return ArrowLine(
         arrow, fate, clipped_tail, clipped_tip, rise, relation, weight, opacity, has_tail, has_tip
     )
+
+
+def _compute_copy_rise(tail: Point, tip: Point) -> float:
+    """Return the rise that bends an arrow to the right, the side of what comes later."""
+    width = max(_MIN_LOST_ARROW_LENGTH, tip.x - tail.x)
+    height = tip.y - tail.y
+    # A steep arrow needs more rise for the same distance, but must not swing beyond its lanes.
+    rise = min(_COPY_BOW * math.hypot(width, height) / width, max(_ARC_RISE, abs(height) / 5))
+    return -rise if height < 0 else rise
 
 
 def _is_clutter(visible: VisibleEvents, arrow: Arrow, fate: str) -> bool:
@@ -232,7 +261,7 @@ def _find_ends(
 
     `last_row` is the receipt or the loss of the message, or its send if it is still in transit.
     """
-    tail = visible.locate_event(arrow.start, arrow.source, peer=arrow.destination)
+    tail = visible.locate_event(arrow.origin, arrow.source, peer=arrow.destination)
     target = visible.locate_event(last_row, arrow.destination, peer=arrow.source)
     if fate == RECEIVED and target is not None:
         if tail is None:
@@ -252,7 +281,8 @@ def _find_loose_tip(
 
     `target` is a point on the receiver's lane, or None if it has none. A message in transit heads
     for the next column and stops short of that lane, whether it will arrive there, later or never.
-    One that was sent before the left edge still reaches into view.
+    One that was sent before the left edge still reaches into view, and one that a fault keeps on
+    its way reaches beyond the present.
     """
     grid = visible.grid
     gap = _compute_lane_gap(grid.spacing)
@@ -269,12 +299,27 @@ def _find_loose_tip(
         stop = _find_stop_at_partition(visible, arrow, tail, target)
         return Point(target.x, y) if stop is None else stop
 
-    next_column_x = grid.axis.position_to_x(visible.row_to_column(arrow.start) + 1)
+    is_held_up = _is_held_up(visible, arrow)
+    column = visible.newest_column if is_held_up else visible.row_to_column(arrow.start)
+    next_column_x = grid.axis.position_to_x(column + 1)
     # The tip lies on the straight line to where that column meets the receiver's lane.
     x = tail.x + (next_column_x - tail.x) * (y - tail.y) / height
+    if is_held_up:
+        x = max(x, grid.axis.position_to_x(column + _HELD_UP_REACH))
     if tail.x < grid.left:
         x = max(x, stub_x)
     return Point(x, y)
+
+
+def _is_held_up(visible: VisibleEvents, arrow: Arrow) -> bool:
+    """Return whether a fault has struck a message in transit, or has paused its receiver."""
+    axis = visible.grid.axis
+    if arrow.fault is not None and arrow.fault < axis.row_count:
+        return True
+    return any(
+        pause.device == arrow.destination and axis.find_end_row(pause) > arrow.start
+        for pause in visible.pauses
+    )
 
 
 def _compute_lane_gap(lane_spacing: float) -> float:

@@ -6,31 +6,30 @@ web/player/src/diagram_background.ts does the same for the HTML page.
 from __future__ import annotations
 
 import math
-import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
-from emulators.events.model import CHANNEL_FAULT_KINDS
 from emulators.visualization.diagram.axis import ScrollingAxis
 from emulators.visualization.diagram.geometry import clamp
 from emulators.visualization.diagram.grid import FOLDED_LANE, HEADING_HEIGHT, Grid
 from emulators.visualization.diagram.line_breaking import LABEL_LINE_HEIGHT
 from emulators.visualization.diagram.visible import VisibleEvents
 from emulators.visualization.drawing import Shape, get_device_color, measure_text
-from emulators.visualization.history import Span
+from emulators.visualization.history import Span, is_round
 from emulators.visualization.partitions import draw_group_band
 from emulators.visualization.shapes import Box, Point, flatten_points
 
 _HIGHLIGHT_CORNER_RADIUS = 0.45
+_HALO_RADIUS = 1.2
 
 _HEADING_Y = HEADING_HEIGHT / 2
 _MIN_HEADING_DISTANCE = 2
 """Of columns that are closer together than this, only some are considered for a heading."""
 _MIN_HEADING_GAP = 0.5
 _HEADING_EDGE_MARGIN = 0.1
-_ROUND_HEADING = re.compile(r"round [0-9]+")
+_CLOCK_MARGIN = 0.5
 _ELLIPSIS_WIDTH = 1.05
 
 _LANE_WIDTH = 0.12
@@ -38,7 +37,8 @@ _FOLDED_LANE_WIDTH = 0.45
 _PARTITION_LINE_WIDTH = 0.13
 _CORNER_RADIUS = 0.35
 _MAX_CRITICAL_SECTION_HEIGHT = 0.9
-_MIN_CRITICAL_SECTION_WIDTH = 0.1
+_MAX_PAUSE_HEIGHT = 1.6
+_MIN_BAND_WIDTH = 0.1
 
 _MIN_BUCKET_WIDTH = 0.25
 """The smallest width over which a dense diagram counts events."""
@@ -53,17 +53,24 @@ _STRIP_LEFT_PADDING = 0.6
 _STRIP_TOP_PADDING = 0.2
 
 
-def draw_highlight(visible: VisibleEvents) -> Iterator[Shape]:
-    """Yield the band behind the points of the current column, if that is in view.
+def draw_highlight(visible: VisibleEvents, points: Mapping[int, Point]) -> Iterator[Shape]:
+    """Yield the band behind the current round, or else a halo around the current event.
 
-    In a fitted diagram, the band is only behind the current event.
+    A band says that its events happen at the same time, which is true only of a round. In a fitted
+    diagram, it is only as wide as the current event.
     """
     grid = visible.grid
     if not grid.axis.is_in_view(visible.current_row):
         return
+    column = visible.row_to_column(visible.current_row)
+    if _find_round(visible, column) != visible.history.times[visible.current_row]:
+        if visible.current_row in points:
+            halo = Box.around(points[visible.current_row], 2 * _HALO_RADIUS, 2 * _HALO_RADIUS)
+            yield Shape("box", (*halo, _HALO_RADIUS), fill="lit")
+        return
+
     rows = [visible.current_row]
     if not grid.is_fitted:
-        column = visible.row_to_column(visible.current_row)
         for row in set(visible.rows).intersection(visible.history.columns.rows_by_column[column]):
             event = visible.history.rows[row]
             if event.device is not None and event.kind != "lose":  # It is drawn on a lane.
@@ -96,7 +103,6 @@ class _Heading(NamedTuple):
     left: float
     right: float
     column: int
-    row: int
     text: str
 
     @property
@@ -111,13 +117,20 @@ class _Heading(NamedTuple):
 
 
 def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
-    """Yield the round or the starting time above each column that has room for it.
+    """Yield the round above each column that has room for it, and an asynchronous run's clock.
 
-    The current column comes first, so it always has room. Only the time of the step is bold.
+    Asynchronous columns show only what has led to what, so no time would be true of all their
+    events. The current round comes first, so it always has room.
     """
     grid = visible.grid
     if grid.strip and grid.strip_box.y < HEADING_HEIGHT:
         return  # The strip has taken the place of the headings.
+    right = grid.width
+    if clock := _format_clock(visible):
+        x = grid.width - _CLOCK_MARGIN
+        right = x - measure_text(clock, bold=True) - _MIN_HEADING_GAP
+        yield Shape("text", (x, _HEADING_Y), "text", text=clock, bold=True, anchor="end")
+
     stride = 1 if grid.is_fitted else math.ceil(_MIN_HEADING_DISTANCE / grid.axis.column_width)
     columns = list(grid.axis.columns[::stride])
     current_column = None
@@ -125,29 +138,49 @@ def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
         current_column = visible.row_to_column(visible.current_row)
         columns.insert(0, current_column)
 
-    times = visible.history.times
-    headings: dict[str, _Heading] = {}
+    headings: list[_Heading] = []
     for column in columns:
-        row = _find_heading_row(visible, column)
-        text = times[row]
-        is_current = column == current_column and text == times[visible.current_row]
+        text = _find_round(visible, column)
+        if text is None:
+            continue
+        is_current = column == current_column and text == visible.history.times[visible.current_row]
         half_width = measure_text(text, is_current) / 2
         x = _find_heading_x(visible, column)
         is_scrolled_away = x < grid.left and column != current_column
-        if text in headings or is_scrolled_away or 2 * half_width > grid.width:
+        if is_scrolled_away or x > right or 2 * half_width > right:
             continue
-        if any(other.column < column and other.row > row for other in headings.values()):
-            continue  # Time would seem to run backward.
 
         min_x = half_width + _HEADING_EDGE_MARGIN
-        max_x = grid.width - half_width - _HEADING_EDGE_MARGIN
+        max_x = right - half_width - _HEADING_EDGE_MARGIN
         x = clamp(x, min_x, max_x)
-        heading = _Heading(x - half_width, x + half_width, column, row, text)
-        if all(heading.is_clear_of(other) for other in headings.values()):
-            headings[text] = heading
+        heading = _Heading(x - half_width, x + half_width, column, text)
+        if all(heading.is_clear_of(other) for other in headings):
+            headings.append(heading)
             color = "text" if is_current else "muted"
             yield Shape("text", (x, _HEADING_Y), color, text=text, bold=is_current, anchor="middle")
-    yield from _draw_skipped_rounds(headings.values())
+    yield from _draw_skipped_rounds(headings)
+
+
+def _format_clock(visible: VisibleEvents) -> str | None:
+    """Return the time of the step's last event, or None if the run goes in rounds."""
+    step = visible.step
+    time = visible.history.times[step.rows - 1] if step.rows else ""
+    if not time or is_round(time):
+        return None
+    clock = f"end: {time}" if step.is_end else f"now: {time}"
+    # While later events are out of view, the clock must not seem to head the column below it.
+    is_behind = visible.newest_column < visible.row_to_column(step.rows - 1)
+    return f"{clock} →" if is_behind else clock
+
+
+def _find_round(visible: VisibleEvents, column: int) -> str | None:
+    """Return a text such as ``round 7`` for a column, or None if it is not that of a round."""
+    history = visible.history
+    # What precedes the first round, such as a partition, shares its column.
+    for row in history.columns.rows_by_column[column]:
+        if row < visible.grid.axis.row_count and history.rows[row].kind == "round":
+            return history.times[row]
+    return None
 
 
 def _find_heading_x(visible: VisibleEvents, column: int) -> float:
@@ -159,28 +192,8 @@ def _find_heading_x(visible: VisibleEvents, column: int) -> float:
     return min(grid.row_to_x(row) for row in rows if grid.axis.is_in_view(row))
 
 
-def _find_heading_row(visible: VisibleEvents, column: int) -> int:
-    """Return a column's current event on a lane, or else its first, or else its latest event."""
-    history = visible.history
-    rows = history.columns.rows_by_column[column]
-    heading_row = rows[0]
-    if visible.current_row in rows:
-        event = history.rows[visible.current_row]
-        # A fault is drawn on the arrow of its message, which may be much older.
-        if event.device is not None and event.kind not in CHANNEL_FAULT_KINDS:
-            return visible.current_row
-    for row in rows:
-        # A partition before the first round has a negative position, and does not begin column 0.
-        if row < visible.grid.axis.row_count and history.columns.positions[row] >= 0:
-            heading_row = row
-            if history.rows[row].device is not None:
-                break
-    return heading_row
-
-
-def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:
-    round_headings = [heading for heading in headings if _ROUND_HEADING.fullmatch(heading.text)]
-    for before, after in pairwise(sorted(round_headings)):
+def _draw_skipped_rounds(headings: Sequence[_Heading]) -> Iterator[Shape]:
+    for before, after in pairwise(sorted(headings)):
         has_skipped_rounds = after.round_number - before.round_number > after.column - before.column
         if has_skipped_rounds and after.left - before.right > _ELLIPSIS_WIDTH:
             x = (before.right + after.left) / 2
@@ -191,7 +204,7 @@ def _draw_skipped_rounds(headings: Iterable[_Heading]) -> Iterator[Shape]:
 
 
 def draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
-    """Yield a lane and its critical sections. It is dotted where the device is not running."""
+    """Yield a lane with its critical sections and pauses. It is dotted after a crash or the end."""
     grid = visible.grid
     y = grid.lane_ys[device]
     is_selected = device == visible.choices.device and device != FOLDED_LANE
@@ -203,10 +216,15 @@ def draw_lane(visible: VisibleEvents, device: int) -> Iterator[Shape]:
             continue
         if span.kind == "inside":
             left, right = grid.measure_span(span)
-            width = max(_MIN_CRITICAL_SECTION_WIDTH, right - left)
+            width = max(_MIN_BAND_WIDTH, right - left)
             height = min(_MAX_CRITICAL_SECTION_HEIGHT, grid.spacing / 2)
             box = Box(left, y - height / 2, width, height)
             yield Shape("box", (*box, _CORNER_RADIUS), fill="inside", opacity=0.45)
+        elif span.kind == "paused":
+            left, right = grid.measure_span(span)
+            height = min(_MAX_PAUSE_HEIGHT, 0.75 * grid.spacing)
+            box = Box(left, y - height / 2, max(_MIN_BAND_WIDTH, right - left), height)
+            yield Shape("box", (*box, _CORNER_RADIUS), fill="muted", opacity=0.2)
         elif span.kind in ("crashed", "ended"):
             left, right = grid.measure_span(span)
             solid_end = max(solid_start, left)

@@ -44,6 +44,7 @@ from emulators.visualization.shapes import Box, Point
 _FAILURE_STYLE = LabelStyle("on_color", fill="bad", outline="bad", bold=True)
 _PARTITION_STYLE = LabelStyle("bad", bold=True, is_one_line=True)
 _USER_ACTION_STYLE = LabelStyle("text", fill="lit", bold=True)
+_OUTAGE_COLORS = {"crashed": "bad", "paused": "text"}
 _LEGEND_INSET = 0.65
 _NOT_FINISHED = "not finished"
 
@@ -59,7 +60,7 @@ _FAR_GAP_TO_BAR = 0.8
 _NOTE_GAP_TO_BAR = 0.2
 
 _MIN_LABELED_SPAN_WIDTH = 2
-_MAX_CRASH_LABEL_OFFSET = 2.5
+_MAX_OUTAGE_LABEL_OFFSET = 2.5
 _MAX_NAMED_PARTITIONS = 6
 _GAP_TO_CLOCK = 0.47
 _MAX_ESSENTIAL_USER_ACTIONS = 3
@@ -104,7 +105,7 @@ class EventLabeler:
                 self._label_bar_outside(bar)
             self._write_clocks()
         self._label_snapshots(cuts)
-        self._label_crashes()
+        self._label_outages()
         if has_room:
             self._message_labeler.label_other_messages()
 
@@ -219,9 +220,7 @@ class EventLabeler:
         on_border = place_between(left + 0.5, right - 0.3, y, _LEFT_TO_RIGHT)
         near_start = place_near(Point(left, y), clearance=0.3)
         places = combine_places(on_border, near_start)
-        step = self._visible.step
-        partition = span.partition.omit_devices(step.spare_clients)
-        name = partition.format_name([view.label for view in step.devices])
+        name = span.partition.format_name([view.label for view in self._visible.step.devices])
         cost_limit = ARROW_COST if is_healed and not grid.is_fitted else MARKER_COST
         self._labels.add(LabelRequest(name, _PARTITION_STYLE, places, cost_limit))
 
@@ -253,19 +252,23 @@ class EventLabeler:
             style = LabelStyle("inside", bold=True)
             self._labels.add(LabelRequest(name, style, combine_places(*finders)))
 
-    def _label_crashes(self) -> None:
+    def _label_outages(self) -> None:
+        """Name each crash and each pause, unless the event that began it has a label already."""
         grid = self._grid
         for span in self._visible.spans:
             row = span.start
             has_note = row in self._visible.focus.guilty or self._events[row].by_person
-            if span.kind != "crashed" or (has_note and row in self._points):
+            if span.kind not in _OUTAGE_COLORS or (has_note and row in self._points):
                 continue
             left, right = grid.measure_span(span)
             width = right - left
             if width > _MIN_LABELED_SPAN_WIDTH:
-                x = left + min(_MAX_CRASH_LABEL_OFFSET, width / 2)
+                x = left + min(_MAX_OUTAGE_LABEL_OFFSET, width / 2)
                 places = place_near(Point(x, grid.get_lane_y(span.device)), clearance=0.1)
-                self._labels.add(LabelRequest("crashed", LabelStyle("bad"), places))
+                is_slowdown = span.kind == "paused" and span.text != ""
+                text = span.text if is_slowdown else span.kind
+                style = LabelStyle(_OUTAGE_COLORS[span.kind])
+                self._labels.add(LabelRequest(text, style, places))
 
     def _write_clocks(self) -> None:
         """Write at each point the logical clock of its selected event, or else of its last one."""

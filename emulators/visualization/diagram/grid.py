@@ -54,7 +54,7 @@ _MIN_GAP_BELOW_LAST_LANE = 0.4
 _PARTITION_NAME_ABOVE_BOTTOM = 0.7
 _OPEN_SPAN_OVERHANG = 2
 """How far an unfinished operation or critical section reaches beyond the latest event."""
-_LASTING_SPAN_KINDS = frozenset({"ended", "crashed", "partition"})
+_LASTING_SPAN_KINDS = frozenset({"ended", "crashed", "paused", "partition"})
 """The spans that reach to the right edge until an event ends them."""
 
 
@@ -100,7 +100,7 @@ class Grid:
 
         table_ys = viewport.lane_ys or {}
         if step.devices and all(view.index in table_ys for view in step.devices):
-            self.lanes = sorted(step.list_lanes(), key=lambda device: table_ys[device])
+            self.lanes = sorted(range(len(step.devices)), key=lambda device: table_ys[device])
             self.names: list[str] = []
             self.lane_ys = {device: table_ys[device] for device in self.lanes}
             # These lanes cannot move to make room for the strip.
@@ -270,7 +270,7 @@ def build_grid(history: EventIndex, step: Step, viewport: Viewport, selected: in
             devices = (*devices, selected)
         lanes = [*sorted(set(devices)), FOLDED_LANE]
     else:
-        lanes = step.list_lanes()
+        lanes = list(range(len(step.devices)))
     grid = Grid(history, step, viewport, lanes)
     if focus is None:
         return grid

@@ -76,7 +76,7 @@ class Diagram:
     def _draw_background(self, visible: VisibleEvents) -> None:
         """Add everything that lies behind the events, and discourage labels from covering it."""
         grid = self.grid
-        self.shapes += background.draw_highlight(visible)
+        self.shapes += background.draw_highlight(visible, self.points)
         self.shapes += background.draw_headings(visible)
         for device in grid.lanes:
             self.shapes += background.draw_lane(visible, device)

@@ -47,7 +47,7 @@ class DiagramChoices(NamedTuple):
 class VisibleEvents:
     """The `rows`, `spans` and `partitions` that a grid shows of the events up to a step.
 
-    `current_row` is the event whose column is highlighted. `focus` says which events belong to the
+    `current_row` is the event that is highlighted. `focus` says which events belong to the
     step's failure, and is empty if there is no failure. `causes` are its rows, at the steps that
     concentrate on the failure.
     """
@@ -80,6 +80,7 @@ class VisibleEvents:
         self.partitions: list[Span] = []
         self._operations_by_device: dict[int | None, list[Span]] = {}
         self._select_spans()
+        self.pauses = [span for span in self.spans if span.kind == "paused"]
 
     def _select_detailed_rows(self) -> Sequence[int]:
         """Return the few rows that a dense diagram draws: what the acting device has just done."""

@@ -84,7 +84,7 @@ class ControlTracker:
         )
 
     def list_spare_clients(self, rows: Sequence[EventRow]) -> tuple[int, ...]:
-        """Return the clients of a live run that the pictures can do without, given its events.
+        """Return the clients of a live run that sentences need not name, given its events.
 
         Such a client has had no part in the run, and servers accept all of its requests too.
         """

@@ -44,6 +44,7 @@ from emulators.visualization.network.links import (
     build_pointer_arrows,
     build_routes,
     build_wait_links,
+    fade_links,
 )
 from emulators.visualization.network.score_tile import draw_score
 from emulators.visualization.network.stage import Stage, build_stage, forms_column
@@ -167,6 +168,11 @@ class BoardBuilder:
         context = AnnotationContext(labels, focus_indices)
         faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
+        if down_devices := {view.index for view in detailed_views if view.is_down}:
+            arrows = _Arrows(
+                fade_links(arrows.permanent_links, down_devices),
+                tuple(fade_links(route, down_devices) for route in arrows.routes),
+            )
 
         summaries: tuple[Rows, ...] = ()
         if stage.is_crowd:
@@ -366,6 +372,7 @@ def _build_face(
         marks=annotations,
         text="" if view.text == kind else view.text,
         changes=view.changes,
+        is_down=view.is_down,
     )
 
 

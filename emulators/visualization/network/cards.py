@@ -26,6 +26,7 @@ from emulators.visualization.tiles import (
     draw_badge,
     draw_text,
     draw_wrapped_text,
+    fade,
     flow_tiles,
     highlight,
     measure_rounded,
@@ -41,7 +42,7 @@ FLAT_CARD = 18.0
 """The widths of the variants. In a flat card, the entries stand side by side."""
 FULL_VARIANT_COUNT = 3
 
-ALARM_COLORS = {"crashed": "bad", "failed": "bad", "liar": "bad"}
+ALARM_COLORS = {"crashed": "bad", "failed": "bad", "liar": "bad", "paused": "muted"}
 """The flags of a device that are shown as badges, with their colors."""
 
 _MAX_BACKGROUND_VALUES = 3
@@ -82,6 +83,7 @@ class CardFace(NamedTuple):
     marks: tuple[Mark, ...] = ()
     text: str = ""
     changes: tuple[str, ...] = ()
+    is_down: bool = False
 
 
 class CardEntry(NamedTuple):
@@ -104,7 +106,7 @@ def is_kind_redundant(view: DeviceView) -> bool:
 
 def list_alarms(flags: Sequence[str]) -> list[str]:
     """Return those flags of a device that are shown as badges, such as ``crashed``."""
-    return [flag for flag in flags if flag in ALARM_COLORS]
+    return [flag for flag in ALARM_COLORS if flag in flags]
 
 
 # -- A card and its variants
@@ -117,7 +119,12 @@ def build_card(
 
     `company` describes the other devices. A device that `is_guilty` is blamed for a failure.
     """
-    ink = "bad" if is_guilty or list_alarms(view.flags) else get_device_color(view.index)
+    if is_guilty:
+        ink = "bad"
+    elif alarms := list_alarms(view.flags):
+        ink = ALARM_COLORS[alarms[0]]
+    else:
+        ink = get_device_color(view.index)
     disc = draw_disc(view, radius, is_acting=False, is_guilty=is_guilty)
     front, back = draw_variants(face, company)
     return Card(disc, ink, front, back)
@@ -232,8 +239,11 @@ class _VariantDrawer:
 def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> list[CardEntry]:
     """Draw everything on a card, the most important first. `company` describes the devices."""
 
+    def make_value_entry(kind: str, rows: Rows) -> CardEntry:
+        return CardEntry(kind, tuple(fade(row) for row in rows) if face.is_down else rows)
+
     def draw(annotation: Mark) -> CardEntry:
-        return CardEntry(annotation.kind, draw_annotation(annotation, width, company))
+        return make_value_entry(annotation.kind, draw_annotation(annotation, width, company))
 
     entries = []
     for flag in list_alarms(face.flags):
@@ -248,10 +258,10 @@ def draw_entries(face: CardFace, width: float, company: AnnotationContext) -> li
         entries.append(_draw_condition(face, width))
     entries += [draw(mark) for mark in face.marks if mark.kind not in ("role", "holds")]
     if face.text:
-        entries.append(CardEntry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
+        entries.append(make_value_entry(_TEXT, draw_wrapped_text(face.text, width, most=4)))
     for change in face.changes:
         lines = draw_wrapped_text(change, width, most=2)
-        entries.append(CardEntry(_TEXT, tuple(highlight(line) for line in lines)))
+        entries.append(make_value_entry(_TEXT, tuple(highlight(line) for line in lines)))
     return entries
 
 

@@ -56,6 +56,7 @@ from emulators.visualization.tiles import (
     ROW_GAP,
     Tile,
     draw_text,
+    fade,
     fit_text,
     measure_rounded,
     shift_shapes,
@@ -264,6 +265,8 @@ def _draw_strip(
             else:
                 tile = draw_column_value(annotation, width, plan.lines, context)
                 x += (width - tile.width) / 2
+        if row.is_down and key not in (NAME_COLUMN, STATUS_COLUMN):
+            tile = fade(tile)
         if tile.shapes:
             y = (ROW_HEIGHTS[plan.lines] - tile.height) / 2
             spots.append(Spot(tile, round(x, 2), round(y, 2)))

@@ -24,7 +24,7 @@ from emulators.visualization.shapes import (
     flatten_points,
     get_outline_scale,
 )
-from emulators.visualization.tiles import fit_text
+from emulators.visualization.tiles import fade_shape, fit_text
 
 _HALO_WIDTH = 0.35
 _FAILURE_RING_DISTANCE = 0.28
@@ -96,7 +96,8 @@ def _draw_cached_disc(
 
     offset = round(_SIGN_OFFSET * radius, 2)
     if has_token:
-        shapes += draw_token(offset, -offset)
+        token = draw_token(offset, -offset)
+        shapes += [fade_shape(shape) for shape in token] if view.is_down else token
     if is_guilty:
         center = Point(-offset, -offset)
         shapes.append(Shape("disc", (*center, _FAILURE_SIGN_RADIUS), ink="surface", fill="bad"))

@@ -32,8 +32,6 @@ class LaneBoard(Struct, frozen=True):
 
     discs: tuple[tuple[Shape, ...], ...]
     radius: float
-    order: tuple[int, ...]
-    """The devices that have a row, from top to bottom."""
     tables: tuple[Table, ...]
     groups: Groups = ()
     is_cut: bool = False
@@ -123,7 +121,6 @@ class LaneBoardBuilder:
         return LaneBoard(
             discs=discs,
             radius=radius,
-            order=tuple(step.list_lanes()),
             tables=tables,
             groups=partition.groups,
             is_cut=bool(partition),

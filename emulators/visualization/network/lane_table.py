@@ -112,7 +112,7 @@ def _measure_width(board: LaneBoard, table: Table) -> float:
 def _measure_min_height(board: LaneBoard, table: Table) -> float:
     """Return the height of a table with its score, but with tight rows and without a legend."""
     score_height = SCORE_HEIGHT if board.reserves_score else 0
-    return _ROWS_TOP + len(board.order) * (table.pitch + _MIN_ROW_GAP) + score_height + _MARGIN
+    return _ROWS_TOP + len(board.discs) * (table.pitch + _MIN_ROW_GAP) + score_height + _MARGIN
 
 
 def _measure_disc_column(board: LaneBoard) -> float:
@@ -120,7 +120,7 @@ def _measure_disc_column(board: LaneBoard) -> float:
 
 
 def _measure_comfortable_gaps(board: LaneBoard) -> float:
-    return len(board.order) * _COMFORTABLE_ROW_GAP
+    return len(board.discs) * _COMFORTABLE_ROW_GAP
 
 
 # -- Laying it out
@@ -165,13 +165,13 @@ class LaneTable(DevicePicture):
         self.radius = min(board.radius, max(table.radius, self._pitch / 2 - _DISC_CLEARANCE))
         self._put_headings()
         self._put_partition(can_heal)
-        for device in board.order:
+        for device in range(len(board.discs)):
             self._put_row(device, is_selected=device == selected)
         self.pieces = self.draw_at_time(time)
 
     def find_row_at(self, point: Point) -> int:
         """Return the device whose row is at a point, or `NOBODY`."""
-        for device in self._board.order:
+        for device in range(len(self.centers)):
             if self._compute_row_box(device).contains(point):
                 return device
         return NOBODY
@@ -207,24 +207,21 @@ class LaneTable(DevicePicture):
 
     def _place_rows(self, bottom: float) -> float:
         """Spread the devices evenly down to `bottom`, and return the distance between two."""
-        order = self._board.order
+        row_count = len(self._board.discs)
         height = bottom - _ROWS_TOP
-        margin = min(height / len(order) / 2, _MAX_ROW_MARGIN)
+        margin = min(height / row_count / 2, _MAX_ROW_MARGIN)
         pitch = _MAX_PITCH
-        if len(order) > 1:
-            pitch = min(pitch, (height - 2 * margin) / (len(order) - 1))
+        if row_count > 1:
+            pitch = min(pitch, (height - 2 * margin) / (row_count - 1))
         x = self._table_left / 2
-        # A device without a row stands out of sight, below the table.
-        self.centers = [Point(x, bottom + _MAX_PITCH)] * len(self._board.discs)
-        for rank, device in enumerate(order):
-            self.centers[device] = Point(x, _ROWS_TOP + margin + rank * pitch)
+        self.centers = [Point(x, _ROWS_TOP + margin + row * pitch) for row in range(row_count)]
         return pitch
 
     def _put_headings(self) -> None:
         table = self._table
         self._sheet.put(table.legend, self._table_left, _HEADINGS_TOP)
         if table.band:
-            bottom = self.centers[self._board.order[-1]].y + table.pitch / 2
+            bottom = self.centers[-1].y + table.pitch / 2
             band = draw_conflict_band(
                 table, self._table_left, _HEADINGS_TOP, bottom - _HEADINGS_TOP
             )
@@ -236,7 +233,7 @@ class LaneTable(DevicePicture):
         The button stands on the first line if it fits between the discs, and otherwise above them.
         """
         group_indices = Partition(self._board.groups).group_indices
-        grouped_devices = [device for device in self._board.order if device in group_indices]
+        grouped_devices = [device for device in range(len(self.centers)) if device in group_indices]
         for device in grouped_devices:
             y = self.centers[device].y
             band = draw_group_band(group_indices[device], _MARGIN, self.width, y, self._pitch)

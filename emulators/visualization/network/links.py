@@ -6,7 +6,7 @@ A `Link` names only its two devices. `link_layout` finds a curve for it once the
 from __future__ import annotations
 
 import itertools
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -18,7 +18,7 @@ from emulators.visualization.description import NOBODY, EventRow, Mark, Network,
 from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
 from emulators.visualization.partitions import Partition, are_in_different_groups, combine_splits
-from emulators.visualization.tiles import Tile, draw_text, fit_text, highlight
+from emulators.visualization.tiles import Tile, draw_text, fade, fit_text, highlight
 
 MAX_FLIGHTS = 20
 """More messages in transit than this are only counted, except for those that carry a token."""
@@ -197,6 +197,16 @@ def build_partner_links(related: tuple[tuple[int, ...], ...]) -> tuple[tuple[Lin
     return tuple(links_by_device)
 
 
+def fade_links(links: Sequence[Link], sources: Collection[int]) -> tuple[Link, ...]:
+    """Return the links, with those faded that begin at one of some devices."""
+    return tuple(_fade_link(link) if link.source in sources else link for link in links)
+
+
+def _fade_link(link: Link) -> Link:
+    label = None if link.label is None else fade(link.label)
+    return replace(link, pen=replace(link.pen, ink="lane"), label=label)
+
+
 def build_wait_links(step: Step) -> tuple[Link, ...]:
     """Return the red arrows that show who waits for whom in a deadlock."""
     if step.failure is None:
@@ -238,9 +248,11 @@ def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) ->
 
 
 def _select_per_channel(indices: Sequence[int], rows: Sequence[EventRow]) -> list[int]:
-    """Filter indices into `rows`: keep each channel's last message, and any with a token."""
+    """Filter indices into `rows`: keep any token, and a channel's last original and last copy."""
     valid_indices = [index for index in indices if 0 <= index < len(rows)]
-    last_by_channel = {get_endpoints(rows[index]): index for index in valid_indices}
+    last_by_channel = {
+        (get_endpoints(rows[index]), rows[index].copy_of != 0): index for index in valid_indices
+    }
     last_indices = set(last_by_channel.values())
     return [
         index

@@ -349,18 +349,7 @@ def list_message_paths(
     """Return the lines along which messages are likely to travel, so that cards can avoid them."""
     if ring:
         return _list_ring_spokes(stage, centers, ring)
-    if stage.is_crowd:
-        return []
-    pairs = [(link.source, link.destination) for link in stage.channels]
-    # A device without channels, such as an observer, may send to any other. But in a partition,
-    # channels are missing because they carry no messages.
-    if not stage.groups:
-        linked_devices = sorted(set(itertools.chain.from_iterable(pairs)))
-        unlinked_devices = [
-            device for device in range(len(centers)) if device not in linked_devices
-        ]
-        pairs += itertools.product(unlinked_devices, linked_devices)
-    return [(centers[source], centers[destination]) for source, destination in pairs]
+    return [(centers[source], centers[destination]) for source, destination in stage.paths]
 
 
 def _list_ring_spokes(stage: Stage, centers: Sequence[Point], ring: Circle) -> list[Segment]:

@@ -4,6 +4,7 @@ they are, and which channels connect them. Consecutive steps usually share one.
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Sequence
 from functools import lru_cache
 
@@ -42,7 +43,8 @@ class Stage(Struct, frozen=True):
     `room` is the width and height that a card usually needs. It is empty for a crowd, which shows
     only its most important devices in detail. `token` is the drawing for a held item.
 
-    A partition has `groups` and `cuts`.
+    A partition has `groups` and `cuts`. `paths` are the pairs of devices between which messages are
+    likely to travel. They ignore any partition, so that one moves no device.
     """
 
     places: Positions
@@ -53,6 +55,7 @@ class Stage(Struct, frozen=True):
     token: tuple[Shape, ...] = draw_token(0, 0)
     groups: Groups = ()
     cuts: tuple[Link, ...] = ()
+    paths: tuple[tuple[int, int], ...] = ()
 
     @property
     def is_crowd(self) -> bool:
@@ -96,7 +99,19 @@ def build_stage(network: Network, labels: tuple[str, ...]) -> Stage:
         ring=network.ring,
         groups=partition.groups,
         cuts=build_cut_links(partition),
+        paths=_list_paths(replace(network, places=places, splits=())),
     )
+
+
+def _list_paths(network: Network) -> tuple[tuple[int, int], ...]:
+    if network.ring or len(network.places) > MAX_MEDIUM_NETWORK:
+        return ()
+    pairs = [(link.source, link.destination) for link in build_channel_links(network)]
+    # A device without channels, such as an observer, may send to any other.
+    linked_devices = sorted(set(itertools.chain.from_iterable(pairs)))
+    all_devices = range(len(network.places))
+    unlinked_devices = [device for device in all_devices if device not in linked_devices]
+    return (*pairs, *itertools.product(unlinked_devices, linked_devices))
 
 
 def _choose_radius(labels: Sequence[str], is_column: bool) -> float:

@@ -33,6 +33,7 @@ from emulators.visualization.tiles import (
     draw_hidden_count,
     draw_text,
     draw_wrapped_text,
+    fade,
     fit_text,
     flow_tiles,
     highlight,
@@ -79,6 +80,7 @@ class DeviceRow(NamedTuple):
     end_text: str = ""
     marks: tuple[Mark, ...] = ()
     text: str = ""
+    is_down: bool = False
 
 
 # -- What a row shows
@@ -96,6 +98,7 @@ def build_device_rows(step: Step) -> tuple[DeviceRow, ...]:
             end_text=view.condition if _has_ended_normally(view) else "",
             marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
             text="" if view.text == kind else view.text,
+            is_down=view.is_down,
         )
         rows.append(row)
     return tuple(rows)
@@ -173,7 +176,10 @@ def draw_statuses(row: DeviceRow, width: float, lines: int, with_name: bool) -> 
     statuses = list(row.statuses)
     if row.end_text and measure_rounded(row.end_text) <= width:
         statuses.append(DeviceStatus(row.end_text, ink="muted"))
-    tiles = [_draw_status(status, width) for status in statuses]
+    tiles = []
+    for status in statuses:
+        tile = _draw_status(status, width)
+        tiles.append(fade(tile) if row.is_down and status.mark is not None else tile)
     has_line_for_name = lines > 1 or not row.statuses
     if with_name and row.name and has_line_for_name:
         tiles.insert(0, draw_name(row.name, width))

@@ -150,7 +150,8 @@ class RunController(RunNavigator):
 
         is_visible = stepper.position != old_position or len(stepper.trace) != old_event_count
         if outcome.action.kind == "live":
-            notes.append("The run is live: go on, and right-click a device whenever you like")
+            if not notes:  # Two notes would need a line of their own, and move the pictures.
+                notes.append("The run is live: go on, and right-click a device whenever you like")
         elif should_confirm and not is_visible:
             notes.insert(0, outcome.format_confirmation(self._read_device_names()))
         if notes:

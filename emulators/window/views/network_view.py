@@ -364,10 +364,7 @@ class NetworkView(NetworkCanvas):
         self._was_message_chosen_last = False
         if self.picture is None:
             return
-        if self.shows_table and self.lane_board is not None:
-            indices = list(self.lane_board.order)
-        else:
-            indices = list(range(len(self.picture.centers)))
+        indices = list(range(len(self.picture.centers)))
         index = cycle_selection(indices, self._session.selected_device, direction)
         if index is not None:
             self._session.select_device(index)

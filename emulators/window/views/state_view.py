@@ -70,6 +70,7 @@ class StateView(ParagraphView):
             paragraphs.append(format_paragraph(escape(note), hanging_indent=em, style=style))
             headings.append("")
 
+        value_color = theme.muted if device.is_down else theme.text
         for index in self._list_visible_lines(device, paths):
             path = paths[index]
             if index in old_values:
@@ -77,7 +78,7 @@ class StateView(ParagraphView):
             name = _format_name(device.state, index, theme, is_folded=path in self._folded_paths)
             line = device.state[index]
             value = _format_value(line.text, old_values.get(index), theme, names)
-            value_link = format_link(f"{_WHY_PREFIX}{index}", value, theme.text)
+            value_link = format_link(f"{_WHY_PREFIX}{index}", value, value_color)
             paragraphs.append(format_paragraph(f"{name}  {value_link}", line.depth * em, em))
             headings.append(HEADING_SEPARATOR.join(path[:-1]))
 

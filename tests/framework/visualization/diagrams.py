@@ -25,6 +25,7 @@ PHONE = Viewport(24, 20)
 def story(devices, *events, name=""):
     """Return a story in which each event is a step: its kind, its device, and its text; for a
     message, its kind, its number, and when it is sent also source, destination and text.
+    A duplicate has its own number and that of its original.
     """
     rows = []
     sent = {}
@@ -32,7 +33,11 @@ def story(devices, *events, name=""):
         if kind == "send":
             source, to, text = more
             sent[subject] = EventRow(row, kind, 0, source, row, text, 0, subject, source, to)
-        if kind in ("send", "receive", "lose"):
+        if kind == "duplicate":
+            (original,) = more
+            text = f"{sent[original].text} (copy)"
+            sent[subject] = replace(sent[original], message=subject, text=text, copy_of=original)
+        if kind in ("send", "receive", "lose", "delay", "duplicate"):
             event = sent[subject]
             device = event.source if kind == "send" else event.destination
             rows.append(replace(event, row=row, kind=kind, device=device, step=row))
@@ -150,11 +155,20 @@ _SPLIT = story(
     *(("crash", 3), ("heal", None, "1 2 | 0 3 4"), ("partition", None, "3 | 4"), ("restart", 3)),
 )
 PLAYED = replace(_SPLIT, rows=tuple(replace(row, by_person=not row.message) for row in _SPLIT.rows))
+DISTURBED = story(
+    4,
+    *(("round", None, "Round 1"), ("send", 1, 0, 3, "ping"), ("duplicate", 2, 1)),
+    *(("send", 3, 3, 1, "up"), ("pause", 2), ("send", 4, 1, 2, "wake"), ("round", None, "Round 2")),
+    *(("duplicate", 5, 1), ("delay", 3), ("duplicate", 6, 3), ("receive", 1), ("receive", 2)),
+    *(("round", None, "Round 3"), ("lose", 6), ("swap", None), ("send", 7, 0, 1, "late")),
+    *(("pause", 3, "2 times slower"), ("receive", 7), ("resume", 2), ("receive", 3)),
+)
 
 
 def cases(told):
     """Return some ways to look at a story, each with the shapes that are seen."""
-    for number in range(len(told.steps) - 1, 0, -13):
+    stride = 1 if told is DISTURBED else 13
+    for number in range(len(told.steps) - 1, 0, -stride):
         scrolled = HALL._replace(first=number / 20, is_unfolded=True)
         for viewport, device, causes in (
             (HALL, -1, False),
@@ -170,7 +184,7 @@ def cases(told):
 if __name__ == "__main__":
     lectures = [load_captioned_run(current_course()[number]) for number in range(22)]
     stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED
-    stories += STORM, DISTANT, NEARBY, *lectures
+    stories += STORM, DISTANT, NEARBY, DISTURBED, *lectures
     found = [
         ({**msgspec.to_builtins(told), "kinds": PLAYER_EVENT_KINDS}, list(cases(told)))
         for told in stories

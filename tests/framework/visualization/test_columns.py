@@ -98,7 +98,7 @@ def assert_truthful(history):
     for lane in history.lanes:
         assert all(found[row] <= found[later] for row, later in itertools.pairwise(lane))
     for arrow in history.arrows:
-        assert arrow.fate != RECEIVED or found[arrow.start] < found[arrow.end]
+        assert arrow.fate != RECEIVED or found[arrow.origin] < found[arrow.end]
     assert all(history.columns.rows_by_column)
 
 
@@ -146,13 +146,14 @@ def test_any_run_is_truthful_and_going_back_leaves_no_trace(seed):
     assert after == before
 
 
-def test_a_message_and_its_duplicate_arrive_at_the_point_from_which_the_answer_leaves():
+def test_a_duplicate_arrives_at_a_point_of_its_own():
     sends = ("send", 1, 0, 1, "a"), ("send", 2, 0, 1, "a")
     rows = list(story(2, *sends, ("receive", 1), ("receive", 2), ("send", 3, 1, 0, "b")).rows)
     rows[1] = replace(rows[1], kind="duplicate")
     history = EventIndex(2)
     history.extend(rows)
-    assert history.columns.positions[2:] == [1, 1, 1]
+    original, copy, answer = history.columns.positions[2:]
+    assert 1 == original < copy == answer
 
 
 def test_duplicate_may_lack_its_original():

@@ -107,35 +107,20 @@ def test_a_busy_crowd_has_all_its_lanes_and_one_fan_for_each_broadcast():
     assert all(13 in (line.arrow.source, line.arrow.destination) for line in diagram.lines)
 
 
-def test_a_heading_has_the_time_of_what_is_drawn_below_it():
-    told = story(2, ("live", None), ("send", 1, 0, 1, "Hi"))
-    start, send = told.rows
-    assert "0.811 s" in texts(drawn(replace(told, rows=(start, replace(send, time=811_000)))))
-
-
-def list_headings(*events):
-    """Return the headings, and whether each is bold, for events that are a millisecond apart."""
+def list_headings(*events, viewport=HALL):
+    """Return the texts with times, for events that are a millisecond apart."""
     told = story(4, *events)
     rows = tuple(replace(event, time=1000 * event.row) for event in told.rows)
-    shapes = drawn(replace(told, rows=rows)).shapes
-    return {shape.text: shape.bold for shape in shapes if shape.text.endswith(" s")}
+    return [text for text in texts(drawn(replace(told, rows=rows), -1, viewport)) if " s" in text]
 
 
-def test_the_bold_heading_is_the_time_of_the_step():
+def test_asynchronous_columns_have_no_times_but_the_step_has():
     sends = ("send", 1, 0, 1, "a"), ("send", 2, 2, 3, "b")
-    assert list_headings(*sends, ("receive", 1), ("receive", 2)) == {
-        "0.000 s": False,
-        "0.003 s": True,
-    }
+    assert list_headings(*sends, ("receive", 1), ("receive", 2)) == ["now: 0.003 s"]
 
 
-def test_no_heading_after_the_bold_one_has_an_earlier_time():
-    events = ("send", 1, 0, 1, "a"), ("receive", 1), ("send", 2, 0, 1, "b")
-    assert list_headings(*events) == {"0.002 s": True}
-
-
-def test_the_time_of_an_old_send_is_not_bold_when_its_message_is_delayed():
-    assert list_headings(("send", 1, 0, 1, "a"), ("delay", 1)) == {"0.000 s": False}
+def test_the_clock_points_ahead_in_a_view_that_is_scrolled_back():
+    assert list_headings(*relay(20), viewport=HALL._replace(first=0)) == ["now: 0.039 s →"]
 
 
 def test_a_column_that_almost_fits_does_not_scroll_away():

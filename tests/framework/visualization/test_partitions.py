@@ -194,11 +194,10 @@ def test_a_move_to_the_other_side_is_no_heal():
     assert "you: heal" not in {shape.text for shape in drawn(replace(told, rows=rows)).shapes}
 
 
-@pytest.mark.parametrize(("split", "name"), [("0 | 1 2", "0 | 1"), ("0 1 | 2", "0 1 | 2")])
-def test_a_client_without_a_lane_is_named_only_if_it_is_alone(split, name):
-    told = story(3, ("partition", None, split))
+def test_the_name_of_a_partition_includes_a_client_that_has_had_no_part():
+    told = story(3, ("partition", None, "0 | 1 2"))
     told = replace(told, steps=(replace(told.steps[0], spare_clients=(2,)),))
-    assert f"partition {name}" in {shape.text for shape in drawn(told).shapes}
+    assert "partition 0 | 1 2" in {shape.text for shape in drawn(told).shapes}
 
 
 @pytest.mark.parametrize(("kind", "verb"), [("partition", "is cut"), ("heal", "works again")])

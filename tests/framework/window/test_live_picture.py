@@ -5,6 +5,8 @@ from contextlib import closing
 import pytest
 
 from emulators.runs.run import RunConfig
+from emulators.visualization.network.lane_board import LaneBoardBuilder
+from emulators.visualization.network.lane_table import LaneTable
 from emulators.visualization.sentences import to_plain_text
 from tests.framework.command_line import ROOT
 from tests.framework.window.window_helpers import settled, started
@@ -61,7 +63,12 @@ def test_no_property_holds_so_far_of_a_program_that_lacks_a_part():
 
 
 @pytest.mark.slow
-def test_a_client_that_no_request_needs_has_no_lane_until_it_takes_part():
+def test_a_client_keeps_its_row_when_the_run_goes_live():
     with begun(18, "Replication", 4) as session:
-        assert step_after(session, "live", 1).list_lanes() == [0, 1, 2]
-        assert step_after(session, "request 3 submit X", 4).list_lanes() == [0, 1, 2, 3]
+        builder = LaneBoardBuilder()
+        boards = [
+            builder.build(step_after(session, *moves))
+            for moves in [(1,), ("live", 1), ("request 3 submit X", 4)]
+        ]
+    before, live, requested = (LaneTable(board, board.tables[0], 30).centers for board in boards)
+    assert before == live == requested

@@ -86,6 +86,8 @@ export interface Pill {
 
 /** The parts of a board that seldom change. */
 export interface Stage {
+  /** The pairs of devices between which messages are likely to travel, whatever the partition. */
+  paths?: [source: number, destination: number][];
   /** The position of each device. Coordinates range from -0.5 to 0.5, or from 0 to 1 if there is a ring. */
   places: Point[];
   /** The radius of a device's disc. */
@@ -106,8 +108,6 @@ export interface Stage {
 export interface LaneBoard {
   discs: Shape[][];
   radius: number;
-  /** The devices that have a row, from top to bottom. */
-  order: number[];
   /** Alternative tables of different sizes. */
   tables: Table[];
   groups: number[][];

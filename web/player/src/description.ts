@@ -121,6 +121,8 @@ export interface Arrow {
   end: number | null;
   /** Equal messages of one broadcast share a group, which is the row of the first of them. */
   group: number;
+  /** The first row in which the message is delayed or changed, or comes about as a duplicate. */
+  fault?: number | null;
 }
 
 /** Something that lasts from one row to another, such as an operation, a crash or a partition. */
@@ -245,8 +247,6 @@ export interface Step {
   /** Whether the pictures concentrate on the failure, as they do at its step and at the end. */
   is_focused: boolean;
   is_end: boolean;
-  /** The clients of a live run that have neither a row nor a lane. */
-  spare_clients?: number[];
   /** Says what is missing, if the states of the devices were not recorded at this step. */
   left_out: string;
   /** The score of a game. The board has its drawing. */

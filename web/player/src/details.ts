@@ -32,6 +32,7 @@ export function showState(device: DeviceView, onLineClick?: StateLineHandler): v
     return row;
   });
   const list = resizeLineList(card);
+  list.classList.toggle("soft", device.flags.includes("crashed") || device.flags.includes("off"));
   replaceRowsInPlace(list, rows.length > 0 ? rows : [createElement("div", "soft", "Nothing at this step")]);
   list.onkeydown = onLineClick ? (event) => moveFocusWithArrowKeys(event, rows) : null;
   scrollToChanges(list, rows, device);

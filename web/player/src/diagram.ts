@@ -60,7 +60,7 @@ export class Diagram {
 
   private drawBackground(visible: VisibleEvents): void {
     const { grid, shapes, labelPlacer } = this;
-    shapes.push(...drawHighlight(visible), ...drawHeadings(visible));
+    shapes.push(...drawHighlight(visible, this.content.eventPoints), ...drawHeadings(visible));
     for (const device of grid.lanes) {
       shapes.push(...drawLane(visible, device));
       const y = grid.getLaneY(device);

@@ -71,7 +71,7 @@ export class ArrowPainter {
    * is reduced to a line without a head.
    */
   private drawMeshArrow(arrow: PlacedArrow): Shape[] {
-    if (this.arrows.length <= MAX_ARROWS_WITH_HEADS || arrow.arcHeight > 0) return this.drawArrow(arrow);
+    if (this.arrows.length <= MAX_ARROWS_WITH_HEADS || arrow.arcHeight !== 0) return this.drawArrow(arrow);
     const { tail, tip } = arrow;
     return [{ kind: "line", at: [...tail, ...tip], ...this.chooseStyle(arrow) }];
   }
@@ -79,19 +79,19 @@ export class ArrowPainter {
   private drawArrow(arrow: PlacedArrow): Shape[] {
     const { tail, arcHeight } = arrow;
     const style = this.chooseStyle(arrow);
-    if (arcHeight > 0) {
+    const dash = arrow.fate === "flying" && !this.isHairline(arrow) ? "dashed" : "";
+    if (arcHeight !== 0) {
       // A quadratic curve rises half as high as its control point.
       const [topX, topY] = getMidpoint(arrow);
       const control: Point = [topX, topY - arcHeight];
       const head = this.drawHead(arrow, control, style);
-      return [{ kind: "curve", at: [...tail, ...control, ...head.base], ...style }, ...head.shapes];
+      return [{ kind: "curve", at: [...tail, ...control, ...head.base], ...style, dash }, ...head.shapes];
     }
     const head = this.drawHead(arrow, tail, style);
     const [tailX] = tail;
     const [baseX] = head.base;
     const hasShaft = baseX > tailX;
     if (!hasShaft) return head.shapes;
-    const dash = arrow.fate === "flying" && !this.isHairline(arrow) ? "dashed" : "";
     return [{ kind: "line", at: [...tail, ...head.base], ...style, dash }, ...head.shapes];
   }
 
@@ -138,8 +138,8 @@ export class ArrowPainter {
 function dropCoincidingArrows(arrows: PlacedArrow[]): PlacedArrow[] {
   const arrowsByAppearance = new Map<string, PlacedArrow>();
   for (const arrow of arrows) {
-    const { tail, tip, fate, relation, emphasis } = arrow;
-    arrowsByAppearance.set([tail, tip, fate, relation, emphasis].join(), arrow);
+    const { tail, tip, arcHeight, fate, relation, emphasis } = arrow;
+    arrowsByAppearance.set([tail, tip, arcHeight, fate, relation, emphasis].join(), arrow);
   }
   return [...arrowsByAppearance.values()];
 }

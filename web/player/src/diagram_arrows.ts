@@ -33,6 +33,12 @@ const CONCURRENT_OPACITY = 0.13;
 /** The most messages in transit that are drawn although they were sent before the first column in view. */
 const MAX_OVERDUE_ARROWS = 24;
 const ARC_HEIGHT = 0.5;
+/** How far the middle of a copy's arrow bends away from the straight line. */
+const COPY_BOW = 0.9;
+/** How far to the right of the original's head that of a copy stands while it is in transit. */
+const COPY_TIP_SHIFT = 1;
+/** How far into the newest column the arrow of a message reaches that a fault keeps on its way. */
+const HELD_UP_REACH = 0.6;
 /** How far an arrow stops short of a lane that it does not reach. */
 const MAX_LANE_GAP = 1.1;
 const MAX_STUB_WIDTH = 2;
@@ -48,7 +54,7 @@ export interface PlacedArrow {
   /** Whether each end is in view, rather than clipped. */
   hasTail: boolean;
   hasTip: boolean;
-  /** An arrow that stays on its lane is an arc of this height. For any other, it is 0. */
+  /** How far the middle lies above the straight line, for a copy or an arrow along its lane. */
   arcHeight: number;
   relation: CausalRelation;
   emphasis: Emphasis;
@@ -79,8 +85,13 @@ export function getArrowColor(placedArrow: PlacedArrow): string {
 /** Return the arrows that begin or end in view or are still in transit, the oldest first. */
 export function layOutArrows(visible: VisibleEvents): PlacedArrow[] {
   const emphases = assignEmphases(visible);
+  const copyCounts = new Map<number, number>();
   return selectArrows(visible)
-    .map((arrow) => placeArrow(visible, arrow, emphases.get(arrow.message) ?? Emphasis.None))
+    .map((arrow) => {
+      const copyNumber = arrow.origin === arrow.start ? 0 : (copyCounts.get(arrow.origin) ?? 0) + 1;
+      copyCounts.set(arrow.origin, copyNumber);
+      return placeArrow(visible, arrow, emphases.get(arrow.message) ?? Emphasis.None, copyNumber);
+    })
     .filter((placedArrow) => placedArrow !== null);
 }
 
@@ -93,7 +104,7 @@ function selectArrows({ eventIndex, grid, rows }: VisibleEvents): Arrow[] {
   const arrows = rows.map((row) => eventIndex.findArrow(row, axis.rowCount)).filter((arrow) => arrow !== undefined);
   if (rows.length > 0 && !grid.isFitted && !axis.isDense) {
     const arrowsInTransit = eventIndex.findArrowsInTransit(axis.rowCount);
-    const overdueArrows = arrowsInTransit.filter((arrow) => grid.getEventX(arrow.start) < grid.left);
+    const overdueArrows = arrowsInTransit.filter((arrow) => grid.getEventX(arrow.origin) < grid.left);
     arrows.push(...overdueArrows.slice(0, MAX_OVERDUE_ARROWS));
   }
   return [...new Set(arrows)].sort((a, b) => a.start - b.start);
@@ -121,8 +132,8 @@ function listCurrentRows({ step, options }: VisibleEvents): number[] {
   return step.batch?.length ? step.batch : [step.event];
 }
 
-/** Return how an arrow appears at the current step, or null if it is not drawn. */
-function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): PlacedArrow | null {
+/** Return how an arrow appears at the current step, or null if it is not drawn. An original is copy number 0. */
+function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis, copyNumber: number): PlacedArrow | null {
   const { grid } = visible;
   const hasEnded = arrow.end !== null && arrow.end < grid.axis.rowCount;
   const latestRow = hasEnded ? arrow.end! : arrow.start;
@@ -133,9 +144,10 @@ function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): P
 
   const ends = computeEnds(visible, arrow, fate, latestRow);
   if (!ends) return null;
-  const [tail, tip] = ends;
+  const [tail, [originalTipX, tipY]] = ends;
   const [tailX, tailY] = tail;
-  const [tipX] = tip;
+  const tipX = originalTipX + (fate === "flying" ? copyNumber * COPY_TIP_SHIFT : 0);
+  const tip: Point = [tipX, tipY];
   if (tipX <= grid.left || tailX >= grid.width) return null;
 
   const relation = getMessageRelation(visible, arrow, fate);
@@ -143,18 +155,29 @@ function placeArrow(visible: VisibleEvents, arrow: Arrow, emphasis: Emphasis): P
   const hasTip = tipX <= grid.width;
   // An arrow from before the left edge still leaves its sender's lane, and not mid-air.
   const clippedTail: Point = hasTail ? tail : [grid.left, tailY];
+  const clippedTip = hasTip ? tip : findPointAtX(clippedTail, tip, grid.width);
+  const arcHeight = isOnOneLane && fate === "received" ? chooseArcHeight(emphasis, grid.laneSpacing) : 0;
   return {
     arrow,
     fate,
     tail: clippedTail,
-    tip: hasTip ? tip : findPointAtX(clippedTail, tip, grid.width),
+    tip: clippedTip,
     hasTail,
     hasTip,
-    arcHeight: isOnOneLane && fate === "received" ? chooseArcHeight(emphasis, grid.laneSpacing) : 0,
+    arcHeight: arcHeight + Math.sqrt(copyNumber) * computeCopyArcHeight(clippedTail, clippedTip),
     relation,
     emphasis,
     opacity: chooseOpacity(visible, latestRow, fate, relation, emphasis),
   };
+}
+
+/** Return the height of the arc that bends an arrow to the right, the side of what comes later. */
+function computeCopyArcHeight([tailX, tailY]: Point, [tipX, tipY]: Point): number {
+  const dx = Math.max(0.1, tipX - tailX);
+  const dy = tipY - tailY;
+  // A steep arrow needs more height for the same distance, but must not swing beyond its lanes.
+  const height = Math.min(COPY_BOW * Math.hypot(dx, dy) / dx, Math.max(ARC_HEIGHT, Math.abs(dy) / 5));
+  return dy < 0 ? -height : height;
 }
 
 function staysOnOneLane({ grid }: VisibleEvents, arrow: Arrow): boolean {
@@ -191,7 +214,7 @@ function chooseArcHeight(emphasis: Emphasis, laneSpacing: number): number {
  * `latestRow` is the row in which the message ends, or else the one in which it starts.
  */
 function computeEnds(visible: VisibleEvents, arrow: Arrow, fate: Fate, latestRow: number): Segment | null {
-  const tail = visible.locateOnLane(arrow.start, arrow.source, arrow.destination);
+  const tail = visible.locateOnLane(arrow.origin, arrow.source, arrow.destination);
   const target = visible.locateOnLane(latestRow, arrow.destination, arrow.source);
   if (fate === "received" && target) {
     // A message from a hidden sender comes in from the upper left.
@@ -211,7 +234,8 @@ function getLaneGap({ grid }: VisibleEvents): number {
  * Return the tip of an arrow that does not reach its `target`, which is null if the receiver is hidden.
  *
  * A message in transit heads for the next column and stops short of its receiver's lane. It looks the same whether it
- * will arrive there, later or never, so the diagram gives nothing away.
+ * will arrive there, later or never, so the diagram gives nothing away. One that a fault keeps on its way reaches
+ * beyond the present.
  */
 function computeUnreceivedTip(
   visible: VisibleEvents,
@@ -234,9 +258,17 @@ function computeUnreceivedTip(
   const tipY = targetY - Math.sign(dy) * Math.min(laneGap, Math.abs(dy) / 2);
   if (fate === "lost") return findStopAtPartition(visible, arrow, tail, target) ?? [targetX, tipY];
   // Aim at the receiver's lane in the next column, and stop where that line reaches `tipY`.
-  const nextColumnX = grid.axis.positionToX(eventIndex.getColumn(arrow.start) + 1);
-  const tipX = tailX + (nextColumnX - tailX) * (tipY - tailY) / dy;
+  const isLate = isHeldUp(visible, arrow);
+  const column = isLate ? grid.axis.visibleColumns.at(-1) ?? 0 : eventIndex.getColumn(arrow.start);
+  let tipX = tailX + (grid.axis.positionToX(column + 1) - tailX) * (tipY - tailY) / dy;
+  if (isLate) tipX = Math.max(tipX, grid.axis.positionToX(column + HELD_UP_REACH));
   return [tailX >= grid.left ? tipX : Math.max(tipX, stubX), tipY];
+}
+
+/** Return whether a fault has struck a message in transit, or has paused its receiver. */
+function isHeldUp({ grid: { axis }, spans }: VisibleEvents, { fault, destination, start }: Arrow): boolean {
+  if ((fault ?? Infinity) < axis.rowCount) return true;
+  return spans.some((span) => span.kind === "paused" && span.device === destination && axis.getEndRow(span) > start);
 }
 
 /**

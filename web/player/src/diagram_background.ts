@@ -10,14 +10,15 @@ import { type Grid, HEADING_HEIGHT, SHARED_LANE } from "./diagram_grid";
 import { LINE_HEIGHT } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";
 import { getDeviceColor, type Shape } from "./drawing";
-import type { Segment } from "./geometry";
+import { createSquareAround, type Point, type Segment } from "./geometry";
 import { measureText } from "./text_layout";
 
 const HEADING_Y = HEADING_HEIGHT / 2;
 const HEADING_GAP = 0.5;
 /** Columns that are narrower than this do not all get a heading. */
 const MIN_HEADING_SPACING = 2;
-const ROUND_HEADING = /^round [0-9]+$/;
+const CLOCK_MARGIN = 0.5;
+const HALO_RADIUS = 1.2;
 const ELLIPSIS_WIDTH = 1.05;
 const LANE_WIDTH = 0.12;
 const SHARED_LANE_WIDTH = 0.45;
@@ -27,7 +28,6 @@ const MIN_BUCKET_WIDTH = 0.25;
 interface Heading {
   text: string;
   column: number;
-  row: number;
   centerX: number;
   halfWidth: number;
   isCurrent: boolean;
@@ -39,10 +39,18 @@ interface DensitySample {
   countsByLane: number[];
 }
 
-/** Draw the band behind the events of the current column. In a fitted diagram, it is behind the decisive event only. */
-export function drawHighlight({ grid, eventIndex, currentRow, rows }: VisibleEvents): Shape[] {
+/**
+ * Draw the band behind the current round, or else a halo around the current event. A band says that its events happen
+ * at the same time, which is true only of a round. In a fitted diagram, it is only as wide as the decisive event.
+ */
+export function drawHighlight(visible: VisibleEvents, eventPoints: Map<number, Point>): Shape[] {
+  const { grid, eventIndex, currentRow, rows } = visible;
   if (!grid.axis.showsRow(currentRow)) return [];
   const currentColumn = eventIndex.getColumn(currentRow);
+  if (findRound(visible, currentColumn) !== eventIndex.story.times[currentRow]) {
+    const point = eventPoints.get(currentRow);
+    return point ? [{ kind: "box", at: [...createSquareAround(point, HALO_RADIUS), HALO_RADIUS], fill: "lit" }] : [];
+  }
   const isOnLaneInCurrentColumn = (row: number) => {
     const { device, kind } = eventIndex.getEvent(row);
     return device !== null && kind !== "lose" && eventIndex.getColumn(row) === currentColumn;
@@ -57,24 +65,52 @@ export function drawHighlight({ grid, eventIndex, currentRow, rows }: VisibleEve
 
 // Headings
 
-/** Write the round or the starting time above each column, as far as there is space. */
+/**
+ * Write the round above each column, as far as there is space, and the clock of an asynchronous run. Its columns show
+ * only what has led to what, so no time would be true of all their events.
+ */
 export function drawHeadings(visible: VisibleEvents): Shape[] {
-  const { lines: bannerLines, box: [, bannerTop] } = visible.grid.banner;
+  const { grid } = visible;
+  const { lines: bannerLines, box: [, bannerTop] } = grid.banner;
   const isCoveredByBanner = bannerLines.length > 0 && bannerTop < HEADING_HEIGHT;
   if (isCoveredByBanner) return [];
-  const headings = selectHeadings(visible);
-  const shapes = headings.map(({ text, centerX, isCurrent }): Shape => {
+  const shapes: Shape[] = [];
+  let right = grid.width;
+  const clock = formatClock(visible);
+  if (clock) {
+    const x = grid.width - CLOCK_MARGIN;
+    right = x - measureText(clock, { bold: true }) - HEADING_GAP;
+    shapes.push({ kind: "text", at: [x, HEADING_Y], ink: "text", text: clock, bold: true, anchor: "end" });
+  }
+  const headings = selectHeadings(visible, right);
+  for (const { text, centerX, isCurrent } of headings) {
     const ink = isCurrent ? "text" : "muted";
-    return { kind: "text", at: [centerX, HEADING_Y], ink, text, bold: isCurrent, anchor: "middle" };
-  });
+    shapes.push({ kind: "text", at: [centerX, HEADING_Y], ink, text, bold: isCurrent, anchor: "middle" });
+  }
   return [...shapes, ...drawSkippedRounds(headings)];
 }
 
+/** Return the time of the step's last event, or null if the run goes in rounds. */
+function formatClock({ step, eventIndex, grid }: VisibleEvents): string | null {
+  const time = eventIndex.story.times[step.rows - 1];
+  if (!time || time.startsWith("round")) return null;
+  // While later events are out of view, the clock must not seem to head the column below it.
+  const isBehind = (grid.axis.visibleColumns.at(-1) ?? 0) < eventIndex.getColumn(step.rows - 1);
+  return `${step.is_end ? "end" : "now"}: ${time}${isBehind ? " →" : ""}`;
+}
+
+/** Return a text such as `round 7` for a column, or undefined if it is not that of a round. */
+function findRound({ eventIndex, grid }: VisibleEvents, column: number): string | undefined {
+  // What precedes the first round, such as a partition, shares its column.
+  const beginsRound = (row: number) => row < grid.axis.rowCount && eventIndex.getEvent(row).kind === "round";
+  return eventIndex.story.times[eventIndex.rowsByColumn[column]!.find(beginsRound) ?? -1];
+}
+
 /**
- * Return the column headings to draw. A heading is dropped if it overlaps or repeats an earlier choice. The heading of
- * the current column is chosen first, so it takes precedence.
+ * Return the column headings to draw up to the x `right`. A heading is dropped if it overlaps an earlier choice. The
+ * heading of the current column is chosen first, so it takes precedence.
  */
-function selectHeadings(visible: VisibleEvents): Heading[] {
+function selectHeadings(visible: VisibleEvents, right: number): Heading[] {
   const { grid, eventIndex, currentRow } = visible;
   const stride = grid.isFitted ? 1 : Math.ceil(MIN_HEADING_SPACING / grid.axis.columnWidth);
   const columns = grid.axis.visibleColumns.filter((_, index) => index % stride === 0);
@@ -83,24 +119,18 @@ function selectHeadings(visible: VisibleEvents): Heading[] {
 
   const headings: Heading[] = [];
   for (const column of columns) {
-    const heading = layOutHeading(visible, column, column === currentColumn);
-    if (heading && !headings.some((other) => areInConflict(heading, other))) headings.push(heading);
+    const text = findRound(visible, column);
+    if (!text) continue;
+    const isCurrent = column === currentColumn && text === eventIndex.story.times[currentRow];
+    const halfWidth = measureText(text, { bold: isCurrent }) / 2;
+    const columnX = getColumnX(grid, column);
+    const isScrolledAway = columnX < grid.left && column !== currentColumn;
+    if (isScrolledAway || columnX > right || 2 * halfWidth > right) continue;
+    const centerX = clamp(columnX, halfWidth + 0.1, right - halfWidth - 0.1);
+    const isClearOf = (other: Heading) => Math.abs(other.centerX - centerX) > other.halfWidth + halfWidth + HEADING_GAP;
+    if (headings.every(isClearOf)) headings.push({ text, column, centerX, halfWidth, isCurrent });
   }
   return headings;
-}
-
-/** Return the heading of a column, moved inside the diagram if necessary, or null if it cannot be shown. */
-function layOutHeading(visible: VisibleEvents, column: number, isCurrentColumn: boolean): Heading | null {
-  const { grid, currentRow, eventIndex: { story: { times } } } = visible;
-  const row = findHeadingRow(visible, column);
-  const text = times[row]!;
-  const isCurrent = isCurrentColumn && text === times[currentRow];
-  const halfWidth = measureText(text, { bold: isCurrent }) / 2;
-  const columnX = getColumnX(grid, column);
-  if (2 * halfWidth > grid.width) return null;
-  if (columnX < grid.left && !isCurrentColumn) return null;
-  const centerX = clamp(columnX, halfWidth + 0.1, grid.width - halfWidth - 0.1);
-  return { text, column, row, centerX, halfWidth, isCurrent };
 }
 
 /** Return the x at which a column starts. In a fitted diagram, that is the x of its leftmost visible event. */
@@ -110,34 +140,10 @@ function getColumnX(grid: Grid, column: number): number {
   return Math.min(...rows.map((row) => grid.getEventX(row)));
 }
 
-/**
- * Return a column's current event on a lane, or else its first, or else its latest. Events with a negative position,
- * such as a partition before the first round, are ignored unless the column has no other events yet.
- */
-function findHeadingRow({ eventIndex, grid, currentRow }: VisibleEvents, column: number): number {
-  const rows = eventIndex.rowsByColumn[column]!;
-  if (rows.includes(currentRow)) {
-    const { device, kind, message } = eventIndex.getEvent(currentRow);
-    const isFault = Boolean(message) && !["send", "receive", "undeliverable"].includes(kind);
-    // A fault is drawn on the arrow of its message, which may be much older.
-    if (device !== null && !isFault) return currentRow;
-  }
-  const rowsSoFar = rows.filter((row) => eventIndex.getPosition(row) >= 0 && row < grid.axis.rowCount);
-  return rowsSoFar.find((row) => eventIndex.getEvent(row).device !== null) ?? rowsSoFar.at(-1) ?? rows[0]!;
-}
-
-/** Return whether two headings have the same text, are too close together, or make time seem to run backward. */
-function areInConflict(a: Heading, b: Heading): boolean {
-  const isLeftOf = (left: Heading, right: Heading) =>
-    left.centerX + left.halfWidth + HEADING_GAP < right.centerX - right.halfWidth;
-  const runsBackward = b.column < a.column && b.row > a.row;
-  return a.text === b.text || runsBackward || !(isLeftOf(a, b) || isLeftOf(b, a));
-}
-
 /** Draw an ellipsis between two headings if rounds without a column lie between them. */
 function drawSkippedRounds(headings: Heading[]): Shape[] {
   const parseRound = ({ text }: Heading) => Number(text.slice("round ".length));
-  const rounds = headings.filter(({ text }) => ROUND_HEADING.test(text)).sort((a, b) => a.centerX - b.centerX);
+  const rounds = [...headings].sort((a, b) => a.centerX - b.centerX);
   const shapes: Shape[] = [];
   for (const [earlier, later] of pairwise(rounds)) {
     const skipsRounds = parseRound(later) - parseRound(earlier) > later.column - earlier.column;
@@ -153,7 +159,7 @@ function drawSkippedRounds(headings: Heading[]): Shape[] {
 
 // Lanes
 
-/** Draw a device's lane with its critical sections. The lane is dotted while the device has crashed or ended. */
+/** Draw a device's lane with its critical sections and pauses. It is dotted while the device has crashed or ended. */
 export function drawLane({ grid, spans, options }: VisibleEvents, device: number): Shape[] {
   const y = grid.getLaneY(device);
   const isSelected = device === options.selectedDevice && device !== SHARED_LANE;
@@ -167,7 +173,9 @@ export function drawLane({ grid, spans, options }: VisibleEvents, device: number
     if (span.device !== device) continue;
     const [left, right] = grid.getExtent(span);
     if (span.kind === "inside") {
-      shapes.push(drawCriticalSection(left, right, y, grid.laneSpacing));
+      shapes.push({ ...drawBand(left, right, y, Math.min(0.9, grid.laneSpacing / 2)), fill: "inside", opacity: 0.45 });
+    } else if (span.kind === "paused") {
+      shapes.push({ ...drawBand(left, right, y, Math.min(1.6, 0.75 * grid.laneSpacing)), fill: "muted", opacity: 0.2 });
     } else if (span.kind === "crashed" || span.kind === "ended") {
       shapes.push(drawLine(drawnUpTo, Math.max(drawnUpTo, left)));
       shapes.push({ ...drawLine(left, right), ink: span.kind === "crashed" ? "bad" : ink, dash: "dotted" });
@@ -178,10 +186,8 @@ export function drawLane({ grid, spans, options }: VisibleEvents, device: number
   return shapes;
 }
 
-function drawCriticalSection(left: number, right: number, laneY: number, laneSpacing: number): Shape {
-  const width = Math.max(0.1, right - left);
-  const height = Math.min(0.9, laneSpacing / 2);
-  return { kind: "box", at: [left, laneY - height / 2, width, height, 0.35], fill: "inside", opacity: 0.45 };
+function drawBand(left: number, right: number, laneY: number, height: number): Shape {
+  return { kind: "box", at: [left, laneY - height / 2, Math.max(0.1, right - left), height, 0.35] };
 }
 
 /** Write the names of the lanes, and frame that of the selected device. Names that would overlap are skipped. */

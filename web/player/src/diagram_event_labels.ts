@@ -71,7 +71,7 @@ export class EventLabeler {
       for (const bar of narrowBars.reverse()) this.labelBesideBar(bar);
     }
     this.labelSnapshots();
-    this.labelCrashes();
+    this.labelOutages();
     if (hasWideColumns) this.messageLabeler.labelOrdinaryMessages();
   }
 
@@ -212,7 +212,8 @@ export class EventLabeler {
     for (const [row, point] of [...this.content.eventPoints].reverse()) {
       const event = this.visible.eventIndex.getEvent(row);
       const action = event.kind === "request" ? event.text : this.visible.kinds.action_labels[event.kind];
-      const text = event.message ? `you: ${action} ${event.text}` : `you: ${action}`;
+      // The text of a duplicate is that of the copy, which labels the copy's own arrow.
+      const text = event.message && event.kind !== "duplicate" ? `you: ${action} ${event.text}` : `you: ${action}`;
       const key = `${event.step} ${text}`;
       if (!event.by_person || action === undefined || labeledKeys.has(key)) continue;
       if (event.kind === "heal" && row + 1 < this.visible.step.rows) {
@@ -240,12 +241,12 @@ export class EventLabeler {
     }
   }
 
-  /** Label the crashes that have no label yet, either as part of the failure or as an action of the user. */
-  private labelCrashes(): void {
+  /** Label the crashes and pauses that have no label yet, either as part of the failure or as an action of the user. */
+  private labelOutages(): void {
     const { grid } = this;
     const { spans, focus, eventIndex } = this.visible;
     for (const span of spans) {
-      if (span.kind !== "crashed") continue;
+      if (span.kind !== "crashed" && span.kind !== "paused") continue;
       const hasFailureNote = this.content.eventPoints.has(span.start) && focus.guilty.includes(span.start);
       const hasActionLabel = eventIndex.getEvent(span.start).by_person && this.content.eventPoints.has(span.start);
       const [left, right] = grid.getExtent(span);
@@ -253,7 +254,10 @@ export class EventLabeler {
       if (hasFailureNote || hasActionLabel || width <= MIN_LABELED_SPAN_WIDTH) continue;
       const nearStart: Point = [left + Math.min(2.5, width / 2), grid.getLaneY(span.device)];
       const positions = proposeAroundPoint(nearStart, 0.1);
-      this.labelPlacer.placeLabel({ text: "crashed", style: { color: "bad" }, positions });
+      const isCrash = span.kind === "crashed";
+      // A pause with a text is a slowdown.
+      const text = isCrash ? "crashed" : span.text || "paused";
+      this.labelPlacer.placeLabel({ text, style: { color: isCrash ? "bad" : "text" }, positions });
     }
   }
 }

@@ -3,16 +3,16 @@
  * The Python counterpart is `emulators/visualization/diagram/events.py`.
  */
 
-import { appendTo, pairwise } from "./collections";
+import { appendTo, clamp, pairwise } from "./collections";
 import type { EventRow, Span } from "./description";
 import { CROSS_STROKE_WIDTH } from "./diagram_arrow_shapes";
-import type { PlacedArrow } from "./diagram_arrows";
+import { getPointOnArrow, type PlacedArrow } from "./diagram_arrows";
 import { type Grid, HEADING_HEIGHT } from "./diagram_grid";
 import type { LabelPlacer } from "./diagram_labels";
 import type { VisibleEvents } from "./diagram_visible";
 import { drawCross, getDeviceColor, type Shape } from "./drawing";
 import {
-  type Box, createBoxAround, createSquareAround, findPointAtX, moveTowards, type Point, type Segment,
+  type Box, createBoxAround, createSquareAround, findPointAtX, measureDistance, type Point, type Segment,
 } from "./geometry";
 
 /** Events whose marker is a short stroke across the lane. */
@@ -73,7 +73,7 @@ function locateEvent(visible: VisibleEvents, event: EventRow, arrow: PlacedArrow
   const { row, kind, device, source, destination } = event;
   if (kind === "lose") return arrow?.tip ?? null;
   if (visible.kinds.on_arrow.includes(kind)) {
-    return arrow ? moveTowards(arrow.tail, arrow.tip, 1) : visible.locateOnLane(row, source, destination);
+    return arrow ? locateOnArrow(arrow, grid.getEventX(row)) : visible.locateOnLane(row, source, destination);
   }
   if (visible.kinds.network_changes.includes(kind)) {
     const span = visible.partitions.find(({ start, end }) => row === start || row === end);
@@ -82,6 +82,15 @@ function locateEvent(visible: VisibleEvents, event: EventRow, arrow: PlacedArrow
   if (device === null) return event.begins_step ? [grid.getEventX(row), LANELESS_EVENT_Y] : null;
   const peer = kind === "receive" ? source : destination;
   return visible.locateOnLane(row, device, peer);
+}
+
+/** Return the point of an arrow that is nearest to an x, but 1 em clear of the arrow's ends. */
+function locateOnArrow(arrow: PlacedArrow, x: number): Point {
+  const margin = 1 / Math.max(measureDistance(arrow.tail, arrow.tip), 2);
+  const [tailX] = arrow.tail;
+  const [tipX] = arrow.tip;
+  const share = tipX > tailX ? (x - tailX) / (tipX - tailX) : 0;
+  return getPointOnArrow(arrow, clamp(share, margin, 1 - margin));
 }
 
 /** Group the events that share a point. */

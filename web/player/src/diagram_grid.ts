@@ -27,7 +27,7 @@ const NAME_PADDING = 1.3;
 /** The share of the diagram's width that the name of a lane may take. */
 const MAX_NAME_SHARE = 0.3;
 /** These spans reach to the right edge until an event ends them. Others stop shortly after the latest event. */
-const OPEN_ENDED_SPANS = ["ended", "crashed", "partition"];
+const OPEN_ENDED_SPANS = ["ended", "crashed", "paused", "partition"];
 const UNFINISHED_SPAN_OVERHANG = 2;
 
 /** The size of a diagram in em, and the part of the run that it shows. The fields are named as in Python. */
@@ -231,7 +231,7 @@ function estimateLastVisibleRow(eventIndex: EventIndex, step: Step, viewport: Vi
 /** Return the lanes from top to bottom, for a view that ends at `lastRow`. Among many devices, most share one lane. */
 function chooseLanes(story: Story, step: Step, lastRow: number, selectedDevice: number): number[] {
   const hasSharedLane = story.others.length > 0;
-  if (!hasSharedLane) return listLanes(step);
+  if (!hasSharedLane) return [...step.devices.keys()];
   const currentRow = step.event >= 0 ? Math.min(lastRow, step.event) : lastRow;
   // `unfolded` lists the devices that have their own lane, by the number of events so far.
   const devices = [...(findFocus(step)?.lanes ?? story.unfolded[currentRow + 1]!)];
@@ -239,14 +239,10 @@ function chooseLanes(story: Story, step: Step, lastRow: number, selectedDevice: 
   return [...sortNumbers(devices), SHARED_LANE];
 }
 
-function listLanes(step: Step): number[] {
-  return [...step.devices.keys()].filter((device) => !step.spare_clients?.includes(device));
-}
-
 /** Return the y of each device's table row, from top to bottom, or null unless all devices have one. */
 function findTableYs(step: Step, { lane_ys: ys }: Viewport): Map<number, number> | null {
   if (!ys || step.devices.length === 0 || !step.devices.every(({ index }) => index in ys)) return null;
-  const lanes = listLanes(step).sort((a, b) => ys[a]! - ys[b]!);
+  const lanes = [...step.devices.keys()].sort((a, b) => ys[a]! - ys[b]!);
   return new Map(lanes.map((device) => [device, ys[device]!]));
 }
 

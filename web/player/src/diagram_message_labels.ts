@@ -66,7 +66,7 @@ export class MessageLabeler {
     const text = this.formatMessage(arrow);
     let cost = arrow.emphasis === Emphasis.None ? ARROW_COST : BOLD_ARROW_COST;
     if (arrow.relation === "concurrent") cost = LINE_COST;
-    if (arrow.arcHeight > 0) {
+    if (arrow.arcHeight !== 0) {
       this.labelPlacer.addObstacle([arrow.tail, getMidpoint(arrow)], cost, text);
       this.labelPlacer.addObstacle([getMidpoint(arrow), arrow.tip], cost, text);
     } else {

@@ -57,7 +57,7 @@ export function measureTableWidth(board: LaneBoard, table: Table): number {
 /** Return the minimum height of a table in em, without its legend. */
 function measureTableHeight(board: LaneBoard, table: Table): number {
   const scoreHeight = board.least_width > 0 ? SCORE_HEIGHT : 0;
-  return ROWS_TOP + board.order.length * (table.pitch + MIN_ROW_GAP) + scoreHeight + MARGIN;
+  return ROWS_TOP + board.discs.length * (table.pitch + MIN_ROW_GAP) + scoreHeight + MARGIN;
 }
 
 /**
@@ -67,7 +67,7 @@ function measureTableHeight(board: LaneBoard, table: Table): number {
 export function fitTable(board: LaneBoard, cardWidth: number, cardHeight: number): FittedTable | null {
   const generousFontSize = Math.floor(Math.min(cardWidth / MIN_CARD_WIDTH, cardHeight / MIN_CARD_HEIGHT));
   const legendHeight = board.legend ? LEGEND_HEIGHT : 0;
-  const comfortableSpareHeight = board.order.length * COMFORTABLE_ROW_GAP + legendHeight;
+  const comfortableSpareHeight = board.discs.length * COMFORTABLE_ROW_GAP + legendHeight;
   let bestFit: FittedTable | null = null;
   let bestPenalty = Infinity;
   for (let em = clamp(generousFontSize, USUAL_FONT_SIZE, MAX_FONT_SIZE); em >= USUAL_FONT_SIZE; em--) {
@@ -104,26 +104,24 @@ export class LaneTable implements DeviceDiscs {
     height: number,
     selectedDevice: number,
   ) {
-    const { order } = board;
+    const { discs } = board;
     this.width = measureTableWidth(board, table);
     this.stripLeft = measureDiscColumn(board);
     this.sheet = new Sheet([0, 0, this.width, height]);
 
     const rowsHeight = this.putFooter(height) - ROWS_TOP;
-    const outerSpace = Math.min(rowsHeight / order.length / 2, MAX_OUTER_SPACE);
-    const gapCount = order.length - 1;
+    const outerSpace = Math.min(rowsHeight / discs.length / 2, MAX_OUTER_SPACE);
+    const gapCount = discs.length - 1;
     this.pitch = gapCount > 0 ? Math.min(MAX_PITCH, (rowsHeight - 2 * outerSpace) / gapCount) : MAX_PITCH;
     const firstRowY = ROWS_TOP + outerSpace;
     const x = this.stripLeft / 2;
-    // A device without a row stands out of sight, below the table.
-    this.centers = board.discs.map(() => [x, ROWS_TOP + rowsHeight + MAX_PITCH]);
-    for (const [rank, device] of order.entries()) this.centers[device] = [x, firstRowY + rank * this.pitch];
+    this.centers = discs.map((_, device) => [x, firstRowY + device * this.pitch]);
     this.radius = Math.min(board.radius, Math.max(table.radius, this.pitch / 2 - 0.5));
 
     this.sheet.putTile(table.legend, this.stripLeft, HEADINGS_TOP);
     this.drawBand();
     this.drawPartition();
-    for (const device of order) {
+    for (const device of discs.keys()) {
       this.drawLaneStart(device);
       if (device === selectedDevice) this.drawSelectionFrame(device);
       this.putRow(device);
@@ -148,7 +146,7 @@ export class LaneTable implements DeviceDiscs {
       bottom -= LEGEND_HEIGHT;
       sheet.putTile(board.legend, DISC_PADDING, bottom + MARGIN);
     }
-    const hasSpaceForBanner = spareHeight >= BANNER_HEIGHT + board.order.length * COMFORTABLE_ROW_GAP;
+    const hasSpaceForBanner = spareHeight >= BANNER_HEIGHT + board.discs.length * COMFORTABLE_ROW_GAP;
     if (board.is_focused && hasSpaceForBanner) bottom = Math.min(bottom, height - MARGIN - BANNER_HEIGHT);
     return bottom;
   }
@@ -158,13 +156,13 @@ export class LaneTable implements DeviceDiscs {
     const { band, pitch } = this.table;
     if (band.length === 0) return;
     const [left, width] = band;
-    const bottom = this.getRowY(this.board.order.at(-1)!) + pitch / 2;
+    const bottom = this.getRowY(this.centers.length - 1) + pitch / 2;
     this.sheet.addToBackground(drawFailureBand([this.stripLeft + left, HEADINGS_TOP, width, bottom - HEADINGS_TOP]));
   }
 
   private drawPartition(): void {
-    const { groups, order } = this.board;
-    const groupedDevices = order.filter((device) => isInAnyGroup(groups, device));
+    const { groups } = this.board;
+    const groupedDevices = [...this.centers.keys()].filter((device) => isInAnyGroup(groups, device));
     for (const device of groupedDevices) {
       const group = findGroup(groups, device);
       this.sheet.addToBackground(drawGroupBand(group, [MARGIN, this.width], this.getRowY(device), this.pitch));

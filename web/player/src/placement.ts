@@ -256,18 +256,8 @@ function listSpokes(stage: Stage, centers: Point[], { center, radius }: Circle):
   return [...rimPoints, ...outsiders].map((end) => [center, end]);
 }
 
-/** Return the channels. A device without any, such as an observer, may send to all, so those lines are included. */
-function listChannelLines({ channels, groups }: Stage, centers: Point[]): Segment[] {
-  const connect = (source: number, destination: number): Segment => [centers[source]!, centers[destination]!];
-  const lines = channels.map(({ source, destination }) => connect(source, destination));
-  // During a partition, a device may lack channels only because they are cut.
-  if (groups.length > 0) return lines;
-  const linkedDevices = new Set(channels.flatMap(({ source, destination }) => [source, destination]));
-  for (const device of centers.keys()) {
-    if (linkedDevices.has(device)) continue;
-    for (const linkedDevice of linkedDevices) lines.push(connect(device, linkedDevice));
-  }
-  return lines;
+function listChannelLines({ paths = [] }: Stage, centers: Point[]): Segment[] {
+  return paths.map(([source, destination]) => [centers[source]!, centers[destination]!]);
 }
 
 /**

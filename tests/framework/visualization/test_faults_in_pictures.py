@@ -1,0 +1,223 @@
+"""The pictures show each fault, and say nothing false about when anything has happened."""
+
+import math
+import random
+from contextlib import closing, suppress
+from dataclasses import replace as replace_fields
+
+import pytest
+from msgspec.structs import replace
+
+from emulators.base.time_units import seconds
+from emulators.base.usage_error import UsageError
+from emulators.runs.run import in_steps
+from emulators.visualization.description import Network
+from emulators.visualization.diagram.grid import HEADING_HEIGHT, build_grid
+from emulators.visualization.diagram.layout import Diagram, DiagramChoices
+from emulators.visualization.history import EventIndex
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.network.board import BoardBuilder
+from emulators.visualization.network.lane_board import LaneBoardBuilder
+from emulators.visualization.network.layout import NetworkPicture
+from tests.exercises.test_key_moments import solved
+from tests.framework.visualization.diagrams import DISTURBED, HALL, drawn, relay, story
+from tests.framework.visualization.networks import step_of
+
+# -- time
+
+ACTIONS = (
+    *("drop {message}", "duplicate {message}", "delay {message}", "pick {message}", "release"),
+    *("pause {device}", "resume {device}", "crash {device}", "restart {device}"),
+    *("timeout {device}", "partition {device}", "heal", "swap", "live"),
+)
+
+
+def iter_diagrams(config, rng):
+    """Step through a run with random actions, and yield the history, the step and its diagram."""
+    config, stepper = in_steps(config)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        for _ in range(25):
+            stepper.go_to(stepper.position + rng.randint(1, 3))
+            step = lookahead.describe_step(config, stepper, stepper.position)
+            history = EventIndex(len(step.devices))
+            history.extend(lookahead.rows[: step.rows])
+            grid = build_grid(history, step, HALL)
+            yield history, step, Diagram(history, step, grid, DiagramChoices())
+
+            messages = [send.message for send in history.list_sends_in_transit()] or [0]
+            device = rng.randrange(len(step.devices))
+            with suppress(UsageError):
+                stepper.do(rng.choice(ACTIONS).format(message=rng.choice(messages), device=device))
+
+
+def assert_true_about_time(history, step, diagram):
+    grid = diagram.grid
+    texts = [shape for shape in diagram.shapes if shape.kind == "text"]
+    for heading in (shape for shape in texts if shape.at[1] < HEADING_HEIGHT):
+        if heading.text.startswith("round"):
+            # Whatever stands in the column of a round has happened in that round.
+            (column,) = (
+                column
+                for column, rows in enumerate(history.columns.rows_by_column)
+                if heading.text in (history.times[row] for row in rows if is_round(history, row))
+            )
+            rows = history.columns.rows_by_column[column]
+            rounds = {history.times[row] for row in rows if history.rows[row].device is not None}
+            assert rounds <= {heading.text}
+        elif heading.text != "…":
+            # The only time is that of the step, and nothing is to the right of it.
+            assert f" {seconds(history.rows[-1].time):.3f} s" in heading.text
+            assert heading.at[0] > grid.width - 1
+
+    for shape in diagram.shapes:
+        if shape.fill == "lit" and shape.at[1] == HEADING_HEIGHT:
+            left, _, width, height, _ = shape.at
+            if math.isclose(height, grid.bottom - HEADING_HEIGHT):
+                assert_simultaneous(history, diagram, left, left + width)
+
+
+def is_round(history, row):
+    return history.rows[row].kind == "round"
+
+
+def assert_simultaneous(history, diagram, left, right):
+    """Check that the sends and receipts in a highlighted band belong to one round."""
+    times = {
+        history.times[row]
+        for row, point in diagram.points.items()
+        if left <= point.x <= right and history.rows[row].kind in ("send", "receive")
+    }
+    assert len(times) <= 1
+    assert all(time.startswith("round") for time in times)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("network", ["sync", "async"])
+@pytest.mark.parametrize(
+    ("lecture", "algorithm", "devices"),
+    [(4, "RicartAgrawala", 3), (6, "PAXOS", 5), (7, "Bully", 4), (18, "Replication", 4)],
+)
+def test_headings_and_the_band_are_true_of_all_events(lecture, algorithm, devices, network, seed):
+    config = replace_fields(solved(lecture, algorithm, network, devices), seed=seed)
+    for history, step, diagram in iter_diagrams(config, random.Random(seed)):
+        assert_true_about_time(history, step, diagram)
+
+
+@pytest.mark.parametrize("fault", [("lose", 1), ("delay", 1), ("duplicate", 2, 1)])
+def test_a_fault_of_an_old_message_stands_in_its_own_round(fault):
+    rounds = [("round", None, f"Round {number}") for number in (1, 2, 3)]
+    diagram = drawn(story(2, rounds[0], ("send", 1, 0, 1, "a"), *rounds[1:], fault))
+    assert diagram.points[4].x == pytest.approx(diagram.grid.axis.position_to_x(2))
+
+
+# -- pauses and delays
+
+
+def test_a_pause_is_a_band_on_its_lane_until_the_device_resumes():
+    told = story(3, ("pause", 2), *relay(2), ("resume", 2), ("end", 0))
+    for number, has_resumed in ((4, False), (6, True)):
+        diagram = drawn(told, number)
+        (band,) = (shape for shape in diagram.shapes if shape.fill == "muted")
+        left, _, width, _, _ = band.at
+        end = diagram.points[5].x if has_resumed else HALL.width
+        assert (left, left + width) == pytest.approx((diagram.points[0].x, end))
+        assert "paused" in [shape.text for shape in diagram.shapes]
+
+
+@pytest.mark.parametrize("fault", [("delay", 1), ("pause", 2)])
+def test_a_message_that_is_held_up_reaches_beyond_the_present(fault):
+    diagram = drawn(story(3, ("send", 1, 0, 2, "a"), fault, *relay(3)))
+    assert diagram.lines[0].tip.x > max(point.x for point in diagram.points.values())
+
+
+# -- copies
+
+
+@pytest.mark.parametrize("number", range(2, len(DISTURBED.steps)))
+def test_a_copy_has_an_arrow_apart_from_every_other(number):
+    lines = [line for line in drawn(DISTURBED, number).lines if line.arrow.origin == 1]
+    for index, line in enumerate(lines):
+        for other in lines[:index]:
+            assert math.dist(line.middle, other.middle) > 0.5
+            assert math.dist(line.tip, other.tip) > 0.5
+
+
+@pytest.mark.parametrize("fates", [(), (("receive", 1), ("receive", 2)), (("lose", 2),)])
+def test_a_copy_and_its_original_each_have_a_label(fates):
+    told = story(2, ("send", 1, 0, 1, "ping"), ("duplicate", 2, 1), *fates)
+    assert {"ping", "ping (copy)"} <= {shape.text for shape in drawn(told).shapes}
+
+
+# -- crashes
+
+APPEARANCE = {
+    "role": "leader",
+    "bold": True,
+    "holds": ["token"],
+    "values": {"term": 7},
+    "dots": {"knows": [0, 1]},
+    "pips": {"votes": (2, 3)},
+    "cells": {"log": ([("X", "term 1"), ("Y", "term 2")], 1)},
+    "points": {"next": 1},
+}
+GRAYS = {"", "muted", "lane", "surface"}
+
+
+def step_with(flag, arrangement):
+    step = step_of([APPEARANCE] * 3, arrangement)
+    first, *others = step.devices
+    return replace(step, devices=(replace(first, flags=(flag,), condition=flag), *others))
+
+
+def list_value_shapes(flag, form):
+    """Return the shapes that show the annotations of device 0, without the badge of its flag."""
+    if form == "cards":
+        tiles = BoardBuilder().build(step_with(flag, "circle"), (), 0).cards[0].front[0]
+    elif form == "table":
+        table = BoardBuilder().build(step_with(flag, "column"), (), 0).tables[0]
+        tiles = [spot.tile for spot in table.strips[0]]
+    else:
+        table = LaneBoardBuilder().build(step_with(flag, "circle")).tables[0]
+        tiles = [spot.tile for spot in table.strips[0]]
+    values = [tile for tile in tiles if flag not in (shape.text for shape in tile.shapes)]
+    return [shape for tile in values for shape in tile.shapes]
+
+
+@pytest.mark.parametrize("form", ["cards", "table", "lanes"])
+def test_the_values_of_a_crashed_device_are_gray_but_still_there(form):
+    shapes = list_value_shapes("crashed", form)
+    assert all({shape.ink, shape.fill} <= GRAYS and not shape.bold for shape in shapes)
+    assert {"7", "X"} <= {shape.text for shape in shapes}
+
+
+@pytest.mark.parametrize("form", ["cards", "table", "lanes"])
+def test_the_values_of_a_paused_device_keep_their_colors(form):
+    assert "device 1" in {shape.fill for shape in list_value_shapes("paused", form)}
+
+
+def test_the_pointer_and_the_token_of_a_crashed_device_are_gray():
+    board = BoardBuilder().build(step_with("crashed", "circle"), (), 0)
+    assert [link.pen.ink for link in board.links] == ["lane", "device 2"]
+    assert {shape.fill for shape in board.cards[0].disc} <= {*GRAYS, "line"}
+
+
+def test_a_device_that_is_paused_inside_the_critical_section_says_both():
+    step = step_of([{}])
+    view = replace(step.devices[0], flags=("inside", "paused"), condition="inside")
+    (card,) = BoardBuilder().build(replace(step, devices=(view,)), (), 0).cards
+    assert {"paused", "inside"} <= {shape.text for tile in card.front[0] for shape in tile.shapes}
+
+
+# -- partitions
+
+
+@pytest.mark.parametrize("split", [((0,), (1,)), ((0, 1), (2, 3))])
+def test_a_partition_moves_no_device(split):
+    step = step_of([{"dots": {"knows": [0]}}] * 4)
+    ring = Network(step.network.places, edges=((0, 1), (1, 2), (2, 3), (0, 3)))
+    centers = []
+    for network in (ring, replace(ring, splits=(split,))):
+        board = BoardBuilder().build(replace(step, network=network), (), 0)
+        centers.append(NetworkPicture(board, (32, 27), [], pills=None).centers)
+    assert centers[0] == centers[1]
