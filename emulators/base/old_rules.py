@@ -113,6 +113,15 @@ class OldRules:
 
     faults_shift_operations = _rule(UNTIL_1_5)
     """Clients choose them with the same sequence of random numbers that the network uses."""
+    paused_device_may_go_on = _rule(UNTIL_1_5)
+    """It finishes its round, its sleeps and timers run out, and `receive_from` ignores it."""
+    partition_spares_inboxes = _rule(UNTIL_1_5)
+    """The user can also deliver a held message across it."""
+    copy_arrives_with_original = _rule(UNTIL_1_5)
+    delay_counts_from_now = _rule(UNTIL_1_5)
+    """In rounds, it then does nothing to a message that is still on its way, or hastens it."""
+    run_ends_during_fault = _rule(UNTIL_1_5)
+    """It does so although the user keeps a device paused or holds a message."""
 
 
 NO_OLD_RULES = OldRules()

@@ -77,7 +77,7 @@ class Resumable(Protocol):
 
 
 def _do_nothing() -> None:
-    """Stand in for `resume` of a finished task or a canceled timer, which may still be queued."""
+    """Stand in for a hook, or for `resume` of a finished task or a canceled timer."""
 
 
 def _try_to_kill(coroutine: Coroutine, attempts: int) -> bool:
@@ -246,6 +246,8 @@ class Scheduler:
         because tasks otherwise switch to each other directly."""
         self.on_switch_point: Callable[[Task, str], None] | None = None
         """Called where a thread may let other threads run first, with what it does next."""
+        self.after_wait: Callable[[], None] = _do_nothing
+        """Called by a task that begins, or that has slept or been blocked. It may suspend it."""
 
         # Stopping.
         self.stop_reason = ""

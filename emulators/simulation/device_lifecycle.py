@@ -183,6 +183,7 @@ class DeviceLifecycle:
         @calls_program
         def call_unless_crashed() -> None:
             if self.crash_counts[index] == crashes_when_set:
+                scheduler.after_wait()
                 function()
 
         def expire() -> None:

@@ -92,6 +92,16 @@ class MessagePicker:
             self._run.picked_serial = 0  # no message has this number
             self.port = None
 
+    def forget_if_blocked(self) -> None:
+        """Give up the pick if a fault has taken its message, or has paused its receiver."""
+        port = self.port
+        injector = self._run.fault_injector
+        if port is None or injector is None:
+            return
+        serials = [as_envelope(envelope).serial for envelope in port.inbox + port.arriving]
+        if self._run.picked_serial not in serials or port.index in injector.paused_until:
+            self.forget(self._run.picked_serial)
+
     def put_first_in_inbox(self) -> None:
         """Let the message that the user has picked arrive first. For asynchronous runs only."""
         if self.port is None:  # no message is picked

@@ -433,8 +433,8 @@ class ControlledPort(Port):
             assert injector is not None  # The behavior has come from it.
             messages = injector.apply_byzantine_behavior(self.index, copy_message(message))
         for outgoing in messages:
-            if self.pause_injector is not None and not simulation.in_rounds:
-                self.pause_injector.wait_out_pause(self)
+            if self.pause_injector is not None:
+                self._wait_out_pause(self.pause_injector)
             self.timing.before_send(self)
             super().send(outgoing)
             simulation.count_step(None)  # no receiver, because this step is a send
@@ -448,12 +448,24 @@ class ControlledPort(Port):
         if self.task_ending_batch is not None and self.task_ending_batch is self.scheduler.current:
             self.task_ending_batch = None
             return None
-        if self.pause_injector is not None and not simulation.in_rounds:
-            self.pause_injector.wait_out_pause(self)
-        if simulation.picked_serial and simulation.must_wait_for_pick(self):
-            self.timing.record_empty_poll(self)
-            return None
+        if self.pause_injector is not None:
+            self._wait_out_pause(self.pause_injector)
+        if simulation.picked_serial:
+            if simulation.must_wait_for_pick(self):
+                self.timing.record_empty_poll(self)
+                return None
+            self.scheduler.after_wait()  # It may have let another device go first.
         return super().receive()
+
+    def receive_from(self, sources: Collection[int]) -> MessageStub | None:
+        """Return the first message from one of `sources`, or None, once any pause is over."""
+        self.scheduler.after_wait()
+        return super().receive_from(sources)
+
+    def _wait_out_pause(self, injector: _DeviceFaults) -> None:
+        simulation = self.simulation
+        if not (simulation.in_rounds and simulation.old_rules.paused_device_may_go_on):
+            injector.wait_out_pause(self)
 
     def deliver(self, envelope: RawEnvelope) -> MessageStub:
         """Return the device's copy of a message, and count its receipt as a step."""

@@ -33,7 +33,7 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.scenarios.takeover import Takeover
     from emulators.scenarios.workload import ClientRequest
     from emulators.simulation.faults.interventions import Interventions
-    from emulators.simulation.live.live_run import LiveRun
+    from emulators.simulation.live.open_run import OpenRun
     from emulators.simulation.live.user_actions import UserActions
 
 _USER_ACTION_KINDS = ("request", "timeout", "live", "end")
@@ -100,7 +100,7 @@ class SteppingEmulator(Simulation):
     `SyncEmulator`, and the `latency` of `AsyncEmulator`. To go backward as well, use `in_steps`.
 
     Each message that is sent or received is a step. The user's requests and timeouts are steps too,
-    as is each moment at which a live run becomes idle. `synchronous` sets the initial type of
+    as is each time that the run waits for the user. `synchronous` sets the initial type of
     network. `run` continues to the end, or stops after `steps` steps. Each of the planned `actions`
     is carried out when its step is reached.
     """
@@ -143,6 +143,7 @@ class SteppingEmulator(Simulation):
         self._has_started = False
         self._has_met_condition = False
         self._user_actions: UserActions | None = None
+        self._open_run: OpenRun | None = None
         self._open_operations: set[int] = set()  # the devices that are in an operation
         self._sent_messages = _SentMessages()
         options["observers"] = [*options.get("observers", ()), self._sent_messages]
@@ -165,14 +166,13 @@ class SteppingEmulator(Simulation):
 
     @property
     def user_actions(self) -> UserActions:
-        """The part that carries out requests and timeouts, and keeps a live run open.
-
-        A live run waits for the user instead of ending. The part is created on first use.
-        """
+        """The part that carries out requests and timeouts, and makes a run live."""
         if self._user_actions is None:
             from emulators.simulation.live.user_actions import UserActions
 
-            self._user_actions = UserActions(self, lambda: self.steps, self._open_operations)
+            self._user_actions = UserActions(
+                self, lambda: self.steps, self._open_operations, self._ensure_open_run
+            )
         return self._user_actions
 
     @cached_property
@@ -180,33 +180,54 @@ class SteppingEmulator(Simulation):
         """The part that carries out the user's interventions, such as drops and crashes."""
         from emulators.simulation.faults.interventions import Interventions
 
-        return Interventions(self, self._sent_messages.events, self._reopen)
+        return Interventions(self, self._sent_messages.events, self._reopen, self._follow_faults)
 
-    # -- live runs
+    def _ensure_open_run(self) -> OpenRun:
+        """Return the part that keeps the run open for the user."""
+        if self._open_run is None:
+            from emulators.simulation.live.open_run import OpenRun
+
+            self._open_run = OpenRun(self, lambda: self.steps, lambda: bool(self.missing_repairs))
+        return self._open_run
+
+    # -- waiting for the user
 
     @property
-    def _live_run(self) -> LiveRun | None:
-        """The part that makes a run "live": it then waits for the user instead of ending.
+    def is_open(self) -> bool:
+        """Whether the run waits for the user instead of ending.
 
-        It is None if the run has never been live.
+        It does so while it is live, and while there are `missing_repairs`.
         """
-        return None if self._user_actions is None else self._user_actions.live_run
+        return self._open_run is not None and self._open_run.is_active
 
     @property
     def is_idle(self) -> bool:
-        """Whether the run has paused for the user at the current step.
-
-        Only a live run does so. That is a run that stays open for the user instead of ending.
-        """
-        return self._live_run is not None and self._live_run.last_idle_step == self.steps
+        """Whether an open run has paused for the user at the current step."""
+        return self._open_run is not None and self._open_run.last_idle_step == self.steps
 
     @property
     def is_waiting(self) -> bool:
-        """Whether nothing can happen until the user acts.
+        """Whether nothing can happen in an open run until the user acts."""
+        return self._open_run is not None and self._open_run.is_waiting
 
-        Only a live run waits like this. Any other run ends instead.
-        """
-        return self._live_run is not None and self._live_run.is_waiting
+    @property
+    def missing_repairs(self) -> list[tuple[str, int]]:
+        """The actions that would end the user's pauses and holds, each with its subject."""
+        injector = self.fault_injector
+        if injector is None or self.old_rules.run_ends_during_fault:
+            return []
+        repairs = [
+            ("resume", index)
+            for index in sorted(injector.paused_by_user)
+            if not self.ports[index].ended or self.lifecycle.pending_restarts
+        ]
+        if self._interventions.held_serials:
+            repairs.append(("release", 0))
+        return repairs
+
+    def _follow_faults(self) -> None:
+        if self.is_open or self.missing_repairs:
+            self._ensure_open_run().follow_faults()
 
     @property
     def awaits_effect(self) -> bool:
@@ -258,9 +279,9 @@ class SteppingEmulator(Simulation):
     def advance(self, target: float = float("inf"), *, once: bool = False) -> None:
         """Run up to step `target`, or to the end.
 
-        A live run, which stays open for the user instead of ending, stops when it has to wait for
-        the user. Without a target, it also stops when it becomes idle. With `once`, no step is
-        made, and only the planned actions that are due are carried out.
+        An open run stops when it has to wait for the user. Without a target, it also stops when it
+        becomes idle. With `once`, no step is made, and only the planned actions that are due are
+        carried out.
         """
         with self.active_run(), self.watchdog:
             self.scheduler.attach_to_current_greenlet()
@@ -272,7 +293,7 @@ class SteppingEmulator(Simulation):
                 # A planned action has to be carried out at its exact step, so stop there first.
                 self.target = min(target, self._planned[0].step) if self._planned else target
                 self._has_met_condition = False
-                self.scheduler.run()
+                self._run_scheduler()
                 was_interrupted = self.scheduler.interrupted
                 if not was_interrupted:  # the scheduler has stopped because the run is over
                     self._check_invariants()
@@ -286,6 +307,19 @@ class SteppingEmulator(Simulation):
                 passes_idle_step = self.is_idle and has_later_step and self.stop_condition is None
                 if stopped_early and not passes_idle_step:
                     break
+
+    def _run_scheduler(self) -> None:
+        """Run the scheduler. The end of a schedule or an attack does not end the user's fault."""
+        scheduler = self.scheduler
+        scheduler.run()
+        if scheduler.interrupted or scheduler.stop_reason not in ("", "moves"):
+            return
+        if self.is_open and self.missing_repairs and not self.diagnostics.has_failed:
+            scheduler.stop_reason = ""
+            if self.timing.is_scheduled:
+                self._ensure_open_run().wait_for_user()
+            else:
+                self._run_scheduler()
 
     def _ensure_started(self) -> None:
         """Start the run on the first call. If a constructor has failed, it ends at once."""
@@ -316,7 +350,8 @@ class SteppingEmulator(Simulation):
 
     def _awaits_requests(self) -> bool:
         """Return whether the devices lack work because the user has made the run live."""
-        if self._live_run is None or self.old_rules.live_run_ignores_workload:
+        has_been_live = self._open_run is not None and self._open_run.has_been_live
+        if not has_been_live or self.old_rules.live_run_ignores_workload:
             return False
         return self.workload().disables_automatic_work
 
@@ -335,6 +370,10 @@ class SteppingEmulator(Simulation):
             if self.is_live and not self.ended:
                 self.carry_out("end", subject=0)  # this action has no subject
         self.advance(self.most_steps)
+        while self.is_idle and self.missing_repairs and not has_step_limit and not self.ended:
+            for kind, subject in self.missing_repairs:
+                self.carry_out(kind, subject)
+            self.advance()
 
     def close(self) -> None:
         """End the run and all its threads."""
@@ -353,7 +392,8 @@ class SteppingEmulator(Simulation):
                 pending.append(PendingMessage(envelope, ready=has_arrived))
             pending += [PendingMessage(Envelope(*raw), ready=False) for raw in port.arriving]
         for raw in self.transport.held_messages():
-            pending.append(PendingMessage(Envelope(*raw), ready=False, is_held=True))
+            is_held = not self._interventions.is_waiting_copy(raw[SERIAL])
+            pending.append(PendingMessage(Envelope(*raw), ready=False, is_held=is_held))
 
         def ready_first(message: PendingMessage) -> tuple[bool, int, int]:
             return not message.ready, message.envelope.arrives, message.serial
@@ -423,13 +463,14 @@ class SteppingEmulator(Simulation):
         if is_by_user and not self.ended:
             self._check_invariants()
 
-        # An action can begin or end a live run, which waits for the user instead of ending.
-        live_run = self._live_run
-        if live_run is not None:
-            self.is_live = live_run.is_active
-            live_run.reset_idle_timer()
+        if action.takeover is None:
+            self._follow_faults()
+        if self._open_run is not None:
+            self._open_run.reset_idle_timer()
         if action.kind in ("drop", "delay", "hold"):
             self._picker.forget(action.subject)  # that message can no longer be the next one
+        elif self.picked_serial and not self.old_rules.paused_device_may_go_on:
+            self._picker.forget_if_blocked()
         if action.kind not in _HARMLESS_ACTION_KINDS:
             self.detects_deadlock = False  # endless waiting may now be the action's fault
 
@@ -439,9 +480,11 @@ class SteppingEmulator(Simulation):
         `UserActions` and `Interventions` have one method for each kind, which is named after it.
         """
         if action.kind == "pick":
-            port, envelope = self._interventions.take_message(action.subject)
+            self._interventions.check_receiver_runs(action.subject)
+            port, envelope = self._interventions.take_message_to_deliver(action.subject)
             self._picker.pick(port, envelope)
         elif action.kind == "deliver":
+            self._interventions.check_receiver_runs(action.subject)
             self._picker.pick_under_schedule(action.subject)
         elif action.kind == "swap":
             self._swap_timing()
@@ -507,6 +550,8 @@ class SteppingEmulator(Simulation):
             self.schedule_takeover.cancel()
         if self._user_actions is not None:
             self._user_actions.stop_waiting_for_user()
+        if self._open_run is not None:
+            self._open_run.leave_to_schedule()
         self._reopen()  # The user may have ended a live run at this very step.
         self.schedule_takeover = self._start_takeover(self, takeover)
 

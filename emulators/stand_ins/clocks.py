@@ -93,6 +93,7 @@ class _Time:
             if scheduler.clocks:  # the device's own clock may run fast or slow
                 sleep_ticks = scheduler.true_duration(sleep_ticks)
             scheduler.pause(scheduler.actual_duration(sleep_ticks or scheduler.clock_read_duration))
+            scheduler.after_wait()
 
     @classmethod
     def gmtime(cls, moment: float | None = None) -> real_time.struct_time:

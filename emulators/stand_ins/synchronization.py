@@ -72,6 +72,7 @@ def block_until_woken(waiters: Waiters, timeout: float | None, what: str) -> boo
     scheduler.park(what)
     if timer is not None:
         timer.cancel()
+    scheduler.after_wait()
     return waiter.released
 
 

@@ -179,13 +179,20 @@ class Stepper:
 
     @property
     def is_idle(self) -> bool:
-        """Whether nothing happens at this step, so that a live run has stopped for you to act."""
+        """Whether nothing happens at this step, so that the run has stopped for you to act."""
         return self.emulator.is_idle and not self.ended
 
     @property
     def is_waiting(self) -> bool:
-        """Whether a live run cannot take another step until the user acts."""
+        """Whether the run cannot take another step until the user acts."""
         return self.emulator.is_waiting
+
+    @property
+    def awaits_repair(self) -> bool:
+        """Whether a run that is not live is idle, and cannot end until the user ends a fault."""
+        if self.is_live or not self.is_idle or self.branch.actions != self._actions_so_far():
+            return False
+        return bool(self.emulator.missing_repairs)
 
     @property
     def last(self) -> Event | None:
@@ -239,17 +246,26 @@ class Stepper:
         self._record_progress()
 
     def finish(self) -> None:
-        """Continue to the end of the run, or to its limit."""
-        self.end_live_run()
-        self._advance()
-        self._record_progress()
+        """Continue to the end of the run, or to its limit.
 
-    def end_live_run(self) -> None:
-        """Let a live run end, after the last action of its branch.
-
-        The action "live" makes a run wait for the user instead of ending, and the action "end"
-        cancels that. Nothing happens unless the branch has a "live" with no "end" after it.
+        Your pauses and holds last until the run becomes idle.
         """
+        while True:
+            self.stop_waiting()
+            self._advance()
+            self._record_progress()
+            if not self.awaits_repair:
+                return
+
+    def stop_waiting(self) -> None:
+        """Let a run end that would wait for the user after the last action of its branch.
+
+        A live run gets the action "end". Any other has its pauses and holds ended, but only once it
+        is idle, so that their effect is seen first.
+        """
+        if self.awaits_repair:
+            for kind, subject in self.emulator.missing_repairs:
+                self.act(kind, subject)
         actions = self.branch.actions
         if self.ended or not stays_live(actions):
             return
@@ -613,13 +629,8 @@ class Stepper:
         task = find_interrupted_task(self.emulator.ports[index])
         if task is None:
             return False
-        if kind == "pause":  # Anywhere else, the device does that work anyway.
-            # It goes on after a pause, so `receive_all` must not leave out a message.
-            has_more = any(
-                message.ready and message.envelope.destination == index
-                for message in self.waiting()
-            )
-            return is_in_receive_all(task) and not self.emulator.in_rounds and not has_more
+        if kind == "pause" and not is_in_receive_all(task):
+            return False  # The device does that work anyway.
         trace = Trace()
         with suppress_output(), closing(self.new_emulator(trace)) as copy:
             copy.advance(self.position)

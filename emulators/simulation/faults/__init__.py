@@ -8,6 +8,7 @@ Faults come from three sources:
   to the `attack_injector`, which records them so that the run can be replayed without it.
 - The user causes them between two steps of a run, through `interventions`.
 
-The other modules each implement one kind of disturbance: `held_messages`, `early_timeouts`,
-`thread_switches`, `message_forger`, and `cues`, which make a device call one of its methods.
+The other modules each implement one kind of disturbance: `held_messages`, `waiting_copies`,
+`early_timeouts`, `thread_switches`, `message_forger`, and `cues`, which make a device call one of
+its methods. What each kind of fault must do is its `contract` in `scenarios.fault_kinds`.
 """

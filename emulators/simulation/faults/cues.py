@@ -58,6 +58,7 @@ def run_cue(run: _CuedRun, cue: Cue, on_return: Callable[[Any], object] = ignore
 
     @calls_program
     def call() -> None:
+        run.scheduler.after_wait()
         on_return(method(device, *cue.arguments))
 
     run.log(cue.device, describe_cue(cue.method, cue.arguments))

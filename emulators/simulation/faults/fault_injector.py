@@ -16,6 +16,7 @@ from copy import copy
 from dataclasses import replace
 from functools import partial
 from heapq import heapify, heappop, heappush
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.old_rules import OldRules
@@ -259,7 +260,7 @@ class FaultInjector:
         self.has_barriers = False
         """Whether a partition or a crash currently blocks any messages."""
         self.held_by_serial: dict[int, RawEnvelope] = {}
-        """The messages that an adversary or the user holds back."""
+        """The messages that an adversary or the user holds back, and the `WaitingCopies`."""
         self._behaviors: dict[Any, ChannelBehavior] = {}  # by the rules that apply
         self._channels: dict[tuple[int, int], Channel | None] = {}  # None if it has no effect
         self._partitions: list[ActivePartition] = []
@@ -611,7 +612,8 @@ class FaultInjector:
     def start_partition(self, sides: list[list[int]], hold: bool = False) -> ActivePartition:
         """Separate groups of devices, and return the partition, which `heal` can end.
 
-        It also blocks the messages that are in transit. With `hold`, they wait and are not lost.
+        It also blocks the messages that are in transit, which they are until they are received.
+        With `hold`, they wait and are not lost.
         """
         partition = ActivePartition(sides, hold)
         self._partitions.append(partition)
@@ -620,7 +622,15 @@ class FaultInjector:
         for port in self.simulation.ports.values():
             for envelope in self.simulation.timing.withdraw(port):
                 self.deliver_unless_blocked(envelope, port)
+            if not self.simulation.old_rules.partition_spares_inboxes:
+                self._block_unread_messages(port, partition)
         return partition
+
+    def _block_unread_messages(self, port: Port, partition: ActivePartition) -> None:
+        for envelope in sorted(port.inbox, key=itemgetter(SERIAL)):
+            if partition.separates(envelope[SENDER], port.index):
+                self.simulation.transport.remove_in_transit(envelope[SERIAL])
+                self.deliver_unless_blocked(envelope, port)
 
     def toggle_link(self, one: int, other: int) -> None:
         """Cut the link between two devices, or repair it if it is already cut."""
@@ -777,6 +787,11 @@ class FaultInjector:
                     return
                 self._sleeping_tasks.remove(task)
 
+    def _hold_running_task(self) -> None:
+        port = self.simulation.scheduler.current_owner()
+        if port is not None and port.index in self.paused_until:
+            self.wait_out_pause(port)
+
     def _is_paused_round_by_round(self, index: int) -> bool:
         """Return whether a device is paused, and has to check in each round whether it still is.
 
@@ -863,4 +878,6 @@ class FaultInjector:
         self.paused_until.pop(index, None)
         if end_times or index in self.paused_by_user:
             self.paused_until[index] = max(end_times, default=0)
+            if not self.simulation.old_rules.paused_device_may_go_on:
+                self.simulation.scheduler.after_wait = self._hold_running_task
         self.slowdowns[index] = max(factors, default=1.0)

@@ -8,14 +8,14 @@ A *rule* is a "lose" or "hold" action that applies to all future messages that m
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from functools import cached_property, partial
 from heapq import heapify
 from inspect import signature
 
 from emulators.base.errors import UsageError
 from emulators.base.time_units import ROUND, ticks
-from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
+from emulators.events.envelopes import ARRIVES, SERIAL, Envelope, RawEnvelope, as_envelope
 from emulators.events.model import RawEvent
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.scenarios.attack import Cue
@@ -24,8 +24,10 @@ from emulators.simulation.faults import cues
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.faults.held_messages import HeldMessages
 from emulators.simulation.faults.step_completion import find_interrupted_task
+from emulators.simulation.faults.waiting_copies import WaitingCopies
 from emulators.simulation.port import ControlledPort, Port
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.interface import with_arrival_time
 
 
 class Interventions:
@@ -35,13 +37,21 @@ class Interventions:
     number of a message or the index of a device.
 
     `sent` is a list of the events in which messages were sent, duplicated or changed, which the
-    caller keeps up to date. `reopen` lets a run continue whose devices had all ended.
+    caller keeps up to date. `reopen` lets a run continue whose devices had all ended. `on_hold` is
+    called when a rule has held back a message.
     """
 
-    def __init__(self, run: Simulation, sent: list[RawEvent], reopen: Callable[[], object]) -> None:
+    def __init__(
+        self,
+        run: Simulation,
+        sent: list[RawEvent],
+        reopen: Callable[[], object],
+        on_hold: Callable[[], object],
+    ) -> None:
         self._run = run
-        self._sent = sent  # the events of all messages so far, which the caller keeps up to date
-        self._reopen = reopen  # lets a run continue whose devices had all ended
+        self._sent = sent
+        self._reopen = reopen
+        self._on_hold = on_hold
         self._rules: list[Action] = []
         """The "lose" and "hold" actions that apply to all future messages that match them."""
         self._holds: dict[int, tuple[Action, RawEnvelope]] = {}
@@ -54,10 +64,34 @@ class Interventions:
 
         If the user was holding it back, the messages that waited behind it move on.
         """
-        port, envelope = self._run.transport.remove_in_transit(serial)
+        port, envelope = self._remove_message(serial)
         if serial in self._holds:
             self._release_message(serial)
         return port, envelope
+
+    def take_message_to_deliver(self, serial: int) -> tuple[Port, RawEnvelope]:
+        """Do as `take_message`, but refuse a held message that a partition or a crash blocks."""
+        run = self._run
+        if run.fault_injector is not None and not run.old_rules.partition_spares_inboxes:
+            for envelope in map(as_envelope, run.transport.held_messages()):
+                destination = int(envelope.destination)
+                is_blocked = run.fault_injector.blocks(envelope.sender, destination)
+                if envelope.serial == serial and is_blocked:
+                    raise UsageError(
+                        f"message {serial} cannot reach device {destination}, "
+                        "which is down or cut off from its sender"
+                    )
+        return self.take_message(serial)
+
+    def check_receiver_runs(self, serial: int) -> None:
+        """Raise `UsageError` if a message cannot be received next, since its device is paused."""
+        run = self._run
+        if run.fault_injector is None or run.old_rules.paused_device_may_go_on:
+            return
+        for envelope in run.in_transit():
+            is_paused = envelope.destination in run.fault_injector.paused_until
+            if envelope.serial == serial and is_paused:
+                raise UsageError(f"device {envelope.destination} is paused, and receives nothing")
 
     def drop(self, action: Action) -> None:
         """Lose a message that is in transit."""
@@ -65,23 +99,37 @@ class Interventions:
         self._run.record_loss(as_envelope(envelope).destination, envelope)
 
     def duplicate(self, action: Action) -> None:
-        """Duplicate a message that is in transit. The copy has the same time of arrival."""
+        """Duplicate a message that is in transit."""
         run = self._run
-        port, queue, position = run.transport.locate_message(action.subject)
-        original = queue[position]
-        queue.append(run.duplicate_message(as_envelope(original).destination, original))
+        original = self._find_message(action.subject)
+        copy = run.duplicate_message(original.destination, original)
+        if self._lets_copies_wait:
+            self._waiting_copies.add(copy)
+            return
+        port, queue, _ = run.transport.locate_message(action.subject)
+        queue.append(copy)
         if not run.in_rounds:
             heapify(port.inbox)  # without rounds, an inbox is a heap by time of arrival
 
     def delay(self, action: Action) -> None:
-        """Delay a message until the next round or, without rounds, until after all other ones."""
+        """Delay a message by a round or, without rounds, until after all other ones."""
         run = self._run
-        port, envelope = self.take_message(action.subject)
+        serial = action.subject
+        due_round = run.transport.due_rounds.get(serial, run.number_of_rounds + 1)
+        is_on_its_way = any(
+            raw[SERIAL] == serial for port in run.ports.values() for raw in port.arriving
+        )
+        port, envelope = self.take_message_to_deliver(serial)
         run.observers.emit("delay", as_envelope(envelope).destination, envelope)
+        counts_from_now = run.old_rules.delay_counts_from_now
         if not run.in_rounds:
-            last_arrival = max((other.arrives for other in run.in_transit()), default=0)
-            arrives = max(last_arrival, run.scheduler.now) + ROUND
-            envelope = Envelope(*envelope)._replace(arrives=arrives)
+            arrivals = [other.arrives for other in run.in_transit()]
+            if not counts_from_now:
+                arrivals.append(envelope[ARRIVES])
+            envelope = with_arrival_time(envelope, max([run.scheduler.now, *arrivals]) + ROUND)
+        elif is_on_its_way and not counts_from_now:
+            run.transport.due_rounds[serial] = due_round + 1
+            envelope = with_arrival_time(envelope, envelope[ARRIVES] + ROUND)
         run.timing.put(port, envelope)
 
     def repeat(self, action: Action) -> None:
@@ -89,10 +137,45 @@ class Interventions:
         for _, _, _, raw in reversed(self._sent):  # newest first, in case it has been changed
             envelope = Envelope(*raw)
             if envelope.serial == action.subject:
-                destination = int(envelope.destination)
-                self._held_messages.forward(self._run.duplicate_message(destination, envelope))
-                return
-        raise UsageError(f"message {action.subject} has not been sent")
+                break
+        else:
+            raise UsageError(f"message {action.subject} has not been sent")
+        run = self._run
+        copy = run.duplicate_message(int(envelope.destination), envelope)
+        is_in_transit = any(other.serial == envelope.serial for other in run.in_transit())
+        if is_in_transit and self._lets_copies_wait:
+            self._waiting_copies.add(copy)
+        else:
+            self._held_messages.forward(copy)
+
+    @property
+    def _lets_copies_wait(self) -> bool:
+        """Whether a copy waits for its original. Under a schedule, the moves decide their order."""
+        run = self._run
+        if run.timing.is_scheduled or run.old_rules.copy_arrives_with_original:
+            return False
+        return run.is_user_acting
+
+    @cached_property
+    def _waiting_copies(self) -> WaitingCopies:
+        """It is created lazily, because it needs a fault injector."""
+        return WaitingCopies(self._injector)
+
+    def is_waiting_copy(self, serial: int) -> bool:
+        """Return whether a message is a copy that waits until its original has been received."""
+        return self._run.fault_injector is not None and serial in self._waiting_copies.serials
+
+    def _find_message(self, serial: int) -> Envelope:
+        """Return a message that is in transit and not held, or raise `UsageError`."""
+        if self.is_waiting_copy(serial):
+            return as_envelope(self._injector.held_by_serial[serial])
+        _, queue, position = self._run.transport.locate_message(serial)
+        return as_envelope(queue[position])
+
+    def _remove_message(self, serial: int) -> tuple[Port, RawEnvelope]:
+        if self.is_waiting_copy(serial):
+            self._waiting_copies.serials.remove(serial)
+        return self._run.transport.remove_in_transit(serial)
 
     def change(self, action: Action) -> None:
         """Set a field of a message that is in transit or held back."""
@@ -122,10 +205,11 @@ class Interventions:
             return
         run = self._run
         serial = action.subject
-        if run.fault_injector is not None and serial in run.fault_injector.held_by_serial:
+        if serial in self._holds:
             raise UsageError(f"message {serial} is already held back")
-        port, queue, position = run.transport.locate_message(serial)
-        sender = as_envelope(queue[position]).sender
+        message = self._find_message(serial)
+        sender = message.sender
+        port = run.ports[message.destination]
         self._schedule_end(action, partial(self._end_rule_or_hold, action))
         self._intercept_messages()
 
@@ -151,6 +235,11 @@ class Interventions:
             raise UsageError("you are not holding back any message")
         self._rules = [rule for rule in self._rules if rule.kind != "hold"]
         self._release_all_messages()
+
+    @property
+    def held_serials(self) -> Collection[int]:
+        """The messages that the user holds back."""
+        return self._holds.keys()
 
     @property
     def holds_messages(self) -> bool:
@@ -195,6 +284,7 @@ class Interventions:
             self._injector.lose(raw, "on its way")
         elif matching_rules:  # all other rules are "hold" rules
             self._hold_message(matching_rules[0], raw)
+            self._on_hold()
         elif self._held_messages.queues:  # it may have to wait behind a held message
             self._held_messages.forward(raw)
         else:
@@ -202,7 +292,7 @@ class Interventions:
 
     def _recall_message(self, serial: int) -> RawEnvelope:
         """Take a message out of transit, and return an envelope that can enter a channel again."""
-        _, raw = self._run.transport.remove_in_transit(serial)
+        _, raw = self._remove_message(serial)
         envelope = Envelope(*raw)
         # A message that the user has picked to be received next has the arrival time -1. That
         # would give it a negative latency.
@@ -262,7 +352,7 @@ class Interventions:
         lifecycle.restart(port)
 
     def pause(self, action: Action) -> None:
-        """Pause a device. As in a scenario, it stops when it next uses its medium."""
+        """Pause a device. As in a scenario, it stops when it next sends, receives or waits."""
         port = self._run.port_at(action.subject)
         if port.ended or self._is_paused_by_user(port):
             raise UsageError(f"device {port.index} is not running")
@@ -278,6 +368,9 @@ class Interventions:
         port = self._run.port_at(action.subject)
         if not self._is_paused_by_user(port):
             raise UsageError(f"you have not paused device {port.index}")
+        if not self._run.old_rules.paused_device_may_go_on:
+            assert isinstance(port, ControlledPort)
+            port.task_ending_batch = None  # If the run has not moved, the pause has no effect.
         self._injector.resume_device(port.index)
 
     def _is_paused_by_user(self, port: Port) -> bool:

@@ -223,6 +223,7 @@ class ClientController(Observer):
         """Carry out a job and then its follow-up. This runs in a task of the device."""
         run = self._run
         try:
+            run.scheduler.after_wait()
             job.step = self._step_count() + 1  # the step that is counted below
             if job.request.begins_run:
                 run.awaits_start_request = False

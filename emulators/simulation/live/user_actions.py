@@ -12,7 +12,7 @@ from emulators.scenarios.actions import Action
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
 from emulators.simulation.live import obstacles
 from emulators.simulation.live.clients import ClientController
-from emulators.simulation.live.live_run import LiveRun
+from emulators.simulation.live.open_run import OpenRun
 from emulators.simulation.simulation import Simulation
 
 
@@ -24,13 +24,16 @@ class UserActions:
     """
 
     def __init__(
-        self, run: Simulation, steps: Callable[[], int], open_operations: set[int]
+        self,
+        run: Simulation,
+        steps: Callable[[], int],
+        open_operations: set[int],
+        get_open_run: Callable[[], OpenRun],
     ) -> None:
+        self._get_open_run = get_open_run
         self.clients = ClientController(run, steps, open_operations)
-        self.live_run: LiveRun | None = None
         self._start_barrier: StartBarrier | None = None
         self._run = run
-        self._step_count = steps
 
     @cached_property
     def _timeouts(self) -> EarlyTimeouts:
@@ -73,7 +76,7 @@ class UserActions:
         run = self._run
         if obstacle := obstacles.explain_missing_clock(run, "cannot be live"):
             raise UsageError(obstacle)
-        if self.live_run is not None and self.live_run.is_active:
+        if run.is_live:
             raise UsageError("the run is already live")
         is_past_start = action.step > 0 and run.workload().needs_restart
         if is_past_start and not action.resumes and not self.clients.is_manual:
@@ -81,14 +84,14 @@ class UserActions:
 
         run.timing.handle_user_action(action.step)
         run.observers.emit("live", device=None, subject=True)
-        if self.live_run is None:
-            self.live_run = LiveRun(run, self._step_count)
-            self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
+        open_run = self._get_open_run()
+        open_run.go_live()
+        if self._start_barrier is None:
+            self._start_barrier = StartBarrier(run, open_run.wait_for_user)
             if action.resumes:
                 self.clients.keep_servers()
             self.clients.stop_automatic_clients()
         else:  # the user takes back `end`; the automatic clients are still off
-            self.live_run.activate()
             self.clients.prevent_ending()
 
     def end(self, action: Action) -> None:
@@ -97,21 +100,19 @@ class UserActions:
         A live run is one that waits for the user's requests instead of ending. Raises `UsageError`
         for any other run. `action` is unused, but every method for an action takes it.
         """
-        if self.live_run is None or not self.live_run.is_active:
+        if not self._run.is_live:
             raise UsageError("the run is not live, and ends by itself")
         self._run.observers.emit("live", device=None, subject=False)  # no longer live
         self.clients.allow_ending()
-        self.live_run.end()
+        self._get_open_run().end_live_run()
 
     def stop_waiting_for_user(self) -> None:
-        """Stop keeping a live run open, because a schedule takes it over.
+        """Stop waiting for requests, because a schedule takes the run over.
 
         Requests that are under way go on, and the automatic clients that have stopped stay off.
         """
         self._run.awaits_start_request = False
         self.clients.cancel_pending_stops()
-        if self.live_run is not None:
-            self.live_run.is_active = False
 
 
 class StartBarrier:

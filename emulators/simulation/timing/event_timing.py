@@ -110,6 +110,7 @@ class EventTiming(Timing):
     def pause_between_polls(self, port: Port) -> None:
         """Suspend the running task for a short random time, between two empty polls."""
         self.scheduler.pause(self.poll_duration())
+        self.scheduler.after_wait()
 
     def _miscount_polls_after_swap(self, port: Port) -> None:
         """Reproduce a bug, for the old recordings that contain it."""

@@ -465,7 +465,7 @@ class UntimedTiming(EventTiming):
     def enabled_actions(self) -> list[EnabledAction]:
         """Return all actions that are possible now, in the order on which schedules rely."""
         actions: list[EnabledAction] = []
-        for port in self.simulation.running_ports():
+        for port in self._unpaused_ports():
             actions += self._task_actions(port)
         actions += self.enabled_timeouts()
         actions += self._message_faults()
@@ -479,13 +479,20 @@ class UntimedTiming(EventTiming):
         device.
         """
         actions = []
-        for port in self.simulation.running_ports():
+        for port in self._unpaused_ports():
             for task_number, task in self.numbered_tasks(port):
                 if self.scheduler.wait_reasons.get(task) == _AWAITING_MESSAGE_OR_TIMEOUT:
                     actions.append(EnabledAction("nothing", port.index, task_number))
             if any(alarm.owner is port for alarm in self.scheduler.alarms):
                 actions.append(EnabledAction("alarm", port.index))
         return actions
+
+    def _unpaused_ports(self) -> list[Port]:
+        ports = self.simulation.running_ports()
+        injector = self.simulation.fault_injector
+        if injector is None or self.old_rules.paused_device_may_go_on:
+            return ports
+        return [port for port in ports if port.index not in injector.paused_by_user]
 
     def _task_actions(self, port: Port) -> list[EnabledAction]:
         """Return the ways in which the tasks of a device can continue, apart from timeouts."""
@@ -654,7 +661,7 @@ class UntimedTiming(EventTiming):
         Return False if neither is possible.
         """
         receiver = self.simulation.preferred()
-        if receiver is None:  # the message is no longer picked
+        if receiver is None or receiver not in self._unpaused_ports():
             return False
         actions = self._task_actions(receiver)
         deliveries = [

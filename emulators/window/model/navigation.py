@@ -183,10 +183,10 @@ class RunNavigator(WindowRunState):
         self._forget_next_stop()
 
     def finish(self) -> None:
-        """Run to the end. A live run first stops waiting for the user, or it would never end."""
+        """Run to the end, or to where a pause or a hold keeps the run from ending."""
         self.rebuild_if_closed()
         with self.output.capture(), self.edits.editing_run():
-            self.stepper.end_live_run()
+            self.stepper.stop_waiting()
         self._set_goal(RunGoal(is_end_of_run=True))
         self._print_results_if_ended()
 
@@ -486,6 +486,7 @@ class RunNavigator(WindowRunState):
             return False
         if goal.is_play or not stepper.is_idle:
             return True
-        # A live run has stopped for the user to act. Only a target or the end leads beyond that.
-        ignores_idleness = goal.target != math.inf or goal.is_end_of_run
+        # The run has stopped for the user to act. Only a target or the end leads beyond that.
+        may_end = goal.is_end_of_run and not stepper.awaits_repair
+        ignores_idleness = goal.target != math.inf or may_end
         return ignores_idleness and not stepper.is_waiting

@@ -1,4 +1,7 @@
-"""A live run, which has no limit and does not end, but waits for the user when nothing happens.
+"""An open run, which has no limit and does not end, but waits for the user when nothing happens.
+
+A run is open while it is live, and while the user is in the middle of a fault: a verdict would
+then blame the program for a device that is only paused, or a message that is only held.
 
 Waiting is a step, ``idle``. So whatever the user does next has a fixed position in the run, and a
 replay repeats it at the same virtual time.
@@ -7,6 +10,7 @@ replay repeats it at the same virtual time.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import NamedTuple
 
 from emulators.base.phrases import devices, wait_or_waits
@@ -31,31 +35,78 @@ class _Snapshot(NamedTuple):
     state: bytes
 
 
-class LiveRun:
+class OpenRun:
     """Keeps a run open, and checks it regularly to see whether it has to wait for the user.
 
-    `steps` returns the number of steps so far.
+    `steps` returns the number of steps so far, and `is_in_fault` whether the user keeps a device
+    paused or holds a message.
     """
 
-    def __init__(self, run: Simulation, steps: Callable[[], int]) -> None:
+    def __init__(
+        self, run: Simulation, steps: Callable[[], int], is_in_fault: Callable[[], bool]
+    ) -> None:
         self.is_active = False
-        """Whether the run is being kept open, which it is from `activate` until `end`."""
+        """Whether the run is being kept open."""
+        self.has_been_live = False
         self.is_waiting = False
         """Whether only the user can make the run go on."""
         self.last_idle_step = -1
         """The last step at which the run has waited or paused, or -1 if it has not yet."""
         self._run = run
         self._step_count = steps
+        self._is_in_fault = is_in_fault
         self._original_limits = run.limits
+        self._uncounted_time = 0  # what the original limits are extended by
+        self._uncounted_rounds = 0
         self._quiet_after = run.workload().quiet_after
         self._pause_at = NEVER  # when the run pauses, unless the user acts before
+        self._check_series = 0  # Only the latest series of checks goes on.
         self._steps_at_last_check: int | None = None  # None makes the next check see activity
         self._last_activity_time = 0
         self._snapshot: _Snapshot | None = None
-        self.activate()
-        self._schedule_check()
 
-    def activate(self) -> None:
+    # -- opening and closing
+
+    def go_live(self) -> None:
+        """Keep the run open until `end_live_run`."""
+        self._run.is_live = True
+        self._open()
+        if not self.has_been_live:
+            self.has_been_live = True
+            self._start_checks()
+
+    def end_live_run(self) -> None:
+        """Let the run come to its end. Its original limits apply again, counted from now."""
+        run = self._run
+        run.is_live = False
+        self._uncounted_time = run.scheduler.now
+        self._uncounted_rounds = run.number_of_rounds
+        self._close()
+
+    def follow_faults(self) -> None:
+        """Keep a run that is not live open for just as long as the user is in a fault.
+
+        That time does not count toward the run's limits.
+        """
+        run = self._run
+        if run.is_live or self.is_active == self._is_in_fault():
+            return
+        if self.is_active:
+            self._uncounted_time += run.scheduler.now
+            self._uncounted_rounds += run.number_of_rounds
+            self._close()
+        else:
+            self._uncounted_time -= run.scheduler.now
+            self._uncounted_rounds -= run.number_of_rounds
+            self._open()
+            self._start_checks()
+
+    def leave_to_schedule(self) -> None:
+        """Stop keeping the run open, because a schedule takes it over, with limits of its own."""
+        self._run.is_live = False
+        self.is_active = False
+
+    def _open(self) -> None:
         """Lift the run's limits on rounds and time. A run in which a device failed still ends."""
         run = self._run
         self.is_active = True
@@ -65,6 +116,25 @@ class LiveRun:
         if not any(failure.fatal for failure in run.failures):
             run.scheduler.deadline = NEVER
         self.reset_idle_timer()
+
+    def _close(self) -> None:
+        run = self._run
+        self.is_active = False
+        run.lifecycle.stays_open = False
+
+        rounds, time, messages = self._original_limits
+        if time is None and rounds is not None and not run.in_rounds:
+            # An asynchronous run would never reach a limit on rounds, so it gets one on time.
+            time = seconds(rounds * ROUND)
+        if time is not None:
+            time = round(seconds(self._uncounted_time) + time, ndigits=1)
+            run.scheduler.deadline = min(run.scheduler.deadline, ticks(time))
+        if rounds:
+            rounds += self._uncounted_rounds
+        run.limits = Limits(rounds, time, messages)
+        run.lifecycle.stop_if_all_ended()
+
+    # -- waiting for the user
 
     def reset_idle_timer(self) -> None:
         """Start to watch for idleness anew, after an action of the user or an ``idle`` step.
@@ -80,50 +150,47 @@ class LiveRun:
         if self._original_limits.messages is not None:
             run.max_messages = run.sent + self._original_limits.messages
 
-    def end(self) -> None:
-        """Let the run come to its end. Its original limits apply again, counted from now."""
-        run = self._run
-        self.is_active = False
-        run.lifecycle.stays_open = False
-
-        rounds, time, messages = self._original_limits
-        if time is None and rounds is not None and not run.in_rounds:
-            # An asynchronous run would never reach a limit on rounds, so it gets one on time.
-            time = seconds(rounds * ROUND)
-        if time is not None:
-            time = round(seconds(run.scheduler.now) + time, ndigits=1)
-            run.scheduler.deadline = min(run.scheduler.deadline, ticks(time))
-        if rounds:
-            rounds += run.number_of_rounds
-        run.limits = Limits(rounds, time, messages)
-        run.lifecycle.stop_if_all_ended()
-
     def wait_for_user(self) -> None:
         """Take an ``idle`` step that tells the user that the run is waiting for them."""
         self._take_idle_step(self._describe_wait(), is_waiting=True)
 
-    def _schedule_check(self) -> None:
-        """Schedule the next check of whether the run has to wait for the user."""
-        scheduler = self._run.scheduler
-        scheduler.call_first_at(scheduler.now + _CHECK_INTERVAL, _CHECK_RANK, self._check)
+    def _start_checks(self) -> None:
+        if not self._run.timing.is_scheduled:  # Without a clock, the run waits where it would end.
+            self._check_series += 1
+            self._schedule_check()
 
-    def _check(self) -> None:
+    def _schedule_check(self) -> None:
+        scheduler = self._run.scheduler
+        check = partial(self._check, self._check_series)
+        scheduler.call_first_at(scheduler.now + _CHECK_INTERVAL, _CHECK_RANK, check)
+
+    def _check(self, series: int) -> None:
         """Check the run, and schedule the next check.
 
-        An active run waits for the user if it is quiet or at a standstill, where no device can take
-        another step by itself. It pauses if it has long been unattended. Once `end` has been
-        called, a standstill stops the run instead.
+        An open run waits for the user if it is quiet or at a standstill, where no device can take
+        another step by itself. It pauses if it has long been unattended. Once a live run has been
+        told to end, a standstill stops it instead.
         """
+        if self.is_active:  # A fault may have ended by itself, or its device may have.
+            self.follow_faults()
+        if series != self._check_series or not (self.is_active or self.has_been_live):
+            return
         is_standstill = self._detect_standstill()
         self._schedule_check()
-        if not self.is_active:  # the user has asked the run to end
+        if not self.is_active:
             if is_standstill:
                 self._stop_at_standstill()
         elif is_standstill or self._has_been_quiet():
             self.wait_for_user()
-        elif self._run.scheduler.now >= self._pause_at:
+        elif self._is_unattended():
             reason = f"{seconds(MAX_UNATTENDED_TIME):g} virtual seconds have passed"
             self._take_idle_step(reason, is_waiting=False)
+
+    def _is_unattended(self) -> bool:
+        """Return whether the run has long gone on by itself, and might do so forever."""
+        if self._run.scheduler.now < self._pause_at:
+            return False
+        return self._run.is_live or not self._expects_restart_or_fault()
 
     def _take_idle_step(self, reason: str, is_waiting: bool) -> None:
         """Hand control to the user. `is_waiting` is False if the run could also go on by itself."""
@@ -162,14 +229,19 @@ class LiveRun:
 
         The run is never quiet if the workload sets no such limit, or if a step is bound to come:
         a message is unread, a restart or a fault is due, or a device is in the critical section.
+        Nothing is bound to come from a device that the user has paused.
         """
         run = self._run
         if self._quiet_after is None:
             return False
-        has_messages = any(port.inbox or port.arriving for port in run.running_ports())
-        if has_messages or self._expects_restart_or_fault():
-            return False
-        if run.critical_section.inside:
+        ports = run.running_ports()
+        inside = run.critical_section.inside
+        if run.fault_injector is not None and not run.old_rules.run_ends_during_fault:
+            paused = run.fault_injector.paused_by_user
+            ports = [port for port in ports if port.index not in paused]
+            inside = inside - paused
+        has_messages = any(port.inbox or port.arriving for port in ports)
+        if has_messages or inside or self._expects_restart_or_fault():
             return False
         return run.scheduler.now - self._last_activity_time >= ticks(self._quiet_after)
 
