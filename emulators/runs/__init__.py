@@ -9,6 +9,6 @@ Start with `config`, whose `RunConfig` determines a run. An ordinary run then pa
 
 The other kinds of run build on these. `recording_reader` and `replay` repeat a recording, and
 `run_in_processes` gives each device a real process, whose main program is `device_process`. The
-subpackage `stepping` runs one step at a time, and `shared_memory` finds devices that share
-variables. `run` collects the names that scripts need.
+subpackage `stepping` runs one step at a time, and `quiet_runs` says why such a run has stopped.
+`shared_memory` finds devices that share variables. `run` collects the names that scripts need.
 """

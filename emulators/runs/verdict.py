@@ -77,6 +77,9 @@ class RunVerdict:
     """Those of the notes that sum up the properties, in a run that has violated none."""
     limit_hint: str = ""
     """How to change the limit at which the run stopped, if the headline leaves that out."""
+    remedy: str | None = None
+    """Which action may let a stepped run go on that has got stuck. It is also one of the notes if
+    the user has acted."""
     excuse: str = ""
     """The note on what the checks assume, if the run has failed and has gone beyond that."""
     caveat: str = ""
@@ -165,6 +168,36 @@ def _with_missed_faults(verdict: RunVerdict, result: Result) -> RunVerdict:
     return replace(verdict, notes=[*verdict.notes, note], missed_faults=faults, caveat=caveat)
 
 
+def _with_remedy(
+    verdict: RunVerdict, result: Result, violated: Sequence[PropertyVerdict]
+) -> RunVerdict:
+    """If devices have only waited in vain, add the action that may let them go on."""
+    has_error = any(failure.kind != "deadlock" for failure in result.failures)
+    has_done_wrong = any(
+        judgement.violation and not judgement.violation.at_end and judgement.name != "deadlock"
+        for judgement in violated
+    )
+    if verdict.tone == GOOD or has_error or has_done_wrong:
+        return verdict
+    remedy = _suggest_remedy(result)
+    if remedy is None or not result.config.user_actions:
+        return replace(verdict, remedy=remedy)
+    return replace(verdict, notes=[*verdict.notes, remedy], remedy=remedy)
+
+
+def _suggest_remedy(result: Result) -> str | None:
+    run = result.emulator
+    if not run.in_steps or is_cut_short(result) or not run.running_ports():
+        return None
+    if result.config.comes_from_case or result.has_stored_violation:
+        return None  # The program has to cope with these faults.
+    from emulators.runs.quiet_runs import suggest_remedy
+    from emulators.simulation.stepping_emulator import SteppingEmulator
+
+    assert isinstance(run, SteppingEmulator)
+    return suggest_remedy(run)
+
+
 def _tone_of_unfinished_run(result: Result) -> str:
     """Return the tone of a run that should have ended: bad, unless the user wants no verdict."""
     return OPEN if result.config.checks == (NO_CHECKS,) else BAD
@@ -232,6 +265,7 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
         verdict = _no_violation_verdict(result, judgements)
 
     verdict = _with_missed_faults(_with_open_work(verdict, result), result)
+    verdict = _with_remedy(verdict, result, violated)
     has_failed = verdict.tone == BAD or verdict.outcome_text.startswith(NOT_FINISHED)
     if has_failed and (excuse := _describe_excuse(result.config, result, violated)):
         return replace(verdict, notes=[*verdict.notes, excuse], excuse=excuse)
@@ -711,6 +745,8 @@ def _limit_hint(result: Result) -> str:
     """Return a hint such as "--max-time sets another limit", or "" if no limit ended the run."""
     if is_cut_short(result) or result.outcome != "limit":
         return ""
+    if result.config.user_actions and _suggest_remedy(result):
+        return ""  # More time would not help.
     return f"--max-{result.emulator.stopped_by} sets another limit"
 
 

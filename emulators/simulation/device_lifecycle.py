@@ -325,6 +325,11 @@ class DeviceLifecycle:
 
     # -- crashes and restarts
 
+    @property
+    def crashed_devices(self) -> list[int]:
+        """The devices that are down, except those that are only switched off."""
+        return sorted(port.index for port in self._steps_at_crash.keys() - self._switched_off)
+
     def expect_restart(self) -> None:
         """Announce a restart. Until it is due, the run goes on even if all devices have ended."""
         self.pending_restarts += 1

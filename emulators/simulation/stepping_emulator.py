@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND
-from emulators.events.envelopes import SERIAL, Envelope, RawEnvelope
+from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, Envelope, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
@@ -67,6 +67,19 @@ class _SentMessages:
         self.on_corrupt = self.events.append
         self.receipts: list[RawEvent] = []
         self.on_receive = self.receipts.append
+        self.losses: list[RawEvent] = []
+        self.on_lose = self.losses.append
+
+    def find_unrepaired_loss(self) -> Envelope | None:
+        """Return the latest lost message that is the last one on its channel, if there is one."""
+        last_serials = {
+            (envelope[SENDER], envelope[DESTINATION]): envelope[SERIAL]
+            for _, _, _, envelope in self.events
+        }
+        for _, _, _, envelope in reversed(self.losses):
+            if last_serials.get((envelope[SENDER], envelope[DESTINATION])) == envelope[SERIAL]:
+                return Envelope(*envelope)
+        return None
 
     def received_messages(self) -> list[RawEnvelope]:
         """Return the messages that were received, oldest first, each in its latest version.
@@ -567,6 +580,15 @@ class SteppingEmulator(Simulation):
     def has_rules(self) -> bool:
         """Whether the user has a rule that drops or holds the messages that match it."""
         return self._interventions.has_rules
+
+    @property
+    def loses_messages(self) -> bool:
+        """Whether the user has a rule that drops the messages that match it."""
+        return self._interventions.loses_messages
+
+    def find_unrepaired_loss(self) -> Envelope | None:
+        """Return the latest lost message that is the last one on its channel, if there is one."""
+        return self._sent_messages.find_unrepaired_loss()
 
     def has_rule_to_drop(self, envelope: RawEnvelope) -> bool:
         """Return whether one of the user's rules drops a message if it is sent now."""

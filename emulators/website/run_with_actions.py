@@ -1,8 +1,8 @@
 """Does a run with a student's actions ahead of the student, for its page and its verdict.
 
 An ordinary run is done to its end, and a `ContinuationGuard` sees to it that it has one. A live run
-has none, so its page goes only a little beyond the step at which it opens, and the player asks for
-the next page when it gets there.
+has none, nor has one with a paused device or a held message. So its page goes only a little beyond
+the step at which it opens, and the player asks for the next page when it gets there.
 """
 
 from __future__ import annotations
@@ -82,6 +82,11 @@ class RunWithActions:
             self._subtitle = describe_run_setup(handle.build_recorded_config(), self._emulator.seed)
             self._recorder.watch(self._emulator, self._config.declared_lecture.picture)
             if handle.is_live:
+                # Step 0 must show the run as a live one, or its menus refuse the first request.
+                self._recorder.begin_with(lambda: self._emulator.advance(0, once=True))
+            elif self._config.actions:
+                self._emulator.advance(self._config.actions[-1].step)
+            if handle.is_live or self._emulator.is_open:
                 self._run_beyond_step(run, step)
             else:
                 self._run_to_end(run)
@@ -94,18 +99,17 @@ class RunWithActions:
         self._conclude_ended_run(run.go())
 
     def _run_beyond_step(self, run: Run, step: int) -> None:
-        """Run a live run to a step, and on until it is idle or `LIVE_STEPS_AHEAD` steps further."""
+        """Run an open run to a step, and on until it is idle or `LIVE_STEPS_AHEAD` further."""
         emulator = self._emulator
-        # Step 0 must show the run as a live one, or its menus refuse the request that starts it.
-        self._recorder.begin_with(lambda: emulator.advance(0, once=True))
+        emulator.stop_condition = None  # The guard's would stop at each idle step.
         emulator.advance(step)
         emulator.stop_condition = lambda: emulator.is_idle
         emulator.advance(step + LIVE_STEPS_AHEAD)
-        if emulator.ended:  # A device has failed.
+        if emulator.ended:  # A device has failed, or a fault has ended by itself.
             emulator.close()
             self._conclude_ended_run(run.result())
         else:
-            self._conclude_live_run()
+            self._conclude_open_run()
             emulator.close()
 
     def _before_action(self, action: Action) -> None:
@@ -125,8 +129,8 @@ class RunWithActions:
             self.score = self._final_result.score
         self.ending = _add_assumption_hint(summarize_command(self._final_result), result, verdict)
 
-    def _conclude_live_run(self) -> None:
-        """Set the story and the ending of a live run, as far as it has come."""
+    def _conclude_open_run(self) -> None:
+        """Set the story and the ending of an open run, as far as it has come."""
         emulator = self._emulator
         step_count = emulator.steps
         self.handle.steps = step_count
@@ -139,7 +143,8 @@ class RunWithActions:
             self._story = self._recorder.build_partial_story(
                 result, emulator.is_idle, self._subtitle
             )
-            verdict = _reword_for_live_run(verdict_of(result), self._story.steps[-1])
+            status = "The run is live" if emulator.is_live else "The run is not over"
+            verdict = _reword_for_open_run(verdict_of(result), self._story.steps[-1], status)
         ending = CommandSummary(str(verdict), verdict.shown_tone)
         if verdict.tone == BAD or result.todos:
             hint, location = find_hint_and_location(emulator)
@@ -215,19 +220,19 @@ def _count_events_before(trace: Trace, step: int) -> int:
     return 0
 
 
-def _reword_for_live_run(verdict: RunVerdict, last_step: Step) -> RunVerdict:
-    """Reword a verdict so that it says that the run is live, rather than that it was cut off.
+def _reword_for_open_run(verdict: RunVerdict, last_step: Step, status: str) -> RunVerdict:
+    """Reword a verdict so that it gives the run's `status`, rather than that it was cut off.
 
-    A live run has only been computed up to `last_step`, so the verdict claims nothing beyond that
+    An open run has only been computed up to `last_step`, so the verdict claims nothing beyond that
     step. A verdict whose headline does not begin with how the run has ended is returned unchanged.
     """
     if not verdict.outcome_text or not verdict.headline.startswith(verdict.outcome_text):
         return verdict
     if verdict.tone == BAD:
         failure_text = verdict.headline.removeprefix(verdict.outcome_text)
-        return replace(verdict, headline=f"The run is live{failure_text}")
+        return replace(verdict, headline=status + failure_text)
 
-    headline = "The run is live"
+    headline = status
     if verdict.judgements:
         headline += f", and no property is violated up to step {last_step.number:,}"
     notes = [note for note in verdict.notes if note not in verdict.property_notes]
@@ -295,6 +300,7 @@ class ContinuationGuard:
 
     def _after_task(self, task: object) -> None:
         """Keep deadlock detection on, which each fault switches off, and check the deadline."""
+        run = self._emulator
         if not self._was_live:
-            self._emulator.detects_deadlock = not self._emulator.timing.is_scheduled
+            run.detects_deadlock = not run.timing.is_scheduled and not run.is_open
         self._stop_if_late()

@@ -273,6 +273,11 @@ class Interventions:
         """Whether any "lose" or "hold" rule is in force."""
         return bool(self._rules)
 
+    @property
+    def loses_messages(self) -> bool:
+        """Whether a "lose" rule is in force."""
+        return any(rule.kind == "lose" for rule in self._rules)
+
     def rules_for(self, raw: RawEnvelope) -> list[Action]:
         """Return the user's "lose" and "hold" rules that match a message."""
         return [rule for rule in self._rules if rule.messages.matches_envelope(raw)]

@@ -10,6 +10,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.errors import Unresponsive
 from emulators.course.layout import LectureLayout
 from emulators.events.copies import copy_message_fields
@@ -45,7 +46,9 @@ from emulators.events.model import (
 from emulators.events.wording import COPY_SUFFIX, WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
+from emulators.runs.quiet_runs import describe_idle_step
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.block_tree import Block
 from emulators.visualization.description import NO_ROW, EventRow, Mark
 from emulators.visualization.narration.device_inspection import DeviceInspector
@@ -120,11 +123,11 @@ class EventRowBuilder:
             # Its task is being unwound, as in a crash.
             self.rows[-1] = replace(row, wording="{device} was still in the critical section")
         elif row.kind == "idle":
-            requests = [*run.open_requests(), *self._open_operations.items()]
-            if requests:
-                device, request = requests[-1]
-                text = f"device {device}'s “{request}” is still open, and {row.text}"
-                self.rows[-1] = replace(row, text=text)
+            assert isinstance(run, SteppingEmulator)
+            last_message_time = next((row.time for row in reversed(self.rows) if row.message), 0)
+            is_silent = row.time - last_message_time >= QUIET_PERIOD
+            text = describe_idle_step(run, list(self._open_operations.items()), is_silent)
+            self.rows[-1] = replace(row, text=text or row.text)
 
     def _add_round(self, number: int, time: int, step: int) -> None:
         """Add the start of a round. Rounds in which nothing happens share one row."""
