@@ -28,7 +28,7 @@ def describe_idle_step(
     """Return the headline of an ``idle`` step, or None if the text of its event says enough.
 
     `operations` are the open ones, each with its client. The run `is_silent` if no message has
-    moved for a long time, which is all that can be known about devices that count time.
+    been received for a long time, although devices that count time may go on sending.
     """
     if run.awaits_start_request:
         return None
@@ -56,7 +56,7 @@ def describe_idle_step(
     actions = [name.replace("_", " ").capitalize() for name in requests]
     if any(running_timeouts(run)):
         actions.append("Time out now")
-    silence = "nothing happens until you act" if run.is_waiting else "nothing has happened"
+    silence = "nothing happens until you act" if run.is_waiting else "nothing arrives"
     return f"{waits}, and {silence}: try {' or '.join(actions[:2]) or 'Restart'}"
 
 

@@ -147,7 +147,8 @@ def seek_key_moment(
                 copy.advance(copy.steps + _STEPS_PER_YIELD)
                 # Devices that only count time never wait for the user. They pause again and again.
                 is_at_rest = was_idle and copy.is_idle and copy.steps == next_step
-                is_over = copy.ended or copy.is_waiting or is_at_rest
+                is_in_fault = copy.is_idle and not copy.is_live and copy.steps > stepper.position
+                is_over = copy.ended or copy.is_waiting or is_at_rest or is_in_fault
                 if is_over:
                     with copy.watchdog:
                         narrator.describe_pending_steps()
@@ -168,7 +169,7 @@ def seek_key_moment(
         raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
     if fallback is not None:
         yield last_step
-    elif copy.is_live:
+    elif copy.is_open:
         raise NoChange("No further key moment until you act")
     else:
         raise NoChange("There is no further key moment")

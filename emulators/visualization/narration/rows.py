@@ -124,8 +124,8 @@ class EventRowBuilder:
             self.rows[-1] = replace(row, wording="{device} was still in the critical section")
         elif row.kind == "idle":
             assert isinstance(run, SteppingEmulator)
-            last_message_time = next((row.time for row in reversed(self.rows) if row.message), 0)
-            is_silent = row.time - last_message_time >= QUIET_PERIOD
+            receipts = (other for other in reversed(self.rows) if other.kind == "receive")
+            is_silent = row.time - next((other.time for other in receipts), 0) >= QUIET_PERIOD
             text = describe_idle_step(run, list(self._open_operations.items()), is_silent)
             self.rows[-1] = replace(row, text=text or row.text)
 
