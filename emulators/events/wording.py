@@ -12,6 +12,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
+
 COPY_SUFFIX = " (copy)"
 """Ends the label of a message that is a copy of another."""
 
@@ -72,7 +74,12 @@ WORDINGS = {
     "lose": Wording("lose", "{message} from {from} to {to} is lost", note="lost", past="was lost"),
     "duplicate": Wording("duplicate", "{message} from {from} to {to} is duplicated"),
     "delay": Wording("delay", "{message} from {from} to {to} is delayed"),
+    "delay:hold": Wording("hold back", "{message} from {from} to {to} is held back"),
+    "release": Wording("release", "{message} from {from} to {to} is released"),
+    "release:several": Wording("release", "{text} messages that were held back are released"),
     "corrupt": Wording("change", "{message} from {from} to {to} is altered in transit"),
+    "corrupt:lie": Wording("lie", "{device} lies: it sends {message} to {to}"),
+    "corrupt:omitted": Wording("omit", "{device} omits a message that it should send"),
     "corrupt:forged": Wording("make up", "{from} makes up {message} for {to}"),
     # Faults that hit a device or the network.
     "crash": Wording("crash", "{device} crashes", note="crashes", past="crashed"),
@@ -111,6 +118,61 @@ def wording_of(kind: str) -> Wording:
     An unknown kind gets a generic wording.
     """
     return WORDINGS.get(kind, _UNKNOWN_KIND)
+
+
+class Effect(NamedTuple):
+    """What is said about the first message that a fault affects."""
+
+    sentence: str
+    lead_in: str = ""
+    """A shorter form for when another sentence follows, unless that is the same."""
+
+
+_EFFECTS = {
+    ("duplicate", "receive"): Effect(WORDINGS["receive"].sentence, "a copy arrives"),
+    ("delay", "receive"): Effect(
+        "{device} finally receives {message} from {from}", "a late message arrives"
+    ),
+    ("corrupt", "receive"): Effect(
+        "{device} receives {message} from {from}, changed in transit", "a changed message arrives"
+    ),
+    ("corrupt:forged", "receive"): Effect(
+        "{device} receives {message}, which {from} has made up", "a made-up message arrives"
+    ),
+    ("corrupt:lie", "receive"): Effect(
+        "{device} receives a lie from {from}: {message}", "a lie arrives"
+    ),
+    ("partition", "send"): Effect("the partition blocks {message} from {from} to {to}"),
+    ("partition", "lose"): Effect(
+        "{message} from {from} to {to} is lost at the partition",
+        "a message is lost at the partition",
+    ),
+    ("partition:link", "send"): Effect("the cut link blocks {message} from {from} to {to}"),
+    ("partition:link", "lose"): Effect(
+        "{message} from {from} to {to} is lost: the link is cut",
+        "a message is lost at the cut link",
+    ),
+    ("crash", "send"): Effect("{from} sends {message} to {to}, which has crashed"),
+    ("crash", "lose"): Effect(
+        "{message} from {from} is lost: {to} has crashed", "a message to {to} is lost"
+    ),
+    ("pause", "send"): Effect(
+        "{from} sends {message} to {to}, which is paused", "{to} is still paused"
+    ),
+    ("pause", "receive"): Effect(
+        "after its pause, {device} receives {message} from {from}", "the pause is over"
+    ),
+    ("pause:slow", "send"): Effect("{from} sends {message} to {to}, which runs slowly"),
+}
+"""By the kind of a fault's event, or its special case, and the kind of the message's event."""
+
+
+def wording_of_effect(fault_event: str, kind: str) -> Effect:
+    """Return the wording for an event of the given `kind` that is the first effect of a fault."""
+    if effect := _EFFECTS.get((fault_event, kind)):
+        return effect
+    fault = FAULT_BY_EVENT[fault_event.partition(":")[0]]
+    return Effect(f"after {fault.singular}, {WORDINGS[kind].sentence}")
 
 
 def sentence_template(kind: str, device: int | None, text: str) -> str:

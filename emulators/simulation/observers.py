@@ -16,6 +16,7 @@ from emulators.base.errors import Failure
 from emulators.events.model import (
     CALL,
     EVENT_KINDS,
+    FAULT_NOTICE,
     INTERNAL_ERROR,
     Listeners,
     RawEvent,
@@ -26,7 +27,9 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.suite_time import calls_suite
 
 Listener = Callable[[RawEvent], Any]
-_METHOD_NAMES = {kind: sys.intern(f"on_{kind}") for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)}
+_METHOD_NAMES = {
+    kind: sys.intern(f"on_{kind}") for kind in (*EVENT_KINDS, CALL, FAULT_NOTICE, INTERNAL_ERROR)
+}
 """The name of the listener for each kind of event."""
 
 

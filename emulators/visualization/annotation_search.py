@@ -128,10 +128,6 @@ def seek_key_moment(
     to rest. No step is described, so this is much faster than other searches.
     """
     picture = config.declared_lecture.picture
-    if picture.key_moments is None:
-        yield from fallback or ()
-        raise NoChange("This algorithm has no key moments")
-
     narrator = Narrator()
     narrator.is_wanted = lambda number: False
     with suppress_output():
@@ -152,10 +148,10 @@ def seek_key_moment(
                 if is_over:
                     with copy.watchdog:
                         narrator.describe_pending_steps()
-            for number in narrator.key_moments.steps:
-                if stepper.position < number < narrator.key_moments.first_open_step:
-                    yield number
-                    return
+            number = narrator.key_moments.find_next_step(stepper.position)
+            if number is not None and number < narrator.key_moments.first_open_step:
+                yield number
+                return
             yield from repeat(None, _STEPS_PER_YIELD)
         last_step = copy.steps + 1 if copy.ended else copy.steps
     finally:
@@ -163,7 +159,7 @@ def seek_key_moment(
             copy.close()
         narrator.stop_tracing()
 
-    if not narrator.key_moments.steps:
+    if narrator.key_moments.is_empty:
         yield from fallback or ()
     if not is_over:
         raise NoChange(f"No key moment in the next {_MAX_STEPS:,} steps")
@@ -186,7 +182,7 @@ def find_changed_annotations(step: Step) -> dict[str, str]:
             if annotation.changed:
                 explanations[_get_search_word(annotation)] = _explain_change(annotation)
     if step.is_key_moment:
-        explanations[_KEY_MOMENT] = "the next key moment of the lecture"
+        explanations[_KEY_MOMENT] = "the next key moment"
     return explanations
 
 

@@ -25,7 +25,7 @@ from emulators.runs.prepared_run import Result, Run
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.output_capture import listening_to_output, suppress_output
-from emulators.visualization.description import NOBODY, EventRow, Part, Step
+from emulators.visualization.description import NOBODY, EventRow, Step
 from emulators.visualization.failure.findings import RunFindings, apply_findings, collect_findings
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.narrator import Narrator
@@ -108,12 +108,6 @@ class Lookahead:
         step = self._cached_steps[number]
         if is_current_step and not self._matches_real_run(step, stepper):
             return self._describe_without_copy(config, stepper)
-        kinds = [action.kind for action in stepper.branch.actions if action.step == number]
-        if kinds and kinds[-1] == "release":  # It has no event, so the narrator cannot know of it.
-            headline = (Part("You release what was held back"),)
-            is_idle = step.event < 0 or self.rows[step.event].kind == "idle"
-            note = () if is_idle else step.sentence
-            step = structs.replace(step, sentence=headline, above=note)
         return apply_findings(step, self.findings)
 
     def keep_up(self, config: RunConfig, stepper: Stepper) -> None:

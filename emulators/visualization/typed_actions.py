@@ -102,10 +102,10 @@ def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
                 trial.do(f"crash {device}", as_shown=True)
             except UsageError:  # The action itself will report that.
                 return True
-            if shown.key_moment is not None:
+            if shown.key_moment is not None and shown.key_moment.lecture_sentence:
                 key_step = shown.key_moment.step
                 moment = lookahead.describe_step(config, trial, key_step, hurried=True).key_moment
-                if moment is None or moment.step != key_step:
+                if moment is None or moment.step != key_step or not moment.lecture_sentence:
                     return False
             crashed = lookahead.describe_step(config, trial, shown.number, hurried=True)
             return _read_values(crashed.devices[device]) == _read_values(shown.devices[device])

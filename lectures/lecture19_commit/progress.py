@@ -28,7 +28,8 @@ class FaultTrackingProperty(AccountProperty):
 
     def __init__(self) -> None:
         super().__init__()
-        self.down_devices: set[int] = set()  # crashed or paused
+        self.down_devices: dict[int, str] = {}
+        """The devices that are crashed or paused, each with a phrase that says which."""
         self.partition_count = 0
         self._device_faults: list[Event] = []
         """The events in which a crash, pause or partition begins or ends, and early timeouts."""
@@ -38,15 +39,19 @@ class FaultTrackingProperty(AccountProperty):
         """By sender and receiver, the last event in which a message was received or lost."""
 
     def on_crash(self, event: Event) -> None:
-        """Note that a device has crashed or been paused."""
-        self.down_devices.add(event.device)
+        """Note that a device has crashed."""
+        self.down_devices[event.device] = "is down"
         self._device_faults.append(event)
 
-    on_pause = on_crash
+    def on_pause(self, event: Event) -> None:
+        """Note that a device has been paused or slowed down."""
+        condition = "is paused" if event.subject is None else "is slow"
+        self.down_devices.setdefault(event.device, condition)
+        self._device_faults.append(event)
 
     def on_restart(self, event: Event) -> None:
         """Note that a device is running again."""
-        self.down_devices.discard(event.device)
+        self.down_devices.pop(event.device, None)
         self._device_faults.append(event)
 
     on_resume = on_restart
@@ -138,8 +143,8 @@ class AllDecide(FaultTrackingProperty):
 
     def explain_blocking(self) -> str:
         """Return why an uncertain bank cannot decide at present, or an empty string if it can."""
-        if COORDINATOR in self.down_devices:
-            return "it is blocked: it has voted yes, and the coordinator is down"
+        if condition := self.down_devices.get(COORDINATOR):
+            return f"it is blocked: it has voted yes, and the coordinator {condition}"
         return _STILL_PARTITIONED if self.partition_count else ""
 
     def suggest_cause(self, bank: int) -> str:
@@ -152,7 +157,7 @@ class AllDecide(FaultTrackingProperty):
         if not waiting_banks or not self.explain_blocking():
             return
         verb = "waits" if len(waiting_banks) == 1 else "wait"
-        obstacle = "is down" if COORDINATOR in self.down_devices else "is cut off"
+        obstacle = self.down_devices.get(COORDINATOR, "is cut off")
         self.report_blocked(
             f"{words.devices(waiting_banks)} {verb} for the coordinator, which {obstacle}"
         )
@@ -176,7 +181,7 @@ class AllDecide(FaultTrackingProperty):
         """
         silence = self._measure_silence(previous_send, send)
         waiting_banks = self._list_waiting_banks()
-        helpful_devices = set(self.list_informed_devices()) - self.down_devices
+        helpful_devices = set(self.list_informed_devices()) - self.down_devices.keys()
         if silence <= DEADLINE or not waiting_banks or not helpful_devices:
             return
         bank = waiting_banks[0]
@@ -223,7 +228,7 @@ class AllDecide(FaultTrackingProperty):
     def _find_excuse(self, bank: int, run: RunView) -> str:
         """Return why a bank need not have decided yet, or an empty string if it should have."""
         if bank in self.down_devices:
-            return "it is down"
+            return f"it {self.down_devices[bank]}"
         blocking_reason = self.explain_blocking()
         if blocking_reason and self.last_entries.get(bank) == PREPARED:
             return blocking_reason

@@ -15,7 +15,7 @@ SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 
 
 def key_moments(config, *actions, is_live=True):
-    """Return the key moments of a run. A number among the actions stands for so many steps."""
+    """Return the lecture's key moments. A number among the actions stands for so many steps."""
     config, stepper = in_steps(config, operations=True)
     with closing(stepper), closing(Lookahead()) as lookahead:
         for action in ("live", *actions) if is_live else actions:
@@ -29,7 +29,8 @@ def key_moments(config, *actions, is_live=True):
         while number >= 0:
             moment = lookahead.describe_step(config, stepper, number).key_moment
             if moment is not None:  # After an action, there is none until the next one.
-                sentences.insert(0, to_plain_text(moment.sentence))
+                if moment.lecture_sentence:
+                    sentences.insert(0, to_plain_text(moment.lecture_sentence))
                 number = moment.step
             number -= 1
         return sentences

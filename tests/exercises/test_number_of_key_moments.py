@@ -53,7 +53,7 @@ POINTS = [
 
 
 def list_key_moments(config, *actions):
-    """Return the key moments after some actions. A number among those stands for so many steps."""
+    """Return the lecture's key moments after some actions. A number stands for so many steps."""
     config, stepper = in_steps(config, operations=True)
     sentences = []
     with closing(stepper), closing(Lookahead()) as lookahead:
@@ -67,7 +67,10 @@ def list_key_moments(config, *actions):
                 *_, number = seek_key_moment(config, stepper)
                 stepper.go_to(number)
                 step = lookahead.describe_step(config, stepper, number, hurried=True)
-                sentences.append(to_plain_text(step.sentence))
+                if not step.key_moment.is_fault:
+                    sentences.append(to_plain_text(step.sentence))
+                elif step.key_moment.lecture_sentence:
+                    sentences.append(to_plain_text(step.key_moment.lecture_sentence))
     return sentences
 
 

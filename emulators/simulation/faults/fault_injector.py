@@ -29,6 +29,7 @@ from emulators.events.envelopes import (
     RawEnvelope,
     as_envelope,
 )
+from emulators.events.model import FAULT_NOTICE
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.byzantine import Liar
@@ -351,6 +352,8 @@ class FaultInjector:
         # The built-in behaviors drop a message, or assign to its fields.
         if not messages or any(value is not fields[name] for name, value in vars(message).items()):
             self.truthful_so_far.remove(index)
+            kind = "lie" if messages else "omit"
+            self.simulation.observers.emit(FAULT_NOTICE, index, (kind, None))
         return messages
 
     # -- channels

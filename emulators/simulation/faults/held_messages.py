@@ -13,6 +13,7 @@ from emulators.events.envelopes import (
     RawEnvelope,
     as_envelope,
 )
+from emulators.events.model import FAULT_NOTICE
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import Transmit
 from emulators.simulation.timing.interface import with_arrival_time
@@ -39,6 +40,7 @@ class HeldMessages:
     def hold(self, envelope: RawEnvelope) -> None:
         """Mark a message, so that `forward` keeps it until it is released once for each hold."""
         self._hold_counts[as_envelope(envelope).serial] += 1
+        self._simulation.observers.emit(FAULT_NOTICE, None, ("hold", envelope))
 
     def forward(self, envelope: RawEnvelope) -> None:
         """Pass a message on, unless it is held, or an earlier one on its FIFO channel is."""
@@ -55,6 +57,9 @@ class HeldMessages:
         """End one hold of a message, and pass on the messages that no longer have to wait."""
         released = as_envelope(envelope)
         self._hold_counts[released.serial] -= 1
+        is_in_transit = released.serial in self._injector.held_by_serial
+        if is_in_transit and not self._hold_counts[released.serial]:
+            self._simulation.observers.emit(FAULT_NOTICE, None, ("release", envelope))
         channel = (released.sender, int(released.destination))
         # A channel that is not FIFO has no queue, so the message waits alone.
         queue = self.queues.get(channel) or deque([envelope])

@@ -6,7 +6,6 @@ The HTML player repeats some of these functions in web/player/src/headline.ts.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import groupby
 
 from msgspec.structs import replace
 
@@ -21,7 +20,7 @@ from emulators.visualization.description import (
     Sentence,
     Step,
 )
-from emulators.visualization.narration.headline import NOTE_SEPARATOR, join_notes
+from emulators.visualization.narration.headline import join_notes, split_notes
 from emulators.visualization.sentences import (
     build_event_sentence,
     collect_device_names,
@@ -95,7 +94,7 @@ def _choose_aside(step: Step, failure: Failure, rows: Sequence[EventRow]) -> Sen
         if not any(notes):
             return ()
         return (Part(capitalize_first("; ".join(notes))),)
-    if step.is_key_moment:
+    if step.is_key_moment and step.key_moment and step.key_moment.lecture_sentence:
         return ()  # A key moment explains a step as if the algorithm had worked.
 
     headline_without_reason, _, _ = to_plain_text(step.sentence).partition(": ")
@@ -112,6 +111,4 @@ def _remove_log_notes(step: Step, rows: Sequence[EventRow]) -> Sentence:
         for row in rows
         if row.step == step.number and row.kind == "log" and row.device == step.actor
     }
-    groups = groupby(step.above, key=lambda part: part == NOTE_SEPARATOR)
-    notes = [tuple(parts) for is_separator, parts in groups if not is_separator]
-    return join_notes(note for note in notes if note not in log_notes)
+    return join_notes(note for note in split_notes(step.above) if note not in log_notes)

@@ -8,7 +8,8 @@ Start with `narrator`, which divides the events into steps. The other modules fa
 - Its sentences: `headline` composes them from a `headline_draft`, out of `event_sentences`.
 - What becomes known only later: `handling_tracker` follows a device's work on its messages, with
   `batch_tracker` for messages that arrive together and `reasons` for why it answers or not.
-- What is added to finished steps: `key_moment_tracker`, `step_observations` and `program_output`.
+- What is added to finished steps: `key_moment_tracker` with `fault_moments`, `step_observations`
+  and `program_output`.
 
 Messages that are received together each get a step, but no step shows a state that the device did
 not have. If their effects overlap, the last step shows the combined effect. Captioned runs have no

@@ -1,6 +1,7 @@
 """Divides a run into turns, asks the lecture for their key moments, and adds those to the steps.
 
-A turn is all that one device does between two waits.
+A turn is all that one device does between two waits. The key moments of faults, which every lecture
+has, come from `fault_moments`.
 
 The tracker sees every turn of the run, including those that a jump passes without describing them,
 and it does not use the tracer. That is why a key moment does not depend on how a step was reached.
@@ -22,30 +23,43 @@ from emulators.base.errors import Unresponsive
 from emulators.course.key_moments import KeyMoments, Turn
 from emulators.course.layout import LectureLayout
 from emulators.events.event_text import shorten
-from emulators.events.model import Event, RawEvent, as_event, is_caused_by_user
+from emulators.events.model import FAULT_NOTICE, Event, RawEvent, as_event, is_caused_by_user
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.description import EventRow, KeyMoment, Step
+from emulators.visualization.description import NO_ROW, EventRow, KeyMoment, Part, Sentence, Step
+from emulators.visualization.narration.event_sentences import join_sentences
+from emulators.visualization.narration.fault_moments import FaultMoment, FaultTracker, Rank
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.headline import (
     ACTION_KINDS,
+    compose_fault_aside,
     compose_key_moment_aside,
+    join_notes,
     mark_as_earlier,
+    split_notes,
 )
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
-from emulators.visualization.sentences import collect_device_names, highlight_devices
+from emulators.visualization.sentences import (
+    build_event_sentence,
+    collect_device_names,
+    highlight_devices,
+)
 
 _Result = TypeVar("_Result")
 
 _NEW_SITUATION_KINDS = frozenset({"request", "crash", "restart", "partition", "heal"})
 """After these events, a class wants to hear again about a topic that it has had enough of."""
+_FULL_STOP = Part(". ")
 
 
 class _Moment(NamedTuple):
     """A sentence of the lecture, and the steps of the turn that it is about."""
 
     text: str
+    event: Event
     turn: range
+    follows_action: bool
+    """Whether the user has acted in its step, and it is about that action or what comes after."""
 
 
 class _OpenTurn:
@@ -57,17 +71,17 @@ class _OpenTurn:
         self.is_suspended = False
         """Whether the device was stopped in the middle of the turn, and will go on with it."""
 
-    def find_step(self, event: Event) -> int:
-        """Return the step of one of the turn's events."""
+    def find_index(self, event: Event) -> int:
+        """Return the index of one of the turn's events."""
         # Two events can be equal, such as two lines of a log, so identity decides.
-        for turn_event, step in zip(self.events, self.steps, strict=True):
+        for index, turn_event in enumerate(self.events):
             if turn_event is event:
-                return step
+                return index
         raise ValueError("a key moment must be at one of turn.events")
 
 
 class KeyMomentTracker:
-    """Finds the key moments of one run. Before `watch`, or if none are declared, it is inactive."""
+    """Finds the key moments of one run. Call `watch` before the first event."""
 
     def __init__(
         self,
@@ -76,8 +90,9 @@ class KeyMomentTracker:
         rows: Sequence[EventRow],
         has_violation_at: Callable[[int], bool],
     ) -> None:
-        self.steps: list[int] = []
-        """The steps that have a key moment so far, in ascending order."""
+        self._lecture_steps: list[int] = []
+        """The steps at which the lecture has a key moment so far, in ascending order."""
+        self._faults = FaultTracker()
         self._rows = rows
         self._layout = layout
         self._has_violation_at = has_violation_at
@@ -95,14 +110,12 @@ class KeyMomentTracker:
         """The steps with an event that may make an earlier key moment false, in ascending order."""
         self._action_by_step: dict[int, Event] = {}
         """The latest action that the user has added to each step."""
-        self._steps_led_by_action: set[int] = set()
-        """The steps whose headline is such an action, since the lecture has no sentence for it."""
 
-    def watch(self, run: Simulation) -> None:
+    def watch(self, run: Simulation, asks_lecture: bool) -> None:
         """Begin to follow a run whose devices are constructed."""
         self._run = run
         create_finder = self._layout.picture.key_moments
-        if create_finder is not None:
+        if asks_lecture and create_finder is not None:
             self._finder = self._call_lecture(partial(self._start_finder, create_finder))
 
     def _start_finder(self, create_finder: Callable[[], KeyMoments]) -> KeyMoments:
@@ -119,29 +132,46 @@ class KeyMomentTracker:
         oldest_turn = next(iter(self._open_turns.values()))
         return oldest_turn.steps[0]
 
+    @property
+    def is_empty(self) -> bool:
+        """Whether the run has had no key moment so far."""
+        return not self._lecture_steps and not self._faults.steps
+
+    def find_next_step(self, step: int) -> int | None:
+        """Return the first key moment so far that comes after a step, or None."""
+        candidates = []
+        for steps in (self._lecture_steps, self._faults.steps):
+            index = bisect_right(steps, step)
+            if index < len(steps):
+                candidates.append(steps[index])
+        return min(candidates, default=None)
+
     def has_open_turn(self, device: int) -> bool:
         """Return whether a device has had an event since its last turn ended."""
         return device in self._open_turns
 
-    def note_event(self, raw_event: RawEvent, step: int) -> None:
-        """Add an event of a step to the turn of its device."""
+    def note_event(self, raw_event: RawEvent, row: EventRow | None, step: int) -> None:
+        """Add an event of a step to the turn of its device. Its `row` is None if it has none."""
         kind, _, device, _ = raw_event
+        is_user_acting = self._run.is_user_acting
+        by_user = is_caused_by_user(raw_event, is_user_acting)
+        if kind in _NEW_SITUATION_KINDS or is_user_acting:
+            self._reopen_topics(is_request=kind == "request")
+        self._faults.note_event(raw_event, row, step, by_user)
+        is_action = by_user and kind in ACTION_KINDS
+        if is_action or kind in _NEW_SITUATION_KINDS:
+            self._new_situation_steps.append(step)
         if kind == "idle":  # A device that was paused in the middle of its turn may never go on.
             self.end_all_turns()
-        if self._finder is None:
+        if self._finder is None and not is_action:
             return
         event = as_event(raw_event)
-        is_action = kind in ACTION_KINDS and is_caused_by_user(raw_event, self._run.is_user_acting)
         if is_action:
             if kind == "crash" and device in self._open_turns:
                 self._end_turn(device)  # A restart would replace the device that has worked.
             self._action_by_step[step] = event
-            self._steps_led_by_action.add(step)
-        if is_action or kind in _NEW_SITUATION_KINDS:
-            self._new_situation_steps.append(step)
-        if kind in _NEW_SITUATION_KINDS or self._run.is_user_acting:
-            self._reopen_topics(is_request=kind == "request")
-        if type(device) is not int:
+            self._retract_follows_action(step)
+        if self._finder is None or type(device) is not int:
             return
         if step - self.first_open_step > MAX_BATCH_STEPS:  # A device may never wait.
             self.end_all_turns()
@@ -159,7 +189,27 @@ class KeyMomentTracker:
             # What the device has forgotten must not count as the effect of its next messages.
             self._end_turn(device)
 
+    def note_notice(self, notice: RawEvent, row: EventRow | None, step: int) -> None:
+        """Add a `FAULT_NOTICE` to a step. `row` is one of its message, if that has any."""
+        _, _, _, (kind, _) = notice
+        if kind == "hold":
+            self._faults.note_hold(notice, row, step)
+        elif kind == "release":
+            self._faults.note_release(notice, row, step, self._run.is_user_acting)
+        else:
+            self._faults.note_lie(notice, step)
+        fault = self._faults.moments.get(step)
+        if fault is not None and fault.event is notice and fault.rank == Rank.ACTION:
+            self._action_by_step[step] = as_event(notice)
+            self._retract_follows_action(step)
+
+    def _retract_follows_action(self, step: int) -> None:
+        """Note that a new action comes after whatever the lecture has said about a step."""
+        if moment := self._moment_by_step.get(step):
+            self._moment_by_step[step] = moment._replace(follows_action=False)
+
     def _reopen_topics(self, is_request: bool) -> None:
+        self._faults.reopen_topics()
         if self._count_by_topic:
             self._count_by_topic.clear()
             self._requests_in_a_row = 0
@@ -196,20 +246,23 @@ class KeyMomentTracker:
         )
         limit = max(self._finder.max_per_topic, self._requests_in_a_row)
         for event, text, *topics in self._finder.describe(finished_turn):
-            step = turn.find_step(event)
+            event_index = turn.find_index(event)
+            step = turn.steps[event_index]
             steps = range(turn.steps[0], turn.steps[-1] + 1)
-            self._moment_by_step[step] = _Moment(shorten(text), steps)
             action = self._action_by_step.get(step)
-            if action is event or action is turn.events[0]:
-                self._steps_led_by_action.discard(step)
+            follows_action = any(earlier is action for earlier in turn.events[: event_index + 1])
+            self._moment_by_step[step] = _Moment(shorten(text), event, steps, follows_action)
             self._count_by_topic.update(topics)
             is_repeat = any(self._count_by_topic[topic] > limit for topic in topics)
-            if not is_repeat and self._find_latest_key_step(step) != step:
-                insort(self.steps, step)
+            if not is_repeat and _find_latest(self._lecture_steps, step) != step:
+                insort(self._lecture_steps, step)
 
     def _find_latest_key_step(self, step: int) -> int | None:
-        count_so_far = bisect_right(self.steps, step)
-        return self.steps[count_so_far - 1] if count_so_far else None
+        candidates = (
+            _find_latest(self._lecture_steps, step),
+            _find_latest(self._faults.steps, step),
+        )
+        return max((number for number in candidates if number is not None), default=None)
 
     def _call_lecture(self, call: Callable[[], _Result]) -> _Result | None:
         """Call code of the lecture, which may call a student's. Return None if it fails."""
@@ -219,33 +272,109 @@ class KeyMomentTracker:
         return None
 
     def add_to(self, step: Step) -> Step:
-        """Return a step with the latest key moment, and the lecture's headline if it has one."""
+        """Return a step with the latest key moment, and with the headline of its own one."""
         key_step = self._find_latest_key_step(step.number)
         if key_step is None:
             return step
-        names = collect_device_names(step.devices)
         if not self._is_outdated(key_step, step.number):
-            key_sentence = highlight_devices(self._moment_by_step[key_step].text, names)
-            step = replace(step, key_moment=KeyMoment(key_sentence, key_step))
+            step = replace(step, key_moment=self._build_key_moment(key_step, step))
+        fault = self._faults.moments.get(step.number)
         moment = self._moment_by_step.get(step.number)
-        if moment is None:
+        if fault is None and moment is None:
             return step
         if key_step != step.number and self._has_violation_at(step.number):
             return step  # Beside the failure, a repeat would read as if the algorithm had worked.
 
-        sentence = highlight_devices(moment.text, names)
-        step = replace(step, changes_mark=True, is_inner=False)
-        if step.number in self._steps_led_by_action:
-            return replace(step, above=mark_as_earlier(sentence, names))
-        if step.number not in self._action_by_step:
-            step = replace(step, above=compose_key_moment_aside(step, self._rows, moment.turn))
+        if step.number in self._action_by_step:
+            sentence, above = self._compose_at_action(step, moment)
+        elif moment is not None:
+            sentence = self._describe(step.number, step)
+            notes = split_notes(compose_key_moment_aside(step, self._rows, moment.turn))
+            # The sentence may begin with a fault, which then needs no note.
+            above = join_notes(note for note in notes if note != sentence[: len(note)])
+        else:
+            sentence, above = self._compose_at_fault(step, self._faults.moments[step.number])
         if step.broadcast is not None:
             step = replace(step, broadcast=replace(step.broadcast, sentence=sentence))
-        return replace(step, sentence=sentence)
+        return replace(step, sentence=sentence, above=above, changes_mark=True, is_inner=False)
+
+    def _compose_at_action(self, step: Step, moment: _Moment | None) -> tuple[Sentence, Sentence]:
+        """Return the headline and the aside of a step to which the user has added an action."""
+        if moment is not None and moment.follows_action:
+            return self._describe(step.number, step), step.above
+
+        names = collect_device_names(step.devices)
+        sentence, above = step.sentence, step.above  # An action with an event leads them already.
+        if self._action_by_step[step.number].kind == FAULT_NOTICE:
+            sentence = self._describe(step.number, step)
+            above = () if self._is_idle(step) else mark_as_earlier(step.sentence, names)
+        if moment is not None:
+            above = mark_as_earlier(highlight_devices(moment.text, names), names)
+        return sentence, above
+
+    def _compose_at_fault(self, step: Step, fault: FaultMoment) -> tuple[Sentence, Sentence]:
+        """Return the headline and the aside of a step about which the lecture says nothing."""
+        sentence = self._describe(step.number, step)
+        names = collect_device_names(step.devices)
+        told = [sentence, build_event_sentence(self._get_current_row(fault), names)]
+        if self._is_idle(step):  # The class also has to learn what the run waits for.
+            notes = [note for note in split_notes(step.above) if note not in told]
+            return join_sentences([sentence, step.sentence], _FULL_STOP), join_notes(notes)
+
+        if step.event != NO_ROW and self._rows[step.event].message == fault.row.message != 0:
+            told.append(build_event_sentence(self._rows[step.event], names))
+        is_later = fault.rank > Rank.EFFECT and NO_ROW < fault.row.row < step.event
+        return sentence, compose_fault_aside(step, told, is_later)
+
+    def _is_idle(self, step: Step) -> bool:
+        return step.event != NO_ROW and self._rows[step.event].kind == "idle"
+
+    def _build_key_moment(self, key_step: int, step: Step) -> KeyMoment:
+        """Return a key moment as it is worded at its own step or at a later one."""
+        sentence = self._describe(key_step, step)
+        if key_step not in self._faults.moments:
+            return KeyMoment(sentence, key_step)
+        lecture_sentence: Sentence = ()
+        if _find_latest(self._lecture_steps, key_step) == key_step:
+            text = self._moment_by_step[key_step].text
+            lecture_sentence = highlight_devices(text, collect_device_names(step.devices))
+        return KeyMoment(sentence, key_step, is_fault=True, beside_fault=lecture_sentence)
+
+    def _describe(self, number: int, step: Step) -> Sentence:
+        """Return the sentence for the step `number`, with the names that devices have at `step`.
+
+        A fault comes first, and the lecture's sentence after it. But a sentence that the lecture
+        has placed at the fault itself stands alone, since it tells of that fault.
+        """
+        names = collect_device_names(step.devices)
+        fault = self._faults.moments.get(number)
+        moment = self._moment_by_step.get(number)
+        lecture_sentence = () if moment is None else highlight_devices(moment.text, names)
+        if fault is None:
+            return lecture_sentence
+        fault = fault._replace(row=self._get_current_row(fault))
+        if moment is None or (number in self._action_by_step and not moment.follows_action):
+            return fault.describe(names, len(step.devices), step.spare_clients)
+        if fault.rank > Rank.EFFECT and moment.event == fault.event:
+            return lecture_sentence
+        fault = fault._replace(template=fault.lead_in or fault.template)
+        lead_in = fault.describe(names, len(step.devices), step.spare_clients)
+        return join_sentences([lead_in, lecture_sentence], _FULL_STOP)
+
+    def _get_current_row(self, fault: FaultMoment) -> EventRow:
+        """Return the row of a fault, which may have been reworded since its event."""
+        return fault.row if fault.row.row == NO_ROW else self._rows[fault.row.row]
 
     def _is_outdated(self, key_step: int, step: int) -> bool:
         """Return whether an action or a fault up to `step` may have made a key moment false."""
-        if step > key_step and key_step in self._steps_led_by_action:
+        is_displaced = key_step in self._action_by_step and key_step not in self._faults.moments
+        if step > key_step and is_displaced:
             return True
         changes = self._new_situation_steps
         return bisect_right(changes, key_step) < bisect_right(changes, step)
+
+
+def _find_latest(steps: Sequence[int], step: int) -> int | None:
+    """Return the last of some ascending steps that is not after `step`, or None."""
+    count_so_far = bisect_right(steps, step)
+    return steps[count_so_far - 1] if count_so_far else None

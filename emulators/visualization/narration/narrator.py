@@ -19,8 +19,10 @@ from msgspec.structs import replace
 
 from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
+from emulators.events.envelopes import SERIAL
 from emulators.events.model import (
     CHANNEL_FAULT_KINDS,
+    FAULT_NOTICE,
     Observer,
     RawEvent,
     is_step_event,
@@ -143,8 +145,9 @@ class Narrator(Observer, ProgramRewriter):
         refresh_line_cache()
         if self._is_tracing:
             self._tracer.watch(run)
-            with run.watchdog:
-                self.key_moments.watch(run)
+        with run.watchdog:
+            self.key_moments.watch(run, asks_lecture=self._is_tracing)
+        run.observers.listeners[FAULT_NOTICE].append(self._on_fault_notice)
         self._create_trackers(run)
         with run.watchdog:
             self._controls.note_start()
@@ -272,6 +275,18 @@ class Narrator(Observer, ProgramRewriter):
         else:
             self._process_event(run, event, begins_step)
 
+    def _on_fault_notice(self, notice: RawEvent) -> None:
+        """Add a fault that has no event to its step."""
+        assert self._run is not None
+        _, _, _, (kind, envelope) = notice
+        serial = 0 if envelope is None else envelope[SERIAL]
+        last_row = self.rows[-1] if self.rows else None
+        if kind == "hold" and last_row and (last_row.kind, last_row.message) == ("delay", serial):
+            self._row_builder.reword_as_hold()  # Unlike an adversary's, the user's has an event.
+            return
+        step = self.step_count if self._run.is_user_acting else self._get_current_step()
+        self.key_moments.note_notice(notice, self._row_builder.find_message_row(serial), step)
+
     def on_output(self, text: str, writer: FrameType) -> None:
         """Add what a device prints to the current step. This is an `OutputListener`."""
         if self._run is None:
@@ -305,7 +320,7 @@ class Narrator(Observer, ProgramRewriter):
         row = self.rows[-1]
         self._advance_send_series(row)
         self._open_step = OpenStep(row)
-        self.key_moments.note_event(event, self.step_count)
+        self.key_moments.note_event(event, row, self.step_count)
         if row.device is not None:
             self.scene.note_event(kind, row.device)
             self._last_row_by_device[row.device] = row
@@ -327,14 +342,16 @@ class Narrator(Observer, ProgramRewriter):
             self.scene.dirty_devices.update(run.ports)
 
         number = self.step_count
+        row = None
         if self._events_to_skip:
             self._events_to_skip -= 1
         elif len(self.rows) < self._max_rows:
             self._add_row(run, event, begins_step)
-            number = self.rows[-1].step
+            row = self.rows[-1]
+            number = row.step
         elif kind != "round":
             self.omitted_event_count += 1
-        self.key_moments.note_event(event, number)
+        self.key_moments.note_event(event, row, number)
 
     def _add_row(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         """Add the row of an event, and open or close a step if the event does so."""

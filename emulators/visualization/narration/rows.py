@@ -129,6 +129,15 @@ class EventRowBuilder:
             text = describe_idle_step(run, list(self._open_operations.items()), is_silent)
             self.rows[-1] = replace(row, text=text or row.text)
 
+    def reword_as_hold(self) -> None:
+        """Say that the latest row, a delay, holds its message back. Recordings do not tell."""
+        hold = WORDINGS["delay:hold"]
+        self.rows[-1] = replace(self.rows[-1], wording=hold.sentence, action=hold.label)
+
+    def find_message_row(self, serial: int) -> EventRow | None:
+        """Return a row with the current content of a message, or None if it has no row."""
+        return self._row_by_serial.get(serial)
+
     def _add_round(self, number: int, time: int, step: int) -> None:
         """Add the start of a round. Rounds in which nothing happens share one row."""
         rows = self.rows

@@ -202,6 +202,8 @@ class Reteller:
 
     def _describe_event(self, event: EventRow, step: Step) -> Sentence:
         """Return the headline of an event's step, unless a fault or another device has taken it."""
+        if step.is_key_moment and step.key_moment and step.key_moment.is_fault:
+            return build_event_sentence(event, self._names)
         for row in self._rows[event.row + 1 : step.rows]:
             is_result = row.device == event.device and row.kind in _RESULT_KINDS
             if row.kind in OUTCOME_KINDS and not is_result:
@@ -233,6 +235,10 @@ class Reteller:
         steps = {number: self._describe_step(number) for number in numbers}
         for row in reaction:
             key_moment = steps[row.step].key_moment
-            if key_moment is not None and key_moment.step == row.step:
-                return to_plain_text(key_moment.sentence)
+            if (
+                key_moment is not None
+                and key_moment.step == row.step
+                and key_moment.lecture_sentence
+            ):
+                return to_plain_text(key_moment.lecture_sentence)
         return to_plain_text(self._describe_event(event, steps[event.step]))

@@ -17,6 +17,7 @@ pytestmark = pytest.mark.slow
 
 NEXT_KEY_MOMENT = "z"
 HELD_TRANSFER = ("live", "request 1 transfer 100 0", 45, "hold 22", "request 0 snapshot", *"zzz")
+TRANSFER_IS_RELEASED = "Transfer 100 from node 1 to node 0 is released"
 WORDS_BY_ACTION = {
     "crash {device}": "crashes",
     "restart {device}": "restarts",
@@ -28,7 +29,7 @@ WORDS_BY_ACTION = {
     "lose {message}": "is lost",
     "duplicate {message}": "is duplicated",
     "delay {message}": "is delayed",
-    "hold {message}": "is delayed",
+    "hold {message}": "is held back",
     "swap": "from now on",
 }
 
@@ -100,14 +101,14 @@ def test_a_crash_has_its_losses_and_the_earlier_event_below_it():
         assert read(play(run, "z", "restart 3")) == ("Device 3 restarts", "")
 
 
-def test_an_action_at_a_key_moment_moves_it_into_the_note_and_unpins_it():
+def test_an_action_at_a_key_moment_moves_it_into_the_note_and_takes_its_place():
     with opened(6, "PAXOS", 5) as run:
         step = play(run, "z", "cut 0 1")
         assert read(step) == (
             "The link between devices 0 and 1 is cut",
             "Before that: device 0 rejects Prepare #1: it has promised #4",
         )
-        assert play(run, step.number + 1).key_moment is None
+        assert play(run, step.number + 1).key_moment.sentence == step.sentence
 
 
 def test_a_key_moment_about_a_crash_stays_the_headline():
@@ -116,11 +117,11 @@ def test_a_key_moment_about_a_crash_stays_the_headline():
         assert step.sentence == step.key_moment.sentence
 
 
-def test_a_restart_unpins_a_key_moment_only_from_its_step_on():
+def test_a_restart_replaces_a_key_moment_only_from_its_step_on():
     with opened(19, "TwoPhaseCommit", 4) as run:
         step = play(run, "z", "crash 0", "z", "z", "restart 0")
-        assert step.key_moment is None
-        assert play(run, step.number - 1).key_moment is not None
+        assert step.key_moment.sentence == step.sentence
+        assert "blocked" in to_plain_text(play(run, step.number - 1).key_moment.sentence)
 
 
 def test_a_restart_is_drawn_after_the_messages_that_were_lost_before_it():
@@ -137,8 +138,8 @@ def test_a_restart_is_drawn_after_the_messages_that_were_lost_before_it():
     ("action", "headline"),
     [
         ("pick 22", "Transfer 100 from node 1 to node 0 comes next"),
-        ("end", "The run continues to its end"),
-        ("release", "You release what was held back"),
+        ("end", f"{TRANSFER_IS_RELEASED}. The run continues to its end"),
+        ("release", TRANSFER_IS_RELEASED),
     ],
 )
 def test_letting_a_held_message_go_ends_the_waiting_headline(action, headline):
@@ -150,7 +151,10 @@ def test_letting_a_held_message_go_ends_the_waiting_headline(action, headline):
 def test_a_release_is_the_headline_of_a_run_that_is_not_waiting():
     with opened(5, "COMulticast", 3) as run:
         earlier_headline, _ = read(play(run, 3, "hold 3", 5))
-        assert read(play(run, "release 3")) == ("You release what was held back", earlier_headline)
+        assert read(play(run, "release 3")) == (
+            "Multicast 0#1 [1,0,0] from device 0 to device 2 is released",
+            f"Before that: d{earlier_headline[1:]}",
+        )
 
 
 def test_healing_says_that_it_releases_held_messages():

@@ -101,6 +101,8 @@ export interface EventRow {
   is_quiet?: boolean;
   /** If the message is a copy, the serial number of the one that was duplicated. Its `text` then says so too. */
   copy_of?: number;
+  /** The menu's word for what has caused the event, if that is not the word for its kind. */
+  action?: string;
 }
 
 /** What becomes of a message. `flying` means still in transit, and `nobody` that its destination does not exist. */

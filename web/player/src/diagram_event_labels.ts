@@ -211,7 +211,7 @@ export class EventLabeler {
     const labeledKeys = new Set<string>();
     for (const [row, point] of [...this.content.eventPoints].reverse()) {
       const event = this.visible.eventIndex.getEvent(row);
-      const action = event.kind === "request" ? event.text : this.visible.kinds.action_labels[event.kind];
+      const action = event.kind === "request" ? event.text : event.action || this.visible.kinds.action_labels[event.kind];
       // The text of a duplicate is that of the copy, which labels the copy's own arrow.
       const text = event.message && event.kind !== "duplicate" ? `you: ${action} ${event.text}` : `you: ${action}`;
       const key = `${event.step} ${text}`;

@@ -1,0 +1,191 @@
+"""A fault, its first effect and its end are key moments, also where a lecture declares none."""
+
+from contextlib import closing
+from dataclasses import replace
+
+import pytest
+
+from emulators.api.lectures import KeyMoments, Picture
+from emulators.base.time_units import ROUND
+from emulators.events.wording import wording_of_effect
+from emulators.export.run_data import RunRecorder
+from emulators.runs.run import RunConfig, in_steps, prepared
+from emulators.scenarios.attack import Attack, Fault, MessageName
+from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
+from emulators.scenarios.network import Network
+from emulators.visualization.abbreviation import list_abbreviations
+from emulators.visualization.annotation_search import seek_key_moment
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import format_user_action, to_plain_text
+
+PROGRAM = """
+from emulators.api.students import Device, MessageStub
+
+class Tick(MessageStub):
+    def __init__(self, source, destination, n):
+        super().__init__(source, destination)
+        self.n = n
+
+class Ticker(Device):
+    def run(self):
+        for count in range(40):
+            if self.index == 0:
+                self.medium.send(Tick(0, 1, count))
+            self.medium.receive_all()
+            self.medium.wait_for_next_round()
+"""
+SECOND_TICK = MessageName(0, 1, "Tick", 2)
+
+
+@pytest.fixture(params=["sync", "async"])
+def config(request, tmp_path):
+    (tmp_path / "exercise1.py").write_text(PROGRAM, encoding="utf-8")
+    return RunConfig(1, "Ticker", request.param, 3, seed=1, exercises=tmp_path)
+
+
+def tell(config, key_moments=None):
+    recorder = RunRecorder(explains=True)
+    with prepared(config, observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator, Picture(key_moments=key_moments))
+        return recorder.build_story(run.go())
+
+
+def act(config, *moves):
+    """Return a run with actions. A number among them stands for so many steps."""
+    stepping_config, stepper = in_steps(config)
+    with closing(stepper):
+        for move in moves:
+            if isinstance(move, int):
+                stepper.go_to(stepper.position + move)
+            else:
+                stepper.do(move)
+        return replace(stepping_config, actions=tuple(stepper.branch.actions))
+
+
+def with_scenario(config, **tables):
+    return replace(config, network=Network.parse(tables))
+
+
+def list_moments(story):
+    steps = [step for step in story.steps if step.is_key_moment and not step.is_end]
+    assert all(step.sentence == step.key_moment.sentence for step in steps)
+    return [to_plain_text(step.sentence) for step in steps]
+
+
+def assert_moments(config, *endings):
+    moments = list_moments(tell(config))
+    assert len(moments) == len(endings), moments
+    for moment, ending in zip(moments, endings, strict=True):
+        assert moment.endswith(ending)
+
+
+@pytest.mark.parametrize(
+    ("moves", "endings"),
+    [
+        ([1, "lose 1"], ["Tick(n=0) from device 0 to device 1 is lost"]),
+        ([1, "duplicate 1"], ["is duplicated", "receives a copy of Tick(n=0) from device 0"]),
+        ([1, "delay 1"], ["is delayed", "Device 1 finally receives Tick(n=0) from device 0"]),
+        ([1, "change 1 n 7"], ["in transit", "Tick(n=7) from device 0, changed in transit"]),
+        (
+            [1, "hold 1", 4, "release"],
+            ["is held back", "released", "finally receives Tick(n=0) from device 0"],
+        ),
+        (
+            [1, "crash 1", 4, "restart 1"],
+            ["Device 1 crashes", "is lost: device 1 has crashed", "Device 1 restarts"],
+        ),
+        (
+            [1, "pause 1", 4, "resume 1"],
+            ["Device 1 pauses", "to device 1, which is paused", "Device 1 resumes"],
+        ),
+        (
+            [1, "isolate 1", 4, "heal"],
+            ["device 1 from devices 0 and 2", "is lost at the partition", "The partition heals"],
+        ),
+        ([1, "cut 0 1", 4, "cut 0 1"], ["is cut", "is lost: the link is cut", "works again"]),
+    ],
+    ids=lambda value: value[1] if value[0] == 1 else "",
+)
+def test_fault_of_the_user(config, moves, endings):
+    assert_moments(act(config, *moves), *endings)
+
+
+@pytest.mark.parametrize(
+    ("is_held", "effect"), [(False, "lost at the partition"), (True, "from device 0 to device 1")]
+)
+def test_partition_of_a_scenario(config, is_held, effect):
+    partition = {"groups": [[0], [1, 2]], "start": "5r", "heal": "15r", "hold": is_held}
+    config = with_scenario(config, partition=[partition])
+    assert_moments(config, "device 0 from devices 1 and 2", effect, "The partition heals")
+
+
+def test_healing_has_the_message_of_its_step_as_a_note(config):
+    partition = {"groups": [[0], [1, 2]], "start": "5r", "heal": "15r"}
+    story = tell(with_scenario(config, partition=[partition]))
+    healing = story.steps[story.steps[-1].key_moment.step]
+    assert to_plain_text(healing.above).startswith("Then: device 0 sends Tick")
+
+
+def test_hold_of_an_adversary(config):
+    attack = Attack(faults=(Fault("hold", lasts=5 * ROUND, message=SECOND_TICK),))
+    endings = ("is held back", "released", "finally receives Tick(n=1) from device 0")
+    assert_moments(replace(config, attack=attack), *endings)
+
+
+def test_lie_of_a_scenario(config):
+    liar = {"device": 0, "behaviour": "corrupt"}
+    lie, effect = list_moments(tell(with_scenario(config, byzantine=[liar])))
+    assert lie.startswith("Device 0 (byzantine) lies: it sends Tick")
+    assert effect.startswith("Device 1 receives a lie from device 0")
+
+
+def test_lossy_scenario_has_few_key_moments(config):
+    story = tell(with_scenario(config, loss=0.5))
+    assert sum(row.kind == "lose" for row in story.rows) > 10
+    assert len(list_moments(story)) == KeyMoments.max_per_topic
+
+
+def test_sentence_of_the_lecture_follows_the_effect(config):
+    class Ticks(KeyMoments):
+        def describe(self, turn):
+            for receipt in turn.received():
+                if receipt.message.n == 0:
+                    yield receipt, "device 1 has the first tick"
+
+    story = tell(act(config, 1, "delay 1"), Ticks)
+    assert list_moments(story)[-1] == "A late message arrives. Device 1 has the first tick"
+
+
+def test_search_and_jump_agree_with_the_story(config):
+    config = act(config, 1, "duplicate 1", 30, "crash 1", 4, "restart 1", 6, "hold all", 5, "heal")
+    expected = [step for step in tell(config).steps if step.is_key_moment]
+    config, stepper = in_steps(config)
+    with closing(stepper):
+        for step in expected:
+            *_, number = seek_key_moment(config, stepper)
+            stepper.go_to(number)
+            with closing(Lookahead()) as lookahead:
+                shown = lookahead.describe_step(config, stepper, number, hurried=True)
+            assert (shown.key_moment, shown.sentence) == (step.key_moment, step.sentence)
+
+
+@pytest.mark.parametrize("fault", FAULT_BY_EVENT)
+def test_every_fault_has_a_sentence_for_its_effect(fault):
+    assert "{message}" in wording_of_effect(fault, "send").sentence
+
+
+def test_copy_is_labeled_as_one_even_after_a_latency(config):
+    story = tell(with_scenario(config, duplicate=1.0, latency="2r:3r"))
+    receipts = {row.text for row in story.rows if row.kind == "receive"}
+    assert {"Tick(n=0)", "Tick(n=0) (copy)"} <= receipts
+
+
+def test_abbreviation_of_a_copy_keeps_its_suffix():
+    assert list_abbreviations("Promise number 2000 (copy)", 18, len) == ["Promise … (copy)"]
+
+
+def test_hold_is_tagged_with_the_word_of_the_menu(config):
+    rows = tell(act(config, 1, "hold 1")).rows
+    assert [format_user_action(row) for row in rows if row.by_person] == [
+        "you: hold back Tick(n=0)"
+    ]
