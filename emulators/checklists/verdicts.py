@@ -31,7 +31,7 @@ class CommandSummary(NamedTuple):
 
 def summarize_command(result: CommandResult) -> CommandSummary:
     """Extract the parts of a command's result that go into its verdict."""
-    return CommandSummary(result.summary, result.shown_tone, result.hint, result.place)
+    return CommandSummary(result.shown_summary, result.shown_tone, result.hint, result.place)
 
 
 def build_verdict(ending: CommandSummary, score: Score | None = None) -> Verdict:

@@ -81,7 +81,7 @@ class BranchAnswer:
         answer = self.answer
         if answer.counterexample is not None:
             headline = f"Yes, this can go wrong from step {self.step}: see the new branch"
-            return [headline, format_verdict(answer)]
+            return [headline, format_verdict(answer, with_names=False)]
         if answer.interrupted:
             return [f"The search from step {self.step} was canceled"]
         if not answer.holds:

@@ -82,6 +82,11 @@ class ExploreResult(CommandResult):
             self.hint = "; ".join(answer.because)
 
     @property
+    def shown_summary(self) -> str:
+        """The verdict without the names of the properties."""
+        return format_verdict(self.answer, with_names=False)
+
+    @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
         return list(self.format_lines())

@@ -125,6 +125,11 @@ class CommandResult:
         return self._report
 
     @property
+    def shown_summary(self) -> str:
+        """The verdict as a window or a page shows it."""
+        return self.summary
+
+    @property
     def verdict_line(self) -> str:
         """The verdict as the command prints it, after the `report`."""
         return self.summary

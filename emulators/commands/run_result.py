@@ -80,6 +80,11 @@ class RunResult(CommandResult):
         self.shown_tone = verdict.shown_tone
 
     @property
+    def shown_summary(self) -> str:
+        """The verdict without the names of the properties."""
+        return str(self._verdict.without_property_names())
+
+    @property
     def verdict_line(self) -> str:
         """The end of the output: the summary, with a line for each part that is not implemented.
 

@@ -10,7 +10,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.base import input_limits
-from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, UNDECIDED, describe_violated
+from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, UNDECIDED, VIOLATED
+from emulators.base.phrases import listed
 from emulators.base.usage_error import warn
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.file_locations import IN_BROWSER
@@ -91,7 +92,8 @@ def _summarize(results: ExperimentResults) -> str:
     violated_names = [name for sample in results.samples for name in sample.violated]
     for row in results.rows:
         violated_names += [name for name, tally in row.tallies.items() if tally.is_bad]
-    parts += [describe_violated(name) for name in distinct(violated_names)]
+    if violated_names:
+        parts.append(f"{VIOLATED}: {listed(distinct(violated_names))}")
     undecided_names = distinct(name for sample in results.samples for name in sample.undecided)
     parts += [f"{name}: {UNDECIDED}" for name in undecided_names]
     parts += [f"{NOT_IMPLEMENTED}: {todo}" for todo in results.todos]

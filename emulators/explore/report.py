@@ -32,7 +32,11 @@ from emulators.explore.answer import (
     EventLine,
     ExploreAnswer,
 )
-from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
+from emulators.properties.property_verdict import (
+    PropertyVerdict,
+    describe_exemptions,
+    summarize_verdicts,
+)
 from emulators.properties.violation import Violation
 from emulators.runs.replay_hint import replay_hint_lines
 from emulators.scenarios.takeover import TAKEOVER_NOTE
@@ -168,10 +172,13 @@ def format_source_line(place: SourceLocation | None) -> str:
     return f"{Path(place.file).name}:{place.line}  {place.source}"
 
 
-def format_verdict(answer: ExploreAnswer) -> str:
-    """Return the last line of ``explore``: what was found, and what was left out."""
+def format_verdict(answer: ExploreAnswer, with_names: bool = True) -> str:
+    """Return the last line of ``explore``: what was found, and what was left out.
+
+    A window or a page shows it without the names of the properties.
+    """
     if answer.counterexample is not None:
-        return _format_verdict_with_example(answer, answer.counterexample)
+        return _format_verdict_with_example(answer, answer.counterexample, with_names)
     if answer.verdict == VIOLATED:
         # The violation comes from code that cannot be interrupted, so there is no run to show.
         return f"Failed: {answer.because[0]}"
@@ -185,10 +192,12 @@ def format_verdict(answer: ExploreAnswer) -> str:
         _describe_untried(answer),
     ]
     sentences = [f"{capitalize_first(note)}." for note in notes if note]
-    return " ".join([_format_summary(answer, answer.judgements), *sentences])
+    return " ".join([_format_summary(answer, answer.judgements, with_names), *sentences])
 
 
-def _format_verdict_with_example(answer: ExploreAnswer, example: Counterexample) -> str:
+def _format_verdict_with_example(
+    answer: ExploreAnswer, example: Counterexample, with_names: bool
+) -> str:
     """Return the verdict line of a search that has found a violation or reached a goal."""
     name = example.violation.property
     if answer.verdict == REACHED:
@@ -196,7 +205,7 @@ def _format_verdict_with_example(answer: ExploreAnswer, example: Counterexample)
     if answer.todos:
         line = format_not_implemented(*answer.todos)
     else:
-        heading = _VIOLATION_HEADINGS.get(name, describe_violated(name))
+        heading = _VIOLATION_HEADINGS.get(name, describe_violated(name) if with_names else "Broken")
         line = f"{heading}: {example.one_line_reason}"
     if example.broken_assumptions:
         line += f"; {example.broken_assumptions}"
@@ -215,25 +224,32 @@ def _describe_untried(answer: ExploreAnswer) -> str:
     return f"{enumeration} were not tried"
 
 
-def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) -> str:
+def _format_summary(
+    answer: ExploreAnswer, judgements: list[PropertyVerdict], with_names: bool
+) -> str:
     """Return a few sentences that say how much was searched, and how the properties fared.
 
     The properties that hold come first, then those that had nothing to check, and then the rest.
     """
     is_complete = answer.verdict == HOLDS
     holding = [judgement.name for judgement in judgements if judgement.tone == GOOD]
-    sentences = [f"{_describe_extent(answer)}.", *_format_holding_sentences(holding, is_complete)]
+    sentences = [
+        f"{_describe_extent(answer)}.",
+        *_format_holding_sentences(holding, is_complete, with_names),
+    ]
     if vacuous_count := sum(judgement.had_nothing_to_check for judgement in judgements):
         sentences.append(f"{describe_nothing_to_check(count_properties(vacuous_count))}.")
-    sentences += [
-        f"{judgement}."
+    left_open = [
+        judgement
         for judgement in judgements
         if judgement.tone != GOOD and not judgement.had_nothing_to_check
     ]
+    phrases = left_open if with_names else summarize_verdicts(left_open, with_names=False)
+    sentences += [f"{phrase}." for phrase in phrases]
     return " ".join(sentences)
 
 
-def _format_holding_sentences(names: list[str], is_complete: bool) -> list[str]:
+def _format_holding_sentences(names: list[str], is_complete: bool, with_names: bool) -> list[str]:
     """Return sentences that say that the named properties were not violated.
 
     If there are more than `MAX_NAMED_HOLDING`, one sentence gives just their number. Deadlocks
@@ -241,11 +257,11 @@ def _format_holding_sentences(names: list[str], is_complete: bool) -> list[str]:
     covered every schedule.
     """
     count = sum(name not in _VIOLATION_NOUNS for name in names)
-    if count <= MAX_NAMED_HOLDING:
+    if count <= (MAX_NAMED_HOLDING if with_names else 0):
         return [_format_holding_sentence(name, is_complete) for name in names]
-    count_sentence = (
-        describe_holding_count(count) if is_complete else f"{count} properties are not violated"
-    )
+    verb = "is" if count == 1 else "are"
+    not_violated = f"{count_properties(count)} {verb} not violated"
+    count_sentence = describe_holding_count(count) if is_complete else not_violated
     built_in_sentences = [
         _format_holding_sentence(name, is_complete) for name in names if name in _VIOLATION_NOUNS
     ]

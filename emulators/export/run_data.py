@@ -254,7 +254,8 @@ class RunRecorder(Observer, ProgramRewriter):
 def _build_verdict_for_violation(violation: Violation, run_verdict: RunVerdict) -> RunVerdict:
     """Return a verdict that leads with a violation, and keeps the run's other properties."""
     if not violation.property:
-        violation = replace(violation, property="expected")
+        sentence = violation.sentence or "The run does what the test case expects."
+        violation = replace(violation, property="expected", sentence=sentence)
     violated_property = PropertyVerdict(
         name=violation.property,
         sentence=violation.sentence,

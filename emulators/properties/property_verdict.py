@@ -6,6 +6,7 @@ search.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -106,41 +107,42 @@ def all_applicable_hold(verdicts: Sequence[PropertyVerdict]) -> bool:
     return outcomes == {HOLDS}
 
 
-def summarize_verdicts(verdicts: Sequence[PropertyVerdict]) -> list[str]:
+def summarize_verdicts(verdicts: Sequence[PropertyVerdict], with_names: bool = True) -> list[str]:
     """Return phrases that sum up some verdicts, such as ``all 8 properties hold``.
 
     The first phrase covers the properties that hold and those that had nothing to check. Any other
     outcome needs the user's attention, so it gets a phrase of its own, with the reason.
     """
-    counts = count_verdicts(verdicts)
+    counts = count_verdicts(verdicts, with_names)
     phrases = [counts] if counts else []
     groups: dict[tuple[str, str], list[PropertyVerdict]] = {}
     for verdict in verdicts:
         if verdict.outcome != HOLDS and not verdict.had_nothing_to_check:
             groups.setdefault((verdict.outcome, verdict.detail), []).append(verdict)
     for (outcome, reason), group in groups.items():
-        if len(group) > _MAX_NAMED:
-            phrases.append(f"{len(group)} properties: {outcome_name(outcome)}: {reason}")
-        else:
+        if with_names and len(group) <= _MAX_NAMED:
             phrases.extend(str(verdict) for verdict in group)
+        else:
+            phrases.append(f"{count_properties(len(group))}: {outcome_name(outcome)}: {reason}")
     return phrases
 
 
-def count_verdicts(verdicts: Sequence[PropertyVerdict]) -> str:
+def count_verdicts(verdicts: Sequence[PropertyVerdict], with_names: bool = True) -> str:
     """Return a phrase on the properties that hold and those with nothing to check, or else "".
 
-    A few that hold are named, and more are counted, as in "all 8 properties hold".
+    `with_names`, a few that hold are named, and more are counted, as in "all 8 properties hold".
     """
     holding = [verdict.name for verdict in verdicts if verdict.outcome == HOLDS]
     vacuous_count = sum(verdict.had_nothing_to_check for verdict in verdicts)
     if not holding:
         if vacuous_count and len(verdicts) == 1:
-            return str(verdicts[0])
+            unnamed = f"{describe_nothing_to_check(count_properties(1))} ({verdicts[0].detail})"
+            return str(verdicts[0]) if with_names else unnamed
         return describe_nothing_to_check(count_properties(vacuous_count)) if vacuous_count else ""
 
-    if len(holding) <= MAX_NAMED_HOLDING:
+    if with_names and len(holding) <= MAX_NAMED_HOLDING:
         text = describe_holds(*holding)
-    elif len(holding) == len(verdicts) and not any(verdict.exempt for verdict in verdicts):
+    elif 1 < len(holding) == len(verdicts) and not any(verdict.exempt for verdict in verdicts):
         text = describe_all_holding(len(holding))
     else:
         text = describe_holding_count(len(holding))
@@ -150,12 +152,22 @@ def count_verdicts(verdicts: Sequence[PropertyVerdict]) -> str:
 
 
 def describe_exemptions(*verdicts: PropertyVerdict) -> str:
-    """List the devices that these verdicts exempt, grouped by reason, or return ""."""
+    """Say which devices these verdicts exempt, grouped by reason, or return ""."""
     devices_by_reason: dict[str, set[int]] = {}
     for verdict in verdicts:
         for index, reason in verdict.exempt.items():
             devices_by_reason.setdefault(reason, set()).add(index)
     if not devices_by_reason:
         return ""
-    groups = [f"{devices(indices)} ({reason})" for reason, indices in devices_by_reason.items()]
-    return f"exempt: {', '.join(groups)}"
+    groups = []
+    for reason, indices in devices_by_reason.items():
+        # A reason is worded for one device, as in "it has crashed".
+        wording = re.sub("^it ", "each ", reason) if len(indices) > 1 else reason
+        groups.append(f"{devices(indices)} ({wording})")
+    return describe_left_out(", ".join(groups), len(verdicts))
+
+
+def describe_left_out(device_names: str, property_count: int) -> str:
+    """Return a phrase such as ``some checks do not apply to device 4``."""
+    subject = "the check does" if property_count == 1 else "some checks do"
+    return f"{subject} not apply to {device_names}"

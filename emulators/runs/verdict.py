@@ -44,6 +44,7 @@ from emulators.properties.property_verdict import (
     PropertyVerdict,
     all_applicable_hold,
     describe_exemptions,
+    describe_left_out,
     summarize_verdicts,
 )
 from emulators.properties.violation import Violation
@@ -72,9 +73,11 @@ class RunVerdict:
     outcome_text: str = ""
     """A short form of how the run ended, such as "Finished", if the headline says that."""
     setback_notes: Sequence[str] = ()
-    """Those of the notes that name lost messages, crashes and Byzantine devices."""
+    """Those of the notes on lost messages, and on crashed, Byzantine and unchecked devices."""
     property_notes: Sequence[str] = ()
     """Those of the notes that sum up the properties, in a run that has violated none."""
+    counted_property_notes: Sequence[str] = ()
+    """What the `property_notes` say, without the names of the properties."""
     limit_hint: str = ""
     """How to change the limit at which the run stopped, if the headline leaves that out."""
     remedy: str | None = None
@@ -83,7 +86,7 @@ class RunVerdict:
     excuse: str = ""
     """The note on what the checks assume, if the run has failed and has gone beyond that."""
     caveat: str = ""
-    """Why a `GOOD` verdict is not shown in green, such as "device 4 is exempt"."""
+    """Why a `GOOD` verdict is not shown in green, such as a device that was not checked."""
     flood: Violation | None = None
     """The flood that the headline reports."""
     missed_faults: Sequence[MissedFault] = ()
@@ -109,6 +112,19 @@ class RunVerdict:
         """The tone whose color the verdict has."""
         return OPEN if self.tone == GOOD and self.caveat else self.tone
 
+    def without_property_names(self) -> RunVerdict:
+        """Return the verdict as a window or a page shows it, with the properties only counted.
+
+        A name is meant for ``--check``, and may not fit into a sentence.
+        """
+        name_lists = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
+        notes = [note for note in self.notes if not note.startswith(name_lists)]
+        if not self.property_notes or self.property_notes[0] not in notes:
+            return replace(self, notes=notes)
+        start = notes.index(self.property_notes[0])
+        notes[start : start + len(self.property_notes)] = self.counted_property_notes
+        return replace(self, notes=notes, property_notes=self.counted_property_notes)
+
     def as_dict(self) -> dict[str, Any]:
         """Return the tone and the sentence as a dictionary for JSON."""
         return {"tone": self.tone, "text": str(self)}
@@ -127,6 +143,7 @@ def verdict_of(result: Result, judgements: Sequence[PropertyVerdict] | None = No
         notes=[name_devices(note) for note in verdict.notes],
         setback_notes=[name_devices(note) for note in verdict.setback_notes],
         property_notes=[name_devices(note) for note in verdict.property_notes],
+        counted_property_notes=[name_devices(note) for note in verdict.counted_property_notes],
         excuse=name_devices(verdict.excuse),
         caveat=name_devices(verdict.caveat),
     )
@@ -330,6 +347,7 @@ def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) ->
         notes.append(f"also {VIOLATED}: {listed(other_names)}")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
+        setbacks.append(exemptions)
 
     headline = f"{_with_limit_hint(outcome, result)}{conjunction} {reason}"
     return RunVerdict(BAD, headline, notes, judgements, outcome, setbacks)
@@ -345,7 +363,19 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
         blocked_notes = {str(judgement) for judgement in blocked}
         notes = [note for note in summarize_verdicts(judgements) if note not in blocked_notes]
         headline = f"{BLOCKED.capitalize()}: {blocked[0].detail}"
-        return RunVerdict(OPEN, headline, notes, judgements, property_notes=notes)
+        counted_notes = [
+            note
+            for note in summarize_verdicts(judgements, with_names=False)
+            if note not in summarize_verdicts(blocked, with_names=False)
+        ]
+        return RunVerdict(
+            OPEN,
+            headline,
+            notes,
+            judgements,
+            property_notes=notes,
+            counted_property_notes=counted_notes,
+        )
 
     outcome = _describe_outcome(result)
     is_unfinished = _should_have_ended(result)
@@ -372,6 +402,7 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
         outcome_text=outcome,
         setback_notes=setbacks,
         property_notes=property_notes,
+        counted_property_notes=summarize_verdicts(judgements, with_names=False),
         limit_hint="" if is_unfinished else _limit_hint(result),
         caveat=_describe_caveat(result, judgements),
     )
@@ -380,8 +411,7 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
 def _describe_caveat(result: Result, judgements: Sequence[PropertyVerdict]) -> str:
     """Return what the properties have left out, or an empty string."""
     if exempt := {device for judgement in judgements for device in judgement.exempt}:
-        verb = "is" if len(exempt) == 1 else "are"
-        return f"{devices(exempt)} {verb} exempt"
+        return describe_left_out(devices(exempt), len(judgements))
     # Many a run never tests some property. But after a fault, the fault may be the reason.
     statistics = result.statistics
     vacuous_count = sum(judgement.had_nothing_to_check for judgement in judgements)

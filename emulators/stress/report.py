@@ -143,7 +143,7 @@ def format_unshrunk_failure(failure: FoundFailure) -> str:
         location_or_problem = failure.signature[-1]
         cause = f"a device fails: {location_or_problem}"
     else:
-        cause = describe_violated(property_name)
+        cause = f"violated: {property_name}"
     return f"Broken after {plural(failure.run_number, 'run')} ({cause})"
 
 

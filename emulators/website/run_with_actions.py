@@ -145,7 +145,7 @@ class RunWithActions:
             )
             status = "The run is live" if emulator.is_live else "The run is not over"
             verdict = _reword_for_open_run(verdict_of(result), self._story.steps[-1], status)
-        ending = CommandSummary(str(verdict), verdict.shown_tone)
+        ending = CommandSummary(str(verdict.without_property_names()), verdict.shown_tone)
         if verdict.tone == BAD or result.todos:
             hint, location = find_hint_and_location(emulator)
             ending = ending._replace(hint=hint, place=location)

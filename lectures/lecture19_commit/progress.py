@@ -218,7 +218,7 @@ class AllDecide(FaultTrackingProperty):
         """Report a bank that has not decided, and has no excuse for that."""
         for bank in self.list_banks_with(NO_ENTRY, PREPARED):
             if excuse := self._find_excuse(bank, run):
-                self._exemptions[bank] = f"from {self.name}, as {excuse}"
+                self._exemptions[bank] = f"it need not decide, as {excuse}"
             elif bank in self.last_entries:
                 self._report_uncertain_bank(bank)
             else:

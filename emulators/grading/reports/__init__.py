@@ -3,7 +3,7 @@
 Each sentence is in the module that lays it out. To change one, find it in this list:
 
 - `text_report`: the line of a case, the labels in the explanation of a failure ("expected",
-  "look at", "in", "exempt"), the total ("7 of 11 points"), "Graded as a file based on …", "Not
+  "look at", "in", "left out"), the total ("7 of 11 points"), "Graded as a file based on …", "Not
   graded here: …", "Also failed in task …" and "Find the line". The terminal, pytest, the pages and
   the course platforms share these.
 - `terminal_layout`: what only `grade` prints, such as "2 more cases fail in the same way" and the

@@ -99,7 +99,7 @@ class Coverage:
             parts.append(f"{runs}, {network_types}, {format_size_range(self._sizes)} devices")
         parts.extend(note for note in self._notes if note)
         if self._exemptions:
-            parts.append(f"exempt in some runs: {format_exemptions(self._exemptions)}")
+            parts.append(f"left out in some runs: {format_exemptions(self._exemptions)}")
         if self.situations.missed:
             parts.append(f"not reached: {' / '.join(self.situations.missed)}")
         idle_checks = [

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from emulators.base.device_names import capitalize_first, device_name
-from emulators.base.outcomes import BAD
+from emulators.base.outcomes import BAD, SIGNS
 from emulators.visualization.description import (
     ERROR,
     NOBODY,
@@ -27,16 +27,8 @@ from emulators.visualization.sentences import (
     to_plain_text,
 )
 
-
-def format_failure_heading(step: Step, failure: Failure) -> str:
-    """Return the text before the sentence of a failure: a cross, and the failure's name.
-
-    The name is left out for an error, and if the step's only red light already shows it.
-    """
-    violated_titles = [light.title for light in step.lights if light.holds is False]
-    if violated_titles == [failure.title] or failure.title == ERROR:
-        return "✗ "
-    return f"✗ {failure.heading or failure.title}: "
+FAILURE_SIGN = f"{SIGNS[BAD]} "
+"""What stands before the sentence of a failure."""
 
 
 def is_failure_step(step: Step) -> bool:
@@ -77,7 +69,7 @@ def promote_failure_to_headline(step: Step, rows: Sequence[EventRow] = ()) -> St
         return step
     return replace(
         step,
-        sentence=(Part(format_failure_heading(step, failure)), *failure.sentence),
+        sentence=(Part(FAILURE_SIGN), *failure.sentence),
         above=_choose_aside(step, failure, rows),
         detail=failure.beyond,
         broadcast=None,

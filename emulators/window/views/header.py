@@ -237,6 +237,7 @@ def _format_listing(lights: Sequence[Light], has_ended: bool, theme: Theme) -> s
         status = classify_light(light, has_ended)
         name = escape(f"{SIGNS[status]} {light.title}")
         style = f"color:{theme.get_tone_color(status)}; white-space:nowrap; padding-right:16px"
-        rows.append(f"<tr><td style='{style}'>{name}<td>{escape(light.text)}")
+        text = "<br>".join(escape(part) for part in (light.sentence, light.text) if part)
+        rows.append(f"<tr><td style='{style}'>{name}<td>{text}")
     note = "" if has_ended else f"<p><b>{_PRELIMINARY_NOTE}</b></p>"
     return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"

@@ -9,7 +9,7 @@ from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtGui import QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QWidget
 
-from emulators.visualization.failure.wording import format_failure_heading, is_failure_step
+from emulators.visualization.failure.wording import FAILURE_SIGN, is_failure_step
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.banner import paint_strip
@@ -64,12 +64,12 @@ class FailureStrip(QWidget):
         self.setVisible(bool(self._spans))
 
     def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
-        """Return the heading of the failure and its sentence, unless the headline has them."""
+        """Return the sentence of the failure, unless the headline has it."""
         step = snapshot.step
         failure = step.failure
         if failure is None or is_failure_step(step):
             return []
-        spans = [Span(format_failure_heading(step, failure), size, theme.bad, bold=True)]
+        spans = [Span(FAILURE_SIGN, size, theme.bad, bold=True)]
         spans.extend(style_parts(failure.sentence, theme, size, theme.text))
         if failure.beyond not in step.detail:  # Otherwise the headline already has this note.
             spans.append(Span(f"   {failure.beyond}", size, theme.muted))

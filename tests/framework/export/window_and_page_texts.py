@@ -20,7 +20,7 @@ from emulators.scenarios.network import Network
 from emulators.visualization import description, story
 from emulators.visualization.failure.indicators import list_indicator_lines
 from emulators.visualization.failure.wording import (
-    format_failure_heading,
+    FAILURE_SIGN,
     is_failure_step,
     promote_failure_to_headline,
 )
@@ -74,9 +74,7 @@ def _seen(step, rows, last):
         "above": words(step.above).rstrip().removesuffix(":"),
         "sentence": words(step.sentence),
         "detail": step.detail,
-        "failure": format_failure_heading(step, failure) + words(failure.sentence)
-        if failure
-        else "",
+        "failure": FAILURE_SIGN + words(failure.sentence) if failure else "",
         "lights": [
             label.text for label in list_indicator_lines(step.lights, step.is_end, step.failure)[0]
         ],

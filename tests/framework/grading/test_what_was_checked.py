@@ -51,7 +51,7 @@ def test_a_case_may_demand_that_each_judgement_has_something_to_judge(tmp_path):
 
 def test_a_pass_names_who_was_exempt_and_why(tmp_path):
     verdict = verdict_of(handed_in(tmp_path), lambda run: run.exempt(1, "it is switched off"))
-    assert verdict.looked_at.endswith("exempt in some runs: device 1 (it is switched off)")
+    assert verdict.looked_at.endswith("left out in some runs: device 1 (it is switched off)")
 
 
 def test_a_missing_attribute_is_named_and_is_no_failure(tmp_path):

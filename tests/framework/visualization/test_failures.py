@@ -125,7 +125,7 @@ def opened(config):
             "Relay",
             ":one_leader",
             "“One leader” is false when device 2 has leads True and device 1 has leads True",
-            "violates one leader",
+            "goes wrong here",
         ),
         ("Relay", ":Odd", "Device 2 delivers an even number", "deliver 2"),
         ("Clumsy", "none", "Device 2 fails in line 44 of relay.py: ZeroDivisionError", "fails"),

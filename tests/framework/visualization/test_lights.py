@@ -13,7 +13,7 @@ from tests.framework.command_line import ROOT
 
 OPEN_SO_FAR = Light("a", "a", None, "")
 HOLDS = Light("b", "b", True, "")
-VIOLATED = Light("safety", "safety", False, "", 7)
+VIOLATED = Light("word counts", "word counts", False, "", 7, sentence="Every word is counted.")
 DEADLOCK = Light("deadlock", "deadlock", False, "", 9)
 RAISED = Light("no failure", "no failure", False, "", 3)
 BLOCKED = Light("all decide", "all decide", None, "", outcome="blocked")
@@ -29,9 +29,9 @@ IDLE = Light("fairness", "fairness", None, "", outcome="nothing to judge")
         ([HOLDS, HOLDS, IDLE], True, "✓ 2 properties hold", "good"),
         ([IDLE, IDLE], True, "○ nothing to check", ""),
         ([HOLDS, OPEN_SO_FAR, OPEN_SO_FAR], True, "○ 2 properties not checked", "open"),
-        ([OPEN_SO_FAR, UNJUDGED], False, "○ termination: not checked", "open"),
-        ([HOLDS, UNJUDGED, BLOCKED], True, "○ all decide: blocked", "open"),
-        ([HOLDS, BLOCKED, VIOLATED], False, "✗ safety is violated", "bad"),
+        ([OPEN_SO_FAR, UNJUDGED], False, "○ “termination”: not checked", "open"),
+        ([HOLDS, UNJUDGED, BLOCKED], True, "○ the check “all decide” is blocked", "open"),
+        ([HOLDS, BLOCKED, VIOLATED], False, "✗ not true: “Every word is counted”", "bad"),
         ([HOLDS, DEADLOCK], True, "✗ deadlock", "bad"),
         ([HOLDS, RAISED], True, "✗ error", "bad"),
     ],
@@ -43,8 +43,9 @@ def test_the_indicator_names_the_worst_outcome(lights, has_ended, text, tone):
 
 def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line():
     assert list_indicator_labels([DEADLOCK, VIOLATED], True) == [
-        ("✗ safety is violated, and 1 more", "bad", 7),
-        ("✗ 2 violated", "bad", 7),
+        ("✗ not true: “Every word is counted”, and 1 more", "bad", 7),
+        ("✗ the check “word counts” fails, and 1 more", "bad", 7),
+        ("✗ 2 checks fail", "bad", 7),
     ]
 
 
@@ -53,7 +54,11 @@ def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line()
     ("run", "actions", "text"),
     [
         ((6, "PAXOS", "sync", 5), [], "✓ all 7 properties hold"),
-        ((6, "PAXOS", "sync", 5), ["crash 4"], "○ 7 properties hold; device 4 is exempt"),
+        (
+            (6, "PAXOS", "sync", 5),
+            ["crash 4"],
+            "○ 7 properties hold; some checks do not apply to device 4",
+        ),
         ((10, "BlockchainNetwork", "sync", 4), ["partition 0 1"], "○ "),
         ((10, "BlockchainNetwork", "sync", 6), ["partition 0 1"], "○ "),
         (
@@ -73,6 +78,32 @@ def test_the_indicator_is_green_only_if_nothing_was_left_out(run, actions, text)
     label = list_indicator_labels(end.lights, end.is_end, end.failure, end.caveat)[0]
     assert label.text.startswith(text)
     assert " hold" not in end.detail
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("run", "action"),
+    [
+        ((9, "MapReduceNetwork", "sync", 6), "crash 1"),
+        ((19, "TwoPhaseCommit", "sync", 4), "crash 0"),
+        ((19, "TwoPhaseCommit", "sync", 4), "crash 1"),
+        ((1, "Gossip", "sync", 4), "crash 0"),
+    ],
+)
+def test_the_end_of_a_run_is_told_without_the_name_of_a_property(run, action):
+    config, stepper = in_steps(with_default_checks(RunConfig(*run, 1, ROOT / "tests/solutions")))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.go_to(5)
+        stepper.do(action)
+        stepper.finish()
+        end = lookahead.describe_step(config, stepper, stepper.position)
+        verdict = lookahead.findings.verdict
+    label = list_indicator_labels(end.lights, end.is_end, end.failure, end.caveat)[0]
+    shown = " ".join([label.text, end.detail, str(verdict.without_property_names())])
+    names = [judgement.name for judgement in verdict.judgements if "_" in judgement.name]
+    assert names
+    for jargon in ("exempt", "violated", *names):
+        assert jargon not in shown
 
 
 def test_a_run_without_properties_has_no_indicator():

@@ -31,7 +31,7 @@ def test_the_reported_failure_leads_although_the_run_is_a_deadlock(app, tmp_path
     verdict = grade_case(mutant.select_cases(load_cases(1))[0], submission)
     step = open_recording(verdict, 1, tmp_path)
     assert text_of(step.failure.sentence) == verdict.happened
-    assert "“everybody learns everything” fails" in str(verdict.evidence.played)
+    assert "the check “everybody learns everything” fails" in str(verdict.evidence.played)
 
 
 def test_the_reported_failure_is_named_after_a_print_was_added(app, tmp_path):

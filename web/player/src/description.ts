@@ -162,6 +162,8 @@ export interface PropertyStatus {
   step: number;
   /** Set if the property will neither hold nor be violated. */
   outcome?: string;
+  /** What the property demands, if it is violated or blocked. */
+  sentence?: string;
 }
 
 /** A text in the indicator of the properties. Its `tone` is a CSS class. */
@@ -193,8 +195,6 @@ export interface PrintedLine {
 export interface Failure {
   /** The name of a property, `deadlock`, or `error` for an exception. */
   title: string;
-  /** Replaces the title in front of the sentence, unless it is empty. */
-  heading: string;
   sentence: Sentence;
   step: number;
   devices: number[];

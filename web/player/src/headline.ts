@@ -3,7 +3,7 @@
  * The wording of failures follows `emulators/visualization/failure/wording.py`.
  */
 
-import type { Caption, Failure, PrintedLine, PropertyStatus, Step } from "./description";
+import type { Caption, PrintedLine, Step } from "./description";
 import { type Content, createElement, getElement, renderSentence } from "./elements";
 import { createTextPart, formatDeviceName, formatSentence } from "./sentences";
 
@@ -27,7 +27,7 @@ export function showHeadline(step: Step, mergesBroadcasts: boolean): void {
 }
 
 /** Show a reminder of the failure at the steps after it. At its own step, the failure is the headline. */
-function showEarlierFailure({ failure, number, lights, detail }: Step): void {
+function showEarlierFailure({ failure, number, detail }: Step): void {
   const banner = getElement("#failure");
   banner.replaceChildren();
   if (!failure || failure.step === number) {
@@ -35,20 +35,10 @@ function showEarlierFailure({ failure, number, lights, detail }: Step): void {
     return;
   }
   banner.hidden = false;
-  banner.append(createElement("b", "bad", formatFailureHeading(failure, lights)), ...renderSentence(failure.sentence));
+  banner.append(createElement("b", "bad", "✗ "), ...renderSentence(failure.sentence));
   if (failure.beyond && !detail.toLowerCase().includes(failure.beyond.toLowerCase())) {
     banner.append(" ", createElement("small", "soft", failure.beyond));
   }
-}
-
-/**
- * Return the prefix for the sentence that describes a failure, such as "✗ Agreement: ". The prefix is only the cross if
- * the failure is an exception, or if the indicator in the header already names the violated property.
- */
-function formatFailureHeading({ title, heading }: Failure, properties: PropertyStatus[]): string {
-  const violations = properties.filter(({ holds }) => holds === false);
-  const isInIndicator = violations.length === 1 && violations[0]!.title === title;
-  return title === "error" || isInIndicator ? "✗ " : `✗ ${heading || title}: `;
 }
 
 /** Show what the program printed last before a failure, at the steps that concentrate on that failure. */

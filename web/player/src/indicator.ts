@@ -45,7 +45,8 @@ export class PropertyIndicator {
   private openList(step: Step): void {
     const items = listProperties(step).map((property) => {
       const title = this.renderTitle(property, step);
-      return createElement("li", "", title, createElement("p", "soft", property.text));
+      const text = [property.sentence, property.text].join("\n").trim();
+      return createElement("li", "", title, createElement("p", "soft", text));
     });
     this.menu.open(this.element.getBoundingClientRect(), ["Properties"], [createElement("ul", "", ...items)]);
   }

@@ -299,8 +299,8 @@ describe("with a program that gets stuck", () => {
     await student.type("--lecture 0 --algorithm PingPong --type async --devices 3");
     const player = await student.playerFrame();
     await player.press("#next", "End");
-    assert.match(await student.text("#verdict"), /all_received hold/);
-    assert.doesNotMatch(await player.innerText("#headline.end"), /all_received hold/);
+    assert.match(await student.text("#verdict"), /properties hold/);
+    assert.doesNotMatch(await player.innerText("#headline.end"), /properties hold/);
   });
 
   test("a live run waits at its last step, until it is ended", async () => {
