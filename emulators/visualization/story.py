@@ -25,7 +25,7 @@ from emulators.visualization.failure.wording import is_failure_step, promote_fai
 from emulators.visualization.history import UNDELIVERABLE, Arrow, EventIndex, Span
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.network.board import Board, BoardBuilder
-from emulators.visualization.network.pills import Pill, build_pill
+from emulators.visualization.network.pills import Pill, build_event_pill
 from emulators.visualization.sentences import collect_device_names, format_event_row
 
 _CONTEXT_LINES = 12
@@ -165,7 +165,7 @@ def illustrate_story(story: Story) -> Story:
     """Add the drawings and wordings that the HTML page needs, since it cannot compute them."""
     device_count = len(story.steps[-1].devices)
     pills = tuple(
-        None if event.source is None else build_pill(event.text, event.marks, device_count)
+        None if event.source is None else build_event_pill(event, device_count)
         for event in story.rows
     )
     return replace(

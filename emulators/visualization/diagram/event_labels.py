@@ -92,7 +92,7 @@ class EventLabeler:
         self._write_legend()
         unlabeled_bars = []
         for bar in self._bars:
-            fits_inside = self._label_bar_inside(bar)
+            fits_inside = self._label_bar_inside(bar, self._format_bar(bar))
             if not fits_inside:
                 unlabeled_bars.append(bar)
         self._write_failure_notes()
@@ -129,9 +129,8 @@ class EventLabeler:
         text = format_operation(self._visible.history, bar.span, self._grid.axis.row_count)
         return f"✗ {text}" if bar.is_wrong else text
 
-    def _label_bar_inside(self, bar: OperationBar) -> bool:
-        """Try to write an operation into its bar, and return whether it fits."""
-        text = self._format_bar(bar)
+    def _label_bar_inside(self, bar: OperationBar, text: str) -> bool:
+        """Try to write a text into the bar of an operation, and return whether it fits."""
         box = bar.box
         is_finished = bar.answer is not None
         right_padding = _BAR_PADDING if is_finished else _POINTED_END_PADDING
@@ -152,15 +151,34 @@ class EventLabeler:
         return True
 
     def _label_bar_outside(self, bar: OperationBar) -> None:
-        """Write an operation above or below its bar."""
+        """Write an operation above or below its bar, but not along that of another operation."""
         is_essential = self._visible.is_prominent(bar.span) or self._visible.current_row in bar.rows
         cost_limit = ESSENTIAL if is_essential else BOLD_ARROW_COST
         text = self._format_bar(bar)
         style = LabelStyle(_choose_bar_ink(bar), bold=True)
         places = place_around(bar.box, _NEAR_GAP_TO_BAR, _FAR_GAP_TO_BAR)
-        self._labels.add(LabelRequest(text, style, places, cost_limit))
+        label = LabelRequest(text, style, places, cost_limit)
+        if self._labels.add(label._replace(container=self._find_own_stretch(bar))) is None:
+            if is_essential:
+                self._labels.add(label)
+            else:
+                self._label_bar_inside(bar, bar.span.text)
         if bar.answer is None and self._visible.is_prominent(bar.span):
             self._labels.add(LabelRequest(_NOT_FINISHED, LabelStyle("muted"), places))
+
+    def _find_own_stretch(self, bar: OperationBar) -> Box:
+        """Return the columns in which a label runs along a bar more than along its neighbors."""
+        own = bar.box
+        left = 0.0
+        right = self._grid.width
+        for other in self._bars:
+            if other.span.device != bar.span.device:
+                continue
+            if other.span.start < bar.span.start:
+                left = max(left, other.box.x + other.box.width - own.width / 2)
+            elif other.span.start > bar.span.start:
+                right = min(right, other.box.x + own.width / 2)
+        return Box(left, 0, right - left, self._grid.bottom)
 
     # -- failures
 

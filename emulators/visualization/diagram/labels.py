@@ -62,7 +62,7 @@ class LabelRequest(NamedTuple):
     cost_limit: float = MARKER_COST
     """The label is left out unless it has a place that costs less than this."""
     container: Box | None = None
-    """An occupied box that the label has to lie inside."""
+    """A box that the label has to lie inside, even if it is an occupied one."""
 
 
 class Obstacle(NamedTuple):

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 from msgspec.structs import replace
 
 from emulators.base.device_names import choose_name
+from emulators.events.model import RawEvent, is_switch_off
 from emulators.visualization.annotations import flag_changes
 from emulators.visualization.description import Change, DeviceView, Mark, Place
 from emulators.visualization.narration.device_inspection import DeviceSnapshot
@@ -38,6 +39,16 @@ _STATUS_BY_FLAG = {
     "liar": "",
 }
 """All flags, the most important first, with the words for each."""
+
+
+def classify_for_flags(event: RawEvent) -> str:
+    """Return the kind under which `FLAG_CHANGES` would list an event."""
+    kind, _, _, subject = event
+    if is_switch_off(event):
+        return "crash:off"
+    if kind == "pause" and subject is not None:  # A device that is only slower still runs.
+        return "pause:slow"
+    return kind
 
 
 def build_device_view(

@@ -26,7 +26,6 @@ from emulators.events.model import (
     Observer,
     RawEvent,
     is_step_event,
-    is_switch_off,
 )
 from emulators.explanation.tracing.printed_lines import is_printed_by_program
 from emulators.inspection.source import refresh_line_cache
@@ -40,6 +39,7 @@ from emulators.visualization.narration.batch_tracker import BatchTracker
 from emulators.visualization.narration.broadcasts import SendSeries
 from emulators.visualization.narration.controls import ControlTracker
 from emulators.visualization.narration.device_inspection import DeviceInspector
+from emulators.visualization.narration.device_views import classify_for_flags
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.handling_tracker import HandlingTracker
 from emulators.visualization.narration.headline import compose_headline
@@ -337,7 +337,7 @@ class Narrator(Observer, ProgramRewriter):
 
         self._controls.note_event(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
-            self.scene.note_event("crash:off" if is_switch_off(event) else kind, device)
+            self.scene.note_event(classify_for_flags(event), device)
         elif kind == "live":  # It may bring back the devices that have finished.
             self.scene.dirty_devices.update(run.ports)
 

@@ -119,10 +119,11 @@ class LinkLayout:
         for may_cover_arrows in (False, True):
             for link, curve in zip(links, curves, strict=True):
                 self._labeler.put_label(link, curve, may_cover_arrows=may_cover_arrows)
-        if len(flight_spots) <= _MAX_PILLS:
-            for spot in flight_spots:
-                sign_position = spot.curve.at(spot.share, self._flight_offset)
-                self._labeler.put_flight_pill(self._get_pill(spot.row), spot, sign_position)
+        if len(flight_spots) > _MAX_PILLS:
+            flight_spots = [spot for spot in flight_spots if self._get_pill(spot.row).is_copy]
+        for spot in flight_spots[:_MAX_PILLS]:
+            sign_position = spot.curve.at(spot.share, self._flight_offset)
+            self._labeler.put_flight_pill(self._get_pill(spot.row), spot, sign_position)
 
     def find_message_path(self, source: int, destination: int) -> MessagePath:
         """Return the path of the messages from one device to another, without drawing it."""
@@ -264,13 +265,16 @@ class LinkLayout:
         """Draw a token, or a triangle that points along the curve, and return its clickable box."""
         position = spot.curve.at(spot.share, self._flight_offset)
         box = Box.around(position, _FLIGHT_SIZE, _FLIGHT_SIZE)
-        if self._get_pill(spot.row).holds:
+        pill = self._get_pill(spot.row)
+        if pill.holds:
             piece = Piece(self._token, position, box, row=spot.row)
         else:
             point_ahead = spot.curve.at(spot.share + _DIRECTION_PROBE, self._flight_offset)
             tip = position.move_towards(point_ahead, distance=0.5)
             corners = flatten_points(compute_arrow_head(tip, position, size=1.0))
             triangle = Shape("polygon", corners, fill=spot.ink, opacity=opacity)
+            if pill.is_copy:
+                triangle = replace(triangle, ink=spot.ink, fill="surface")
             piece = Piece([triangle], box=box, row=spot.row)
         self._sheet.back.append(piece)
         return box

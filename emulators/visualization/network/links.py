@@ -223,7 +223,7 @@ def build_wait_links(step: Step) -> tuple[Link, ...]:
 
 
 def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) -> tuple[Link, ...]:
-    """Return arrows for a step's messages, for one that decides its failure, and for lost ones.
+    """Return arrows for a step's messages, losses and copies, and for one that decides its failure.
 
     `rows` are the events of the run. With `together`, all messages of a broadcast are included.
     """
@@ -233,7 +233,7 @@ def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) ->
     if step.is_focused and step.failure and step.failure.focus:
         decisive_index = step.failure.focus.decisive
         indices.append(decisive_index)
-    indices += _find_losses(step, rows)
+    indices += _find_losses_and_copies(step, rows)
 
     links_by_message: dict[int, Link] = {}
     for index in indices:
@@ -261,13 +261,13 @@ def _select_per_channel(indices: Sequence[int], rows: Sequence[EventRow]) -> lis
     ]
 
 
-def _find_losses(step: Step, rows: Sequence[EventRow]) -> list[int]:
-    """Return the indices of the last events in which a step loses a message, the newest first."""
+def _find_losses_and_copies(step: Step, rows: Sequence[EventRow]) -> list[int]:
+    """Return the indices of the last events in which a step loses or duplicates a message."""
     indices = []
     for index in reversed(range(min(step.rows, len(rows)))):
         if rows[index].step < step.number:
             break
-        if rows[index].kind == "lose":
+        if rows[index].kind in ("lose", "duplicate"):
             indices.append(index)
     return indices[:_MAX_LOST_MESSAGES]
 
@@ -285,7 +285,7 @@ def _build_message_link(event: EventRow, relative_row: int, is_decisive: bool) -
         pen = _make_pen("bad", width=0.34)
     else:
         pen = _make_pen(get_device_color(source), width=0.26)
-    reach = _SEND_REACH if event.kind == "send" else 1.0
+    reach = _SEND_REACH if event.kind in ("send", "duplicate") else 1.0
     return Link(source, destination, pen, head="solid", reach=reach, row=relative_row)
 
 

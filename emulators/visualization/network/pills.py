@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from emulators.visualization.abbreviation import list_abbreviations
 from emulators.visualization.annotations import describe_annotation_value, has_held_item
-from emulators.visualization.description import Mark
+from emulators.visualization.description import EventRow, Mark
 from emulators.visualization.drawing import measure_text
 from emulators.visualization.network.annotation_tiles import (
     DOT_GAP,
@@ -54,11 +54,19 @@ class Saying(Struct, frozen=True):
 class Pill(Struct, frozen=True):
     """The variants of the label of a message, the most complete one first.
 
-    A message that `holds` something is drawn as a token while it is in transit.
+    A message that `holds` something is drawn as a token while it is in transit. One that `is_copy`
+    has a hollow sign, and a label even among many messages.
     """
 
     sayings: tuple[Saying, ...] = ()
     holds: bool = False
+    is_copy: bool = False
+
+
+def build_event_pill(event: EventRow, devices: int) -> Pill:
+    """Return the pill for the message of an event, in a run with some number of devices."""
+    pill = build_pill(event.text, event.marks, devices)
+    return replace(pill, is_copy=True) if event.copy_of else pill
 
 
 @lru_cache(maxsize=4096)

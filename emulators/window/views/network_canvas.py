@@ -26,7 +26,7 @@ from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, comp
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.network.links import get_endpoints
-from emulators.visualization.network.pills import Pill, build_pill
+from emulators.visualization.network.pills import Pill, build_event_pill
 from emulators.visualization.network.traffic import Journey, Traffic
 from emulators.visualization.shapes import Box, Point
 from emulators.window.model.session import Session
@@ -245,7 +245,7 @@ class NetworkCanvas(QWidget):
         flights = [Flight(*get_endpoints(send), send.row) for send in sends]
 
         def build_message_pill(row: int) -> Pill:
-            return build_pill(events[row].text, events[row].marks, len(step.devices))
+            return build_event_pill(events[row], len(step.devices))
 
         def build_picture(em: float) -> NetworkPicture:
             return NetworkPicture(

@@ -25,7 +25,7 @@ from emulators.visualization.network.lane_table import LaneTable, fit_table
 from emulators.visualization.network.layout import NetworkPicture, compute_positions
 from emulators.visualization.network.layout_canvas import crosses
 from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.network.pills import build_pill
+from emulators.visualization.network.pills import build_event_pill
 from emulators.visualization.packing import pack_description
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import shift_shapes
@@ -97,6 +97,7 @@ def busy(seed, count, arrangement):
             *(at, kind, 0, 1, 1, dice.choice(WORDS), 0, at + 1),
             *(dice.randrange(count), dice.randrange(count), "Message"),
             parse_annotations(dice.choice([{}, {"holds": "token"}, {"dots": {"knows": [0, 2]}}])),
+            copy_of=1 if at == 2 else 0,
         )
         for at, kind in enumerate(["send", "send", "send", "receive", "lose"])
     ]
@@ -121,7 +122,7 @@ def parted(step, *splits):
 
 
 def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
-    pills = [build_pill(event.text, event.marks, len(step.devices)) for event in rows]
+    pills = [build_event_pill(event, len(step.devices)) for event in rows]
     board = BoardBuilder().build(step, rows, len(flights))
     return NetworkPicture(board, size, flights, pills.__getitem__, rows=step.rows, **options)
 
@@ -180,7 +181,7 @@ def _case(seed, count, arrangement, size):
     if seed % 3 == 0:
         splits.append(((0,), (2,)))
     step = parted(step, *splits)
-    pills = [build_pill(event.text, event.marks, count) for event in rows]
+    pills = [build_event_pill(event, count) for event in rows]
     pieces = picture_of(step, rows, flights, size, selected=2).pieces
     return {
         "given": pack_description((BoardBuilder().build(step, rows, len(flights)), pills)),

@@ -183,6 +183,15 @@ def test_operations_are_bars_that_tell_their_results():
     ]
 
 
+@pytest.mark.parametrize("width", [24, 30, 42])
+def test_the_label_of_a_short_operation_is_not_along_the_next_one(width):
+    first = ("invoke", 1, "append(b, 1)"), ("respond", 1, "B1")
+    told = story(2, *first, ("invoke", 1, "get(c)"), *relay(4))
+    diagram = drawn(told, viewport=HALL._replace(width=width))
+    labels = [shape for shape in diagram.shapes if "append" in shape.text]
+    assert all(label.at[0] < diagram.bars[2].x for label in labels)
+
+
 def test_a_crowd_is_folded_but_for_the_selected_device():
     assert drawn(CROWD, 0).grid.names == [*"012345", "34 others"]
     assert drawn(CROWD, 0, device=20).grid.names == [*"012345", "20", "33 others"]

@@ -16,12 +16,14 @@ from emulators.visualization.diagram.grid import HEADING_HEIGHT, build_grid
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
 from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.narration.device_views import FLAG_CHANGES, classify_for_flags
 from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.network.layout import NetworkPicture
+from emulators.visualization.network.link_layout import Flight
 from tests.exercises.test_key_moments import solved
 from tests.framework.visualization.diagrams import DISTURBED, HALL, drawn, relay, story
-from tests.framework.visualization.networks import step_of
+from tests.framework.visualization.networks import picture_of, step_of
 
 # -- time
 
@@ -131,6 +133,12 @@ def test_a_message_that_is_held_up_reaches_beyond_the_present(fault):
     assert diagram.lines[0].tip.x > max(point.x for point in diagram.points.values())
 
 
+def test_a_slowdown_is_not_shown_as_a_pause():
+    told = story(3, ("pause", 2, "3 times slower"), *relay(2))
+    assert "3 times slower" in [shape.text for shape in drawn(told).shapes]
+    assert classify_for_flags(("pause", 0, 2, "3 times slower")) not in FLAG_CHANGES
+
+
 # -- copies
 
 
@@ -147,6 +155,21 @@ def test_a_copy_has_an_arrow_apart_from_every_other(number):
 def test_a_copy_and_its_original_each_have_a_label(fates):
     told = story(2, ("send", 1, 0, 1, "ping"), ("duplicate", 2, 1), *fates)
     assert {"ping", "ping (copy)"} <= {shape.text for shape in drawn(told).shapes}
+
+
+def test_the_network_has_an_arrow_for_a_new_copy_beside_the_original():
+    send, duplicate = story(2, ("send", 1, 0, 1, "ping"), ("duplicate", 2, 1)).rows
+    step = replace(step_of([{}] * 2), number=0, rows=2, event=0)
+    links = BoardBuilder().build(step, [send, replace(duplicate, step=0)], 2).messages
+    assert [link.row for link in links] == [-2, -1]
+
+
+def test_a_copy_in_transit_has_a_label_even_among_many_messages():
+    sends = [("send", number, 0, 1, "ping") for number in range(1, 7)]
+    rows = story(3, *sends, ("send", 7, 1, 2, "pong"), ("duplicate", 8, 7)).rows
+    flights = [Flight(row.source, row.destination, row.row) for row in rows]
+    picture = picture_of(step_of([{}] * 3), rows, flights)
+    assert "pong (copy)" in {shape.text for piece in picture.pieces for shape in piece.shapes}
 
 
 # -- crashes

@@ -82,6 +82,7 @@ export interface Pill {
   sayings: PillVariant[];
   /** Whether the message carries a token. */
   holds: boolean;
+  is_copy?: boolean;
 }
 
 /** The parts of a board that seldom change. */

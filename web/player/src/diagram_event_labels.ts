@@ -14,7 +14,7 @@ import {
 } from "./diagram_labels";
 import { MessageLabeler } from "./diagram_message_labels";
 import type { VisibleEvents } from "./diagram_visible";
-import type { Point } from "./geometry";
+import type { Box, Point } from "./geometry";
 
 const CAUSALITY_LEGEND = "◄ past · ► future · ○ concurrent";
 const UNFINISHED_NOTE = "not finished";
@@ -61,7 +61,7 @@ export class EventLabeler {
     if (this.visible.options.getRelation) this.placeCausalityLegend();
     const narrowBars: OperationBar[] = [];
     for (const bar of this.content.bars) {
-      if (!this.labelInsideBar(bar)) narrowBars.push(bar);
+      if (!this.labelInsideBar(bar, this.formatBarText(bar))) narrowBars.push(bar);
     }
     this.labelFailure();
     this.messageLabeler.labelEmphasizedMessages();
@@ -91,10 +91,9 @@ export class EventLabeler {
     return isWrong ? `✗ ${text}` : text;
   }
 
-  /** Write the text of an operation into its bar. Return false if it does not fit. */
-  private labelInsideBar(bar: OperationBar): boolean {
+  /** Write a text into the bar of an operation. Return false if it does not fit. */
+  private labelInsideBar(bar: OperationBar, text: string): boolean {
     const { labelPlacer } = this;
-    const text = this.formatBarText(bar);
     const { box, isFinished } = bar;
     const [left, top, width, height] = box;
     // The pointed end of an unfinished bar has no room for text.
@@ -115,19 +114,35 @@ export class EventLabeler {
     return true;
   }
 
-  /** Write the text of an operation above or below its bar. */
+  /** Write the text of an operation above or below its bar, but not along that of another operation. */
   private labelBesideBar(bar: OperationBar): void {
     const positions = proposeAroundBox(bar.box, [0.15, 0.8]);
     const isEssential = this.visible.isProminent(bar.span) || bar.rows.includes(this.visible.currentRow);
-    this.labelPlacer.placeLabel({
+    const label = {
       text: this.formatBarText(bar),
       style: { color: chooseBarInk(bar), bold: true },
       positions,
       costLimit: isEssential ? ESSENTIAL : BOLD_ARROW_COST,
-    });
+    };
+    if (!this.labelPlacer.placeLabel({ ...label, container: this.findOwnStretch(bar) })) {
+      if (isEssential) this.labelPlacer.placeLabel(label);
+      else this.labelInsideBar(bar, bar.span.text);
+    }
     if (!bar.isFinished && this.visible.isProminent(bar.span)) {
       this.labelPlacer.placeLabel({ text: UNFINISHED_NOTE, style: MUTED_STYLE, positions });
     }
+  }
+
+  /** Return the columns in which a label runs along a bar more than along its neighbors. */
+  private findOwnStretch({ span, box: [, , ownWidth] }: OperationBar): Box {
+    let left = 0;
+    let right = this.grid.width;
+    for (const { span: other, box: [x, , width] } of this.content.bars) {
+      if (other.device !== span.device) continue;
+      if (other.start < span.start) left = Math.max(left, x + width - ownWidth / 2);
+      if (other.start > span.start) right = Math.min(right, x + ownWidth / 2);
+    }
+    return [left, 0, right - left, this.grid.bottom];
   }
 
   private findBar(row: number): OperationBar | undefined {

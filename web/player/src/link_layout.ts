@@ -15,7 +15,7 @@ import { type DrawnMessage, LinkLabeler } from "./link_labels";
 import type { LinkRouter } from "./link_routing";
 import type { Piece, Sheet } from "./sheet";
 
-/** The most pills for current messages. Messages in transit have pills only if there are no more of them than this. */
+/** The most pills for current messages. Among more messages in transit than this, only copies have pills. */
 const MAX_PILLS = 4;
 /** Up to this many arrows or messages get careful treatment: they make detours, and labels keep off them. */
 const FEW_ARROWS = 12;
@@ -83,8 +83,8 @@ export class LinkLayout {
     for (const { link, curve } of drawnLinks) labeler.labelLink(link, curve, avoidedLines);
     // Labels that have found no place may now cover arrows.
     for (const { link, curve } of drawnLinks) labeler.labelLink(link, curve, []);
-    if (messagesInTransit.length > MAX_PILLS) return;
-    for (const message of messagesInTransit) {
+    const labeledMessages = messagesInTransit.filter(({ pill }) => pill.is_copy || messagesInTransit.length <= MAX_PILLS);
+    for (const message of labeledMessages.slice(0, MAX_PILLS)) {
       const position = getPointOnCurve(message.curve, message.share, this.inTransitOffset);
       labeler.labelMessageInTransit(message, position, avoidedLines);
     }
@@ -239,7 +239,8 @@ export class LinkLayout {
     const offset = this.inTransitOffset;
     if (pill.holds) return { shapes: this.tokenShapes, at: getPointOnCurve(curve, share, offset) };
     const corners = computeTravelingTriangle(curve, share, offset, IN_TRANSIT_TRIANGLE);
-    return { shapes: [{ kind: "polygon", at: corners, fill: color, opacity }] };
+    const style = pill.is_copy ? { ink: color, fill: "surface" } : { fill: color };
+    return { shapes: [{ kind: "polygon", at: corners, opacity, ...style }] };
   }
 }
 
