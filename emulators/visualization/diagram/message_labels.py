@@ -39,7 +39,7 @@ from emulators.visualization.diagram.labels import (
     Obstacle,
 )
 from emulators.visualization.diagram.visible import VisibleEvents
-from emulators.visualization.history import IN_TRANSIT, RECEIVED
+from emulators.visualization.history import IN_TRANSIT
 from emulators.visualization.shapes import Box, Point
 
 _MAX_ESSENTIAL_LABELS = 3
@@ -90,13 +90,16 @@ class MessageLabeler:
         self._bundles = sorted(self._bundle_arrows(lines, texts), key=self._rank)
 
     def _format_message(self, line: ArrowLine) -> str:
+        """Return the text of a message, with both versions if it has been changed by now."""
         events = self._visible.history.rows
-        text = events[line.arrow.start].text
-        if line.fate == RECEIVED and line.arrow.end is not None:
-            received_text = events[line.arrow.end].text
-            if received_text != text:
-                return f"{received_text} instead of {text}"
-        return text
+        arrow = line.arrow
+        latest_row = arrow.start
+        for row in (arrow.fault, arrow.end):
+            if row is not None and row < self._visible.grid.axis.row_count:
+                latest_row = row
+        sent_text = events[arrow.start].text
+        text = events[latest_row].text
+        return text if text == sent_text else f"{text} instead of {sent_text}"
 
     def _bundle_arrows(self, lines: Sequence[ArrowLine], texts: Sequence[str]) -> list[_Bundle]:
         """Return the bundles that may get a label. Concurrent messages get none."""

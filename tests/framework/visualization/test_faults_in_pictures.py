@@ -139,6 +139,13 @@ def test_a_slowdown_is_not_shown_as_a_pause():
     assert classify_for_flags(("pause", 0, 2, "3 times slower")) not in FLAG_CHANGES
 
 
+def test_a_changed_message_says_so_while_it_is_in_transit():
+    told = story(2, ("send", 1, 0, 1, "yes"), ("delay", 1))
+    send, fault = told.rows
+    told = replace(told, rows=(send, replace(fault, kind="corrupt", text="no")))
+    assert "no instead of yes" in [shape.text for shape in drawn(told).shapes]
+
+
 # -- copies
 
 

@@ -53,12 +53,12 @@ export class MessageLabeler {
   }
 
   /** Return the content of a message. If it was changed in transit, return both versions. */
-  private formatMessage({ arrow, fate }: PlacedArrow): string {
-    const { eventIndex } = this.visible;
-    const sentText = eventIndex.getEvent(arrow.start).text;
-    if (fate !== "received") return sentText;
-    const receivedText = eventIndex.getEvent(arrow.end!).text;
-    return receivedText === sentText ? sentText : `${receivedText} instead of ${sentText}`;
+  private formatMessage({ arrow: { start, fault, end } }: PlacedArrow): string {
+    const { eventIndex, grid } = this.visible;
+    const latestRow = [end, fault].find((row) => (row ?? Infinity) < grid.axis.rowCount) ?? start;
+    const sentText = eventIndex.getEvent(start).text;
+    const { text } = eventIndex.getEvent(latestRow);
+    return text === sentText ? text : `${text} instead of ${sentText}`;
   }
 
   /** Tell the label placer about the straight pieces of an arrow. A concurrent one is faint, and may be covered. */
