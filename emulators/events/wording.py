@@ -1,4 +1,4 @@
-"""The one table of what is said about each kind of event and fault.
+"""The one table of what is said about each kind of event, fault and action.
 
 Reports, captions and labels take their words for an event from here. `event_text` fills the
 sentences in for the terminal and for reports, and `visualization.sentences` does so in color for
@@ -77,7 +77,7 @@ WORDINGS = {
     "delay:hold": Wording("hold back", "{message} from {from} to {to} is held back"),
     "release": Wording("release", "{message} from {from} to {to} is released"),
     "release:several": Wording("release", "{text} messages that were held back are released"),
-    "corrupt": Wording("change", "{message} from {from} to {to} is altered in transit"),
+    "corrupt": Wording("change", "{message} from {from} to {to} is changed in transit"),
     "corrupt:lie": Wording("lie", "{device} lies: it sends {message} to {to}"),
     "corrupt:omitted": Wording("omit", "{device} omits a message that it should send"),
     "corrupt:forged": Wording("make up", "{from} makes up {message} for {to}"),
@@ -97,7 +97,7 @@ WORDINGS = {
     "heal:link": Wording("heal", "the link between {text} works again"),
     # The run as a whole, and what its user does.
     "round": Wording("round", "{text}"),
-    "pick": Wording("pick", "{message} from {from} to {to} comes next"),
+    "pick": Wording("pick", "{message} from {from} to {to} is delivered next"),
     "swap": Wording("swap", "the network is {text} from now on"),
     "request": Wording("request", "you ask {device} to {text}"),
     "live": Wording("live", "{text}"),
@@ -118,6 +118,49 @@ def wording_of(kind: str) -> Wording:
     An unknown kind gets a generic wording.
     """
     return WORDINGS.get(kind, _UNKNOWN_KIND)
+
+
+class ActionWording(NamedTuple):
+    """What an action of the user is called. In both forms, `{}` is what it applies to."""
+
+    command: str
+    """As in "lose message 5". Without its object, this is the entry in a menu."""
+    past: str = ""
+    """What follows "You" once it is done."""
+
+
+ACTION_WORDINGS = {
+    "pick": ActionWording("deliver {} next", "chose to deliver {} next"),
+    "lose": ActionWording("lose {}", "lost {}"),
+    "duplicate": ActionWording("duplicate {}", "duplicated {}"),
+    "delay": ActionWording("delay {}", "delayed {}"),
+    "hold": ActionWording("hold back {}", "held back {}"),
+    "release": ActionWording("release {}"),
+    "change": ActionWording("change {}"),
+    "crash": ActionWording("crash {}", "crashed {}"),
+    "restart": ActionWording("restart {}", "restarted {}"),
+    "pause": ActionWording("pause {}", "paused {}"),
+    "resume": ActionWording("resume {}", "resumed {}"),
+    "timeout": ActionWording("time out {}", "made {} time out"),
+    "cue": ActionWording("cue {}"),
+    "isolate": ActionWording("isolate {}"),
+    "partition": ActionWording("partition {}"),
+    "heal": ActionWording("heal the network", "healed the network"),
+    "swap": ActionWording("swap sync and async", "swapped sync and async"),
+    "live": ActionWording("go live", "made the run live"),
+    "end": ActionWording("end the live run", "ended the live run"),
+    "takeover": ActionWording("search from here"),
+}
+"""By kind of action. Menus, Undo, branches and notices all take their words from here."""
+# Recordings tell these apart from the actions above, but a menu does not.
+ACTION_WORDINGS["deliver"] = ACTION_WORDINGS["pick"]
+ACTION_WORDINGS["drop"] = ACTION_WORDINGS["lose"]
+ACTION_WORDINGS["repeat"] = ACTION_WORDINGS["duplicate"]
+
+
+def format_action_title(kind: str) -> str:
+    """Return the entry of a menu for a kind of action, such as "Deliver next"."""
+    return ACTION_WORDINGS[kind].command.replace(" {}", "").capitalize()
 
 
 class Effect(NamedTuple):

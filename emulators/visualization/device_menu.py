@@ -11,6 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.base.device_names import capitalize_first, list_devices
+from emulators.events.wording import format_action_title
 from emulators.scenarios.actions import combine_partitions
 from emulators.visualization.description import DeviceView, RequestView, Step
 from emulators.visualization.partitions import combine_splits
@@ -55,6 +56,10 @@ def list_offers(step: Step, index: int) -> list[Offer]:
 
 
 # -- the entries, in the order of the menu
+
+
+def _offer_action(kind: str, device: int) -> Offer:
+    return Offer(format_action_title(kind), f"{kind} {device}")
 
 
 def _offer_requests(step: Step, device: int) -> list[Offer]:
@@ -103,11 +108,11 @@ def _offer_network_changes(step: Step, device: int) -> list[Offer]:
     is_isolated = is_everyone_grouped and [device] in groups
     offers = []
     if len(step.devices) > 1 and not is_isolated:
-        offers.append(Offer("Isolate", f"isolate {device}"))
+        offers.append(_offer_action("isolate", device))
     if combine_splits(step.network.splits, len(step.devices)).groups:  # Cut links have no sides.
         offers.append(_offer_move(step, device, groups))
     if step.network.splits:
-        offers.append(Offer("Heal the network", "heal"))
+        offers.append(Offer(format_action_title("heal"), "heal"))
     return offers
 
 
@@ -128,13 +133,13 @@ def _offer_faults(step: Step, view: DeviceView, refused_actions: Collection[str]
     index = view.index
     comes_back = view.flags == ("ended",) and step.can_resume and index not in step.clients
     is_running = comes_back or not describe_stop(view)
-    offers = [Offer("Crash", f"crash {index}")] if is_running else []
-    offers.append(Offer("Restart", f"restart {index}"))
+    offers = [_offer_action("crash", index)] if is_running else []
+    offers.append(_offer_action("restart", index))
     is_paused = "paused" in view.flags or "pause" in refused_actions
     if is_running and not is_paused:
-        offers.append(Offer("Pause", f"pause {index}"))
+        offers.append(_offer_action("pause", index))
     elif is_paused and "resume" not in refused_actions:
-        offers.append(Offer("Resume", f"resume {index}"))
+        offers.append(_offer_action("resume", index))
     return offers
 
 

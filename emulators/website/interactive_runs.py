@@ -17,6 +17,7 @@ from emulators.bootstrap.progress import Progress
 from emulators.checklists.results import Run
 from emulators.checklists.verdicts import build_error_verdict, build_verdict
 from emulators.commands.configuration import prepare_data
+from emulators.events.wording import ACTION_WORDINGS
 from emulators.runs.config import RunConfig
 from emulators.runs.run_in_steps import in_steps
 from emulators.runs.stepping.live_offer import find_reason_to_go_live
@@ -30,23 +31,8 @@ from emulators.website.handles import HandleEdit, RunHandle, ShownAction
 from emulators.website.messages import Act, Judged, Outcome, UpdateCallback, ignore_update
 from emulators.website.run_with_actions import RunWithActions
 
-_VERB_BY_MESSAGE_ACTION = {
-    "pick": "picked",
-    "deliver": "picked",
-    "drop": "lost",
-    "hold": "held back",
-    "delay": "delayed",
-    "duplicate": "duplicated",
-    "repeat": "repeated",
-}
+_MESSAGE_ACTIONS = ("pick", "deliver", "drop", "hold", "delay", "duplicate", "repeat")
 """The actions on one message, whose first event is about that message."""
-_SENTENCE_BY_ACTION = {
-    "crash": "You crashed device {}",
-    "restart": "You restarted device {}",
-    "timeout": "You made device {} time out",
-    "live": "You made the run live",
-    "end": "You ended the live run",
-}
 
 
 def act_in_run(request: Act, tell: UpdateCallback = ignore_update) -> Outcome:
@@ -213,23 +199,25 @@ def _describe_effect(action: Action, description: str, effects: Sequence[EventRo
         for event in effects:
             if event.kind == "request" and event.device == action.subject:
                 return f"You asked device {action.subject} to {event.text}"
-    if action.kind in _SENTENCE_BY_ACTION and action.seconds is None:
-        return _SENTENCE_BY_ACTION[action.kind].format(action.subject)
+    wording = ACTION_WORDINGS.get(action.kind)
+    is_rule = action.kind in ("lose", "hold")
+    if wording is not None and wording.past and not is_rule and action.seconds is None:
+        return "You " + wording.past.format(f"device {action.subject}")
     return f"You chose “{description}”"
 
 
 def _describe_message_action(action: Action, effects: Sequence[EventRow]) -> str:
     event = effects[0]
-    message = f"“{event.text}” from device {event.source} to device {event.destination}"
-    sentence = f"You {_VERB_BY_MESSAGE_ACTION[action.kind]} {message}"
+    message = f"“{event.content}” from device {event.source} to device {event.destination}"
+    sentence = "You " + ACTION_WORDINGS[action.kind].past.format(message)
     if _is_pick(action) and _find_receipt(effects) is None:
-        sentence += ", which never receives it"
+        sentence += ", but it is never received"
     return sentence
 
 
 def _is_on_one_message(action: Action) -> bool:
     """Return whether an action names a message by its number, instead of a rule for many."""
-    return action.kind in _VERB_BY_MESSAGE_ACTION and action.subject != 0 and not action.details
+    return action.kind in _MESSAGE_ACTIONS and action.subject != 0 and not action.details
 
 
 def _is_pick(action: Action) -> bool:

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
+from emulators.events.wording import format_action_title
 from emulators.explanation.answer import Why
 from emulators.export.html_page import render_story_page
 from emulators.visualization.description import Refusal, Step
@@ -35,6 +36,10 @@ class Playing(Struct, frozen=True):
     """The description of the action that Undo would take back, or an empty string."""
     redo: str
     """The description of the action that Redo would restore, or an empty string."""
+    titles: tuple[tuple[str, str], ...] = tuple(
+        (kind, format_action_title(kind)) for kind in ("pick", "drop", "repeat", "hold", "release")
+    )
+    """Each kind of action on a message, with the text of its button."""
 
 
 def render_site_page(

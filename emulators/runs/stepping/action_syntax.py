@@ -14,6 +14,7 @@ from emulators.base.device_names import NO_NAMES, list_devices
 from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.message_selectors import MessageRule
+from emulators.events.wording import ACTION_WORDINGS
 from emulators.scenarios.actions import LINK_BASE, Action
 
 _ActionFields = dict[str, Any]
@@ -27,13 +28,6 @@ _RULE = re.compile(
     r"""(?P<selector>(?!(?:from|to)\b)[^\W\d]\w*|"(?:[^"\\]|\\.)+")?"""
     r"(?P<route>(?:(?:^| )(?:from|to) \d{1,9})*)"
 )
-_DESCRIPTION_TEMPLATES = {
-    "timeout": "time out device {}",
-    "move": "move device {} to the side of device {}",
-    "live": "go live",
-    "end": "end the live run",
-    "takeover": "search from here",
-}
 
 
 class ActionSyntax(NamedTuple):
@@ -206,7 +200,7 @@ _ALL_SYNTAXES = (
         keyword="lose",
         usage="N or RULE",
         description=(
-            "drop message N, or all future messages that match a delivery rule such as `all`, "
+            "lose message N, or all future messages that match a delivery rule such as `all`, "
             "`Vote to 2` or `from 0 to 1`"
         ),
         example="lose from 0 to 1",
@@ -320,7 +314,7 @@ _ALL_SYNTAXES = (
         keyword="partition",
         usage="GROUPS",
         description=(
-            "drop all messages between groups of devices, such as `0 1 | 2 3 4`; an unlisted "
+            "lose all messages between groups of devices, such as `0 1 | 2 3 4`; an unlisted "
             "device can still reach all the others"
         ),
         example="partition 0 1 | 2",
@@ -423,43 +417,45 @@ def _describe_arguments(syntax: ActionSyntax) -> str:
 
 
 def describe_action(action: Action) -> str:
-    """Describe an action in a few words, such as ``crash device 2``."""
-    if action.kind == "cut":
+    """Describe an action with the word of its menu, such as ``crash device 2``."""
+    kind = action.kind
+    if kind == "cut":
         # Both ends of the link are packed into the subject.
         first, second = divmod(action.subject, LINK_BASE)
-        return f"link between devices {first} and {second}"
-    if action.kind == "request":
+        return f"cut or restore the link between devices {first} and {second}"
+    if kind == "request":
         request = " ".join([action.method, *map(str, action.arguments)])
         return f"ask device {action.subject}: {request}"
-    if action.kind in _DESCRIPTION_TEMPLATES:
-        return _DESCRIPTION_TEMPLATES[action.kind].format(action.subject, action.destination)
-    text = _describe_verb_and_target(action)
-    if action.kind == "cue":
+    if kind == "move":
+        return f"move device {action.subject} to the side of device {action.destination}"
+    if kind == "partition" and len(action.groups) == 1:
+        kind = "isolate"
+
+    text = ACTION_WORDINGS[kind].command.format(_describe_target(action))
+    if kind == "cue":
         arguments = ", ".join(map(repr, action.arguments))
         text += f": {action.method}({arguments})"
-    elif action.kind == "change":
+    elif kind == "change":
         text += f": {action.field} = {action.value!r}"
     if action.seconds is not None:
         text += f" for {action.seconds:g} s"
     return text
 
 
-def _describe_verb_and_target(action: Action) -> str:
-    """Say what an action does to which devices or messages, such as ``lose message 5``."""
-    kind = action.kind
-    if kind == "partition":
-        verb = "partition" if len(action.groups) > 1 else "isolate"
-        sides = " | ".join(list_devices(group, NO_NAMES) for group in action.groups)
-        return f"{verb} {sides}"
-    if kind in ("crash", "restart", "pause", "resume", "cue"):
-        return f"{kind} device {action.subject}"
+def _describe_target(action: Action) -> str:
+    """Say which devices or messages an action applies to, such as ``message 5``."""
+    if action.kind == "partition":
+        return " | ".join(list_devices(group, NO_NAMES) for group in action.groups)
+    if action.kind in ("crash", "restart", "pause", "resume", "timeout", "cue"):
+        return f"device {action.subject}"
     if action.subject:  # Messages are numbered from 1, so 0 means that there is no subject.
-        return f"{kind} message {action.subject}"
-    if kind in ("lose", "hold"):  # Without a subject, these are rules for future messages.
-        text = f"{kind} every {action.message or 'message'}"
-        if action.sender is not None:
-            text += f" from device {action.sender}"
-        if action.destination is not None:
-            text += f" to device {action.destination}"
-        return text
-    return kind
+        return f"message {action.subject}"
+    if action.kind == "release":
+        return "the held messages"
+    # What remains is a rule for future messages, or an action that has no object.
+    text = f"every {action.message or 'message'}"
+    if action.sender is not None:
+        text += f" from device {action.sender}"
+    if action.destination is not None:
+        text += f" to device {action.destination}"
+    return text

@@ -12,6 +12,7 @@ from itertools import groupby
 from PyQt6.QtWidgets import QMenu, QWidget
 
 from emulators.base.device_names import capitalize_first
+from emulators.events.wording import format_action_title
 from emulators.properties import subjects
 from emulators.visualization.description import NOBODY, DeviceView
 from emulators.visualization.device_menu import Offer, format_request_name, list_offers
@@ -33,13 +34,7 @@ from emulators.window.widgets.labels import shorten_label
 
 _MAX_LISTED_DEVICES = 24
 _MAX_LISTED_MESSAGES = 12
-_MESSAGE_ACTION_TITLES = {
-    "pick": "Deliver this message next",
-    "drop": "Lose",
-    "duplicate": "Duplicate",
-    "hold": "Hold back",
-    "release": "Release",
-}
+_MESSAGE_ACTIONS = ("pick", "drop", "duplicate", "hold", "release")
 
 
 def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
@@ -163,8 +158,8 @@ def build_message_menu(
 
 def _add_message_actions(menu: QMenu, session: Session, serial: int) -> None:
     """Add an item for each thing that the user can do with the message that has this number."""
-    for kind, title in _MESSAGE_ACTION_TITLES.items():
+    for kind in _MESSAGE_ACTIONS:
         if not session.find_refusal(kind, serial):
             request = ("deliver",) if kind == "pick" else ("act", kind)
-            add_item(menu, title, partial(session.request, *request, serial))
+            add_item(menu, format_action_title(kind), partial(session.request, *request, serial))
     add_item(menu, "Why was it sent?", partial(session.ask, subjects.message(serial)))

@@ -39,9 +39,9 @@ goto 2 | Send PingMessage 0 -> 2: ping
 lose 1 | ping
 bookmark Lost | Bookmark at step 2: Lost
 undo | Undone: bookmark at step 2
-undo | Undone: drop message 1. Now at step 2
+undo | Undone: lose message 1. Now at step 2
 undo | you have not changed this run yet
-redo | Redone: drop message 1. Now at step 2
+redo | Redone: lose message 1. Now at step 2
 redo | Redone: bookmark at step 2
 redo | there is nothing to redo
 menu 1 | Isolate""",

@@ -162,7 +162,7 @@ def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
     ("run", "lines", "answer"),
     [
         (PAXOS, ["lose RequestAccept to 2"], "Done: lose every RequestAccept to device 2"),
-        (PAXOS, ["hold Accepted", "undo"], "Undone: hold every Accepted."),
+        (PAXOS, ["hold Accepted", "undo"], "Undone: hold back every Accepted."),
         (PAXOS, ["only RequestAccept"], "Only RequestAccept messages"),
         (CHORD, ["isolate 8", "undo"], "Undone: isolate node 8."),
         (CHORD, ["cut 0 8", "undo"], "Undone: link between client 0 and node 8."),

@@ -137,7 +137,7 @@ def test_a_restart_is_drawn_after_the_messages_that_were_lost_before_it():
 @pytest.mark.parametrize(
     ("action", "headline"),
     [
-        ("pick 22", "Transfer 100 from node 1 to node 0 comes next"),
+        ("pick 22", "Transfer 100 from node 1 to node 0 is delivered next"),
         ("end", f"{TRANSFER_IS_RELEASED}. The run continues to its end"),
         ("release", TRANSFER_IS_RELEASED),
     ],

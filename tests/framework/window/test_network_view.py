@@ -122,7 +122,7 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
     QTest.mouseClick(shown.network, LEFT, pos=message(shown, 3))
     settled(session)
     assert (session.events[-1].kind, session.events[-1].message) == ("receive", 3)
-    choose(shown, "Deliver this message next", message(shown, 2))
+    choose(shown, "Deliver next", message(shown, 2))
     assert (session.events[-1].kind, session.events[-1].message) == ("receive", 2)
     for text, kind in (("Crash", "crash"), ("Restart", "restart")):
         choose(shown, text, device(shown, 3))

@@ -220,7 +220,7 @@ def test_the_history_travels_and_compares(shown, session):
     settled(session)
     shown.show_panel("History")
     root = history.tree.topLevelItem(0)
-    assert root.child(0).text(0).startswith("● drop message")
+    assert root.child(0).text(0).startswith("● lose message")
     history._go_to_branch(root)
     settled(session)
     assert (session.snapshot.branch, session.snapshot.position) == (1, 6)

@@ -37,11 +37,12 @@ export interface Choice {
 }
 
 export class StepChoices {
-  /** `deviceMenus` has the menu of each device at the step, as Python provides it. */
+  /** `deviceMenus` has the menu of each device at the step. Python provides it, and the titles of the actions. */
   constructor(
     private readonly run: Run,
     private readonly step: Step,
     private readonly deviceMenus: DeviceMenuItem[][] = [],
+    private readonly titleByKind = new Map<string, string>(),
   ) {}
 
   /** Whether some message in transit could be delivered next. */
@@ -89,16 +90,18 @@ export class StepChoices {
   }
 
   private getMessageChoice(arrow: Arrow): Choice {
-    const createOption = (label: string, kind: string) => ({ label, action: { kind, subjects: [arrow.message] } });
+    const createOption = (kind: string) => (
+      { label: this.titleByKind.get(kind) ?? kind, action: { kind, subjects: [arrow.message] } }
+    );
     const refusal = this.explainUndeliverable(arrow);
     const isHeldBack = this.run.story.rows.some(
       ({ kind, message, step }) => kind === "delay" && message === arrow.message && step <= this.step.number,
     );
     const options = [
-      { ...createOption("Deliver next", "pick"), refusal },
-      createOption("Lose", "drop"),
-      createOption("Duplicate", "repeat"),
-      isHeldBack ? createOption("Release", "release") : createOption("Hold back", "hold"),
+      { ...createOption("pick"), refusal },
+      createOption("drop"),
+      createOption("repeat"),
+      createOption(isHeldBack ? "release" : "hold"),
     ];
     const holdStatus = isHeldBack ? "held back" : "";
     return { name: this.nameMessage(arrow), status: refusal || holdStatus, options };

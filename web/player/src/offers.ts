@@ -30,6 +30,8 @@ export interface InteractionData {
   /** Descriptions of the actions that Undo and Redo apply to. They are empty if there is none. */
   undo: string;
   redo: string;
+  /** Each kind of action on a message, with the text of its button. */
+  titles: [kind: string, title: string][];
 }
 
 export const NO_INTERACTION: InteractionData = {
@@ -39,6 +41,7 @@ export const NO_INTERACTION: InteractionData = {
   has_later: false,
   undo: "",
   redo: "",
+  titles: [],
 };
 
 /** Return the action for a command as it is typed in the terminal. Python parses everything after the first word. */

@@ -401,7 +401,8 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
   // Acting on the network
 
   get choices(): StepChoices {
-    return new StepChoices(this.run, this.step, this.interaction.menus[this.stepIndex]);
+    const { menus, titles } = this.interaction;
+    return new StepChoices(this.run, this.step, menus[this.stepIndex], new Map(titles));
   }
 
   override isClickable(target: ClickTarget): boolean {

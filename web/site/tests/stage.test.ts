@@ -214,7 +214,7 @@ describe("with a program that gets stuck", () => {
     await runTo(3);
     await inPlayer("#next").press("x");
     await student.page.keyboard.press("Enter");
-    await student.page.locator("#verdict", { hasText: "You picked" }).waitFor();
+    await student.page.locator("#verdict", { hasText: "You chose to deliver" }).waitFor();
     await waitForNewRun();
     await inPlayer("#choices :focus").waitFor();
     await student.page.emulateMedia({ colorScheme: "dark" });
@@ -253,7 +253,7 @@ describe("with a program that gets stuck", () => {
     await inPlayer(".typing input").press("Enter");
     await waitForVerdict("You chose “partition devices 0 and 1 | device 2”");
     await inPlayer('#choices [aria-label="Heal: device 0 – device 2"]').press("Space");
-    await student.page.locator("#verdict", { hasText: "You chose “heal”" }).waitFor();
+    await student.page.locator("#verdict", { hasText: "You healed the network" }).waitFor();
     await waitForNewRun();
   });
 
@@ -278,7 +278,7 @@ describe("with a program that gets stuck", () => {
     await mouse.up();
     await waitForVerdict("You chose “partition device 0 | devices 1 and 2”");
     await student.chooseInPlayer("#heal");
-    await waitForVerdict("You chose “heal”");
+    await waitForVerdict("You healed the network");
     await inPlayer("#next").press("Control+z");
     await waitForVerdict("You undid “heal”");
     await inPlayer("#next").press("Control+y");
