@@ -28,6 +28,7 @@ from emulators.stand_ins.output_capture import listening_to_output, suppress_out
 from emulators.visualization.description import NOBODY, EventRow, Step
 from emulators.visualization.failure.findings import RunFindings, apply_findings, collect_findings
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
+from emulators.visualization.narration.key_moment_tracker import KeyMomentTracker
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
 from emulators.visualization.narration.scene import MAX_INSPECTED_DEVICES
@@ -77,6 +78,8 @@ class Lookahead:
         self._branch_key: tuple[object, ...] = ()
         self._selected_device = NOBODY
         self._cached_steps: dict[int, Step] = {}
+        self._key_moments: KeyMomentTracker | None = None
+        """Those of the copy that the `rows` come from."""
         self._fallback: _Fallback | None = None
         self._copy: _Copy | None = None
         self._first_narrated_step = 0
@@ -144,6 +147,10 @@ class Lookahead:
                 )
         return None
 
+    def find_latest_key_step(self, number: int) -> int | None:
+        """Return the last key moment up to a step that has been described, or None."""
+        return None if self._key_moments is None else self._key_moments.find_latest_step(number)
+
     def select(self, config: RunConfig, index: int) -> None:
         """Choose the device whose state is shown. This matters if there are too many to inspect."""
         if index != self._selected_device and config.devices > MAX_INSPECTED_DEVICES:
@@ -173,6 +180,7 @@ class Lookahead:
             self._branch_key = branch_key
             self.findings = RunFindings()
             self.rows = ()
+            self._key_moments = None
             self._fallback = None
 
     # -- the run itself, once the copy has diverged
@@ -293,6 +301,7 @@ class Lookahead:
         # Keep the results of an earlier copy that has run further, or has reached the verdict.
         if len(narrator.rows) >= len(self.rows) and self.findings.verdict is None:
             self.rows = narrator.rows
+            self._key_moments = narrator.key_moments
             self.findings = collect_findings(build_current_result(config, emulator), narrator)
         self.files.update(narrator.inspector.files)
 

@@ -257,7 +257,8 @@ class KeyMomentTracker:
             if not is_repeat and _find_latest(self._lecture_steps, step) != step:
                 insort(self._lecture_steps, step)
 
-    def _find_latest_key_step(self, step: int) -> int | None:
+    def find_latest_step(self, step: int) -> int | None:
+        """Return the last key moment up to a step, or None."""
         candidates = (
             _find_latest(self._lecture_steps, step),
             _find_latest(self._faults.steps, step),
@@ -273,7 +274,7 @@ class KeyMomentTracker:
 
     def add_to(self, step: Step) -> Step:
         """Return a step with the latest key moment, and with the headline of its own one."""
-        key_step = self._find_latest_key_step(step.number)
+        key_step = self.find_latest_step(step.number)
         if key_step is None:
             return step
         if not self._is_outdated(key_step, step.number):

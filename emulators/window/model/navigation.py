@@ -126,12 +126,12 @@ class RunNavigator(WindowRunState):
         """Go to the previous key moment or the start. Without key moments, go to a change."""
         self.rebuild_if_closed()
         position = self.stepper.position
-        if moment := self.describe_step(max(position - 1, 0)).key_moment:
-            self.go_to(moment.step)
-        elif (
-            self.config.declared_lecture.picture.key_moments
-            or self.describe_step(position).key_moment
-        ):
+        current_step = self.describe_step(position)
+        # A step does not recall a key moment that a request has outdated, so ask the narrator.
+        key_step = self.lookahead.find_latest_key_step(position - 1)
+        if key_step is not None:
+            self.go_to(key_step)
+        elif self.config.declared_lecture.picture.key_moments or current_step.key_moment:
             self.go_to(0)
         else:
             self.go_to_change(forwards=False)

@@ -165,7 +165,11 @@ def test_a_message_in_transit_is_named_by_its_label_and_route(typed):
         (PAXOS, ["hold Accepted", "undo"], "Undone: hold back every Accepted."),
         (PAXOS, ["only RequestAccept"], "Only RequestAccept messages"),
         (CHORD, ["isolate 8", "undo"], "Undone: isolate node 8."),
-        (CHORD, ["cut 0 8", "undo"], "Undone: link between client 0 and node 8."),
+        (
+            CHORD,
+            ["cut 0 8", "undo"],
+            "Undone: cut or restore the link between client 0 and node 8.",
+        ),
         (CHORD, ["request 0 get 8", "undo"], "Undone: ask client 0: look up key 8."),
     ],
 )

@@ -124,6 +124,15 @@ def test_a_restart_replaces_a_key_moment_only_from_its_step_on():
         assert "blocked" in to_plain_text(play(run, step.number - 1).key_moment.sentence)
 
 
+def test_previous_key_moment_is_found_after_a_request_has_unpinned_it():
+    with opened(4, "RicartAgrawala", 3) as run:
+        crash = play(run, "live", "request 0 enter", 3, "crash 2")
+        step = play(run, crash.number + 1, "request 1 enter")
+        assert play(run, step.number + 1).key_moment is None
+        run.go_to_previous_key_moment()
+        assert play(run).key_moment.is_fault
+
+
 def test_a_restart_is_drawn_after_the_messages_that_were_lost_before_it():
     with opened(19, "TwoPhaseCommit", 4) as run:
         step = play(run, "z", "crash 0", "z", "z", "restart 0")
@@ -144,7 +153,7 @@ def test_a_restart_is_drawn_after_the_messages_that_were_lost_before_it():
 )
 def test_letting_a_held_message_go_ends_the_waiting_headline(action, headline):
     with opened(13, "Bank", 5) as run:
-        assert read(play(run, *HELD_TRANSFER))[0] == "Nothing happens until you act"
+        assert read(play(run, *HELD_TRANSFER))[0].endswith("try Release")
         assert read(play(run, action))[0] == headline
 
 

@@ -280,9 +280,9 @@ describe("with a program that gets stuck", () => {
     await student.chooseInPlayer("#heal");
     await waitForVerdict("You healed the network");
     await inPlayer("#next").press("Control+z");
-    await waitForVerdict("You undid “heal”");
+    await waitForVerdict("You undid “heal the network”");
     await inPlayer("#next").press("Control+y");
-    await waitForVerdict("You redid “heal”");
+    await waitForVerdict("You redid “heal the network”");
   });
 
   test("keys choose the sides of a partition", async () => {
