@@ -56,6 +56,7 @@ WORDINGS = {
     "log": Wording("log", "{device}: {text}", "{device}"),
     "call": Wording("call", "{device} calls {text}"),
     "end": Wording("end", "{device} has finished", note="ends", past="has finished"),
+    "end:unreceived": Wording("end", "{device} finishes without receiving {message} from {from}"),
     "fail": Wording(
         "fail", "{device} fails: {text}", "{device} fails", note="fails", past="has failed"
     ),

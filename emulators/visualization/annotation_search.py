@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import closing
+from functools import partial
 from itertools import pairwise, repeat
 
 from emulators.base.usage_error import UsageError, closest_match
@@ -133,6 +134,8 @@ def seek_key_moment(
     with suppress_output():
         copy = stepper.new_emulator(narrator)
         narrator.watch(copy, picture)
+        if any(action.step == 0 for action in stepper.branch.actions):
+            narrator.apply_initial_actions(partial(copy.advance, 0, once=True))
     copy.stop_condition = lambda: copy.is_idle
     try:
         is_over = False

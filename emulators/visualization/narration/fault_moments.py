@@ -2,7 +2,7 @@
 
 What counts as the first effect follows from the table of faults:
 
-- of a fault that hits a message: its receipt;
+- of a fault that hits a message: its receipt, or that its destination finishes without it;
 - of a fault of the network: the first message that it blocks;
 - of a fault that lasts at a device: the first message to that device;
 - of any other fault at a device: the next message that it sends.
@@ -18,6 +18,8 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from emulators.base.device_names import Names
 from emulators.course.key_moments import KeyMoments
 from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, ForgedEnvelope, LostEnvelope
@@ -27,6 +29,9 @@ from emulators.scenarios.fault_kinds import FAULT_BY_EVENT, REPAIR_EVENTS, Fault
 from emulators.visualization.description import NO_ROW, EventRow, Part, Sentence
 from emulators.visualization.partitions import Groups, combine_splits
 from emulators.visualization.sentences import build_event_sentence, capitalize, describe_partition
+
+_MAX_EARLIER_FAULTS = 2
+"""A headline has room for this many faults before the last one of its step."""
 
 
 class Rank(IntEnum):
@@ -51,6 +56,8 @@ class FaultMoment(NamedTuple):
     """A shorter template for when another sentence follows."""
     splits: tuple[Groups, ...] | None = None
     """The partitions in force, if the sentence is about all of them."""
+    earlier: tuple[FaultMoment, ...] = ()
+    """Other lasting faults that begin or end in the same step, which are told first."""
 
     def describe(self, names: Names, device_count: int, spare_clients: Sequence[int]) -> Sentence:
         """Return the sentence of the moment. A partition does not name the `spare_clients`."""
@@ -101,6 +108,8 @@ class FaultTracker:
 
         # The faults that wait for their first effect.
         self._by_message: dict[int, _FollowedFault] = {}
+        self._message_rows: dict[int, EventRow] = {}
+        """A row of each message in `_by_message`, if it has any."""
         self._by_destination: dict[int, _FollowedFault] = {}
         self._by_sender: dict[int, _FollowedFault] = {}
         self._by_receiver: dict[int, _FollowedFault] = {}
@@ -118,10 +127,15 @@ class FaultTracker:
         kind, _, _, subject = event
         if by_user and (kind == "heal" or (kind == "live" and not subject)):
             self._step_of_general_release = step
+        if kind == "lose":
+            self._forget_message(subject[SERIAL])
+
         if kind == "send":
             self._note_send(event, row, step)
         elif kind == "receive":
             self._note_receipt(event, row, step)
+        elif kind == "end":
+            self._note_end(event, step)
         elif kind == "lose" and isinstance(subject, LostEnvelope) and self._is_blocked(event):
             self._note_blocked_message(event, row, step)
         elif fault := FAULT_BY_EVENT.get(kind):
@@ -137,6 +151,11 @@ class FaultTracker:
         if rival is None:
             self.steps.append(step)
             self.steps.sort()  # The user can act at a step after a timer has begun the next one.
+        elif rival.rank == moment.rank == Rank.LASTING_FAULT:
+            earlier = [*rival.earlier, rival._replace(earlier=())]
+            if moment.splits is not None:  # Its sentence covers all changes of the network.
+                earlier = [other for other in earlier if other.row.device is not None]
+            moment = moment._replace(earlier=tuple(earlier[-_MAX_EARLIER_FAULTS:]))
         if rival is None or moment.rank >= rival.rank:
             self.moments[step] = moment
 
@@ -160,7 +179,8 @@ class FaultTracker:
         if not self._is_worth_following(kind, step, by_user):
             return
         case = "corrupt:forged" if isinstance(envelope, ForgedEnvelope) else kind
-        self._by_message[envelope[SERIAL]] = _FollowedFault(case, step)
+        if kind != "lose":
+            self._follow_message(envelope[SERIAL], row, _FollowedFault(case, step))
         if row is not None:
             self._add(step, FaultMoment(event, row, Rank.ACTION if by_user else Rank.BRIEF_FAULT))
 
@@ -221,7 +241,7 @@ class FaultTracker:
         _, _, _, (_, envelope) = notice
         if not self._is_worth_following("delay", step, by_user=False):
             return
-        self._by_message[envelope[SERIAL]] = _FollowedFault("delay", step)
+        self._follow_message(envelope[SERIAL], row, _FollowedFault("delay", step))
         if row is not None:
             template = WORDINGS["delay:hold"].sentence
             self._add(step, FaultMoment(notice, row, Rank.BRIEF_FAULT, template))
@@ -238,7 +258,7 @@ class FaultTracker:
         self._released.append(serial)
         if not by_user and self._by_message.keys().isdisjoint(self._released):
             return
-        self._by_message[serial] = self._release
+        self._follow_message(serial, row, self._release)
         if row is None:
             return
         template = WORDINGS["release"].sentence
@@ -260,11 +280,31 @@ class FaultTracker:
 
     # -- effects
 
+    def _follow_message(self, serial: int, row: EventRow | None, fault: _FollowedFault) -> None:
+        self._by_message[serial] = fault
+        if row is not None:
+            self._message_rows[serial] = row
+
+    def _forget_message(self, serial: int) -> _FollowedFault | None:
+        """Stop following a message, and return its fault if it has one."""
+        self._message_rows.pop(serial, None)
+        return self._by_message.pop(serial, None)
+
+    def _note_end(self, event: RawEvent, step: int) -> None:
+        """Note that a device finishes, perhaps before a message with a fault has reached it."""
+        _, _, device, _ = event
+        for serial, message_row in self._message_rows.items():
+            if message_row.destination == device and not self._by_message[serial].has_effect:
+                row = replace(message_row, row=NO_ROW, kind="receive", device=device)
+                template = WORDINGS["end:unreceived"].sentence
+                self._add(step, FaultMoment(event, row, Rank.EFFECT, template))
+                return
+
     def _note_send(self, event: RawEvent, row: EventRow | None, step: int) -> None:
         _, _, device, envelope = event
         if device == self._lying_device:
             self._lying_device = None
-            self._by_message[envelope[SERIAL]] = _FollowedFault("corrupt:lie", step)
+            self._follow_message(envelope[SERIAL], row, _FollowedFault("corrupt:lie", step))
             if row is not None:
                 template = WORDINGS["corrupt:lie"].sentence
                 self._add(step, FaultMoment(event, row, Rank.BRIEF_FAULT, template))
@@ -277,7 +317,7 @@ class FaultTracker:
         if not self._by_message and not self._by_receiver:
             return
         _, _, device, envelope = event
-        faults = (self._by_receiver.pop(device, None), self._by_message.pop(envelope[SERIAL], None))
+        faults = (self._by_receiver.pop(device, None), self._forget_message(envelope[SERIAL]))
         for fault in faults:
             if fault is not None and not fault.has_effect:
                 self._add_effect(fault, event, row, step)

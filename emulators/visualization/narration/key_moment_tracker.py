@@ -317,7 +317,8 @@ class KeyMomentTracker:
         """Return the headline and the aside of a step about which the lecture says nothing."""
         sentence = self._describe(step.number, step)
         names = collect_device_names(step.devices)
-        told = [sentence, build_event_sentence(self._get_current_row(fault), names)]
+        told = self._list_sentences(fault, step)
+        told.append(build_event_sentence(self._get_current_row(fault), names))
         if self._is_idle(step):  # The class also has to learn what the run waits for.
             notes = [note for note in split_notes(step.above) if note not in told]
             return join_sentences([sentence, step.sentence], _FULL_STOP), join_notes(notes)
@@ -353,14 +354,22 @@ class KeyMomentTracker:
         lecture_sentence = () if moment is None else highlight_devices(moment.text, names)
         if fault is None:
             return lecture_sentence
-        fault = fault._replace(row=self._get_current_row(fault))
         if moment is None or (number in self._action_by_step and not moment.follows_action):
-            return fault.describe(names, len(step.devices), step.spare_clients)
+            return join_sentences(self._list_sentences(fault, step), _FULL_STOP)
+        lead_in = fault._replace(template=fault.lead_in or fault.template)
+        sentences = self._list_sentences(lead_in, step)
         if fault.rank > Rank.EFFECT and moment.event == fault.event:
-            return lecture_sentence
-        fault = fault._replace(template=fault.lead_in or fault.template)
-        lead_in = fault.describe(names, len(step.devices), step.spare_clients)
-        return join_sentences([lead_in, lecture_sentence], _FULL_STOP)
+            sentences.pop()
+        return join_sentences([*sentences, lecture_sentence], _FULL_STOP)
+
+    def _list_sentences(self, fault: FaultMoment, step: Step) -> list[Sentence]:
+        """Return the sentences for a fault and for those that it tells first."""
+        names = collect_device_names(step.devices)
+        fault = fault._replace(row=self._get_current_row(fault))
+        return [
+            moment.describe(names, len(step.devices), step.spare_clients)
+            for moment in (*fault.earlier, fault)
+        ]
 
     def _get_current_row(self, fault: FaultMoment) -> EventRow:
         """Return the row of a fault, which may have been reworded since its event."""

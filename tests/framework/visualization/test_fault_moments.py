@@ -15,7 +15,7 @@ from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.scenarios.network import Network
 from emulators.visualization.abbreviation import list_abbreviations
 from emulators.visualization.annotation_search import seek_key_moment
-from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.lookahead import Lookahead, NoChange
 from emulators.visualization.sentences import format_user_action, to_plain_text
 
 PROGRAM = """
@@ -124,6 +124,27 @@ def test_healing_has_the_message_of_its_step_as_a_note(config):
     story = tell(with_scenario(config, partition=[partition]))
     healing = story.steps[story.steps[-1].key_moment.step]
     assert to_plain_text(healing.above).startswith("Then: device 0 sends Tick")
+
+
+def test_faults_of_one_step_share_its_headline(config):
+    crashes = [{"device": 1, "at": "5r"}, {"device": 2, "at": "5r"}]
+    story = tell(with_scenario(config, crash=crashes))
+    assert list_moments(story)[0] == "Device 1 crashes. Device 2 crashes"
+
+
+def test_copy_that_comes_too_late_is_told_when_its_destination_finishes():
+    config = act(RunConfig(0, "PingPong", "sync", 3, seed=1), 1, "duplicate 1")
+    ending = "Device 1 finishes without receiving a copy of ping from device 0"
+    assert_moments(config, "is duplicated", ending)
+
+
+def test_search_passes_a_fault_from_before_the_first_step(config):
+    config, stepper = in_steps(config)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.do("crash 2")
+        assert lookahead.describe_step(config, stepper, 0).is_key_moment
+        with pytest.raises(NoChange):
+            list(seek_key_moment(config, stepper))
 
 
 def test_hold_of_an_adversary(config):
