@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection, Iterator
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +18,9 @@ from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
 from emulators.runs.run import Result, config_of, prepared
+from emulators.scenarios.actions import begins_with_fault
 from emulators.simulation.garbage_collection import rare_garbage_collection
+from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 
@@ -134,6 +137,8 @@ def run_with_recorder(
     ):
         recorder.watch(run.emulator, config.declared_lecture.picture)
         recorder.inspect_steps(inspected_steps)
+        if begins_with_fault(config.actions) and isinstance(run.emulator, SteppingEmulator):
+            recorder.begin_with(partial(run.emulator.advance, 0, once=True))
         yield run.go()
 
 

@@ -190,6 +190,11 @@ def stays_live(actions: Iterable[Action]) -> bool:
     return bool(mode_changes) and mode_changes[-1] == "live"
 
 
+def begins_with_fault(actions: Iterable[Action]) -> bool:
+    """Return whether the user has caused a fault before the first step."""
+    return any(action.step == 0 and action.fault_name for action in actions)
+
+
 def _normalize_details(kind: str, details: dict[str, Any]) -> dict[str, Any]:
     """Validate the details of an action, and give them the types that they will have in a replay.
 

@@ -30,7 +30,7 @@ from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.verdict import RunVerdict, verdict_of
-from emulators.scenarios.actions import Action
+from emulators.scenarios.actions import Action, begins_with_fault
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.untimed import UntimedTiming
 from emulators.simulation.timing.untimed_standstill import StandstillDetector
@@ -81,10 +81,10 @@ class RunWithActions:
             self._emulator.before_planned = self._before_action
             self._subtitle = describe_run_setup(handle.build_recorded_config(), self._emulator.seed)
             self._recorder.watch(self._emulator, self._config.declared_lecture.picture)
-            if handle.is_live:
+            if handle.is_live or begins_with_fault(self._config.actions):
                 # Step 0 must show the run as a live one, or its menus refuse the first request.
                 self._recorder.begin_with(lambda: self._emulator.advance(0, once=True))
-            elif self._config.actions:
+            if not handle.is_live and self._config.actions:
                 self._emulator.advance(self._config.actions[-1].step)
             if handle.is_live or self._emulator.is_open:
                 self._run_beyond_step(run, step)

@@ -8,6 +8,7 @@ import pytest
 from emulators.api.lectures import KeyMoments, Picture
 from emulators.base.time_units import ROUND
 from emulators.events.wording import wording_of_effect
+from emulators.export.repeated_run import run_with_recorder
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.scenarios.attack import Attack, Fault, MessageName
@@ -145,6 +146,12 @@ def test_search_passes_a_fault_from_before_the_first_step(config):
         assert lookahead.describe_step(config, stepper, 0).is_key_moment
         with pytest.raises(NoChange):
             list(seek_key_moment(config, stepper))
+
+
+def test_export_shows_a_fault_from_before_the_first_step_at_step_0(config):
+    recorder = RunRecorder()
+    with run_with_recorder(act(config, "crash 2"), recorder) as result:
+        assert recorder.build_story(result).steps[0].is_key_moment
 
 
 def test_hold_of_an_adversary(config):
