@@ -76,8 +76,10 @@ WORDINGS = {
     "duplicate": Wording("duplicate", "{message} from {from} to {to} is duplicated"),
     "delay": Wording("delay", "{message} from {from} to {to} is delayed"),
     "delay:hold": Wording("hold back", "{message} from {from} to {to} is held back"),
-    "release": Wording("release", "{message} from {from} to {to} is released"),
-    "release:several": Wording("release", "{text} messages that were held back are released"),
+    "delay:released": Wording("release", "{message} from {from} to {to} is released"),
+    "delay:released several": Wording(
+        "release", "{text} messages that were held back are released"
+    ),
     "corrupt": Wording("change", "{message} from {from} to {to} is changed in transit"),
     "corrupt:lie": Wording("lie", "{device} lies: it sends {message} to {to}"),
     "corrupt:omitted": Wording("omit", "{device} omits a message that it should send"),

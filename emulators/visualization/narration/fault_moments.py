@@ -261,9 +261,9 @@ class FaultTracker:
         self._follow_message(serial, row, self._release)
         if row is None:
             return
-        template = WORDINGS["release"].sentence
+        template = WORDINGS["delay:released"].sentence
         if len(self._released) > 1:
-            template = WORDINGS["release:several"].sentence.format(text=len(self._released))
+            template = WORDINGS["delay:released several"].sentence.format(text=len(self._released))
         is_own_action = by_user and step != self._step_of_general_release
         rank = Rank.ACTION if is_own_action else Rank.BRIEF_FAULT
         self._add(step, FaultMoment(notice, row, rank, template))

@@ -308,7 +308,9 @@ def next_change(config, walked):
 
 
 def test_a_change_of_a_mark_is_the_headline_although_its_message_is_lost():
-    assert "starts an election" in next_change(*after(RAFT, "live", "partition 0 | 1 | 2 | 3 | 4"))
+    config, walked = after(RAFT, "live", "partition 0 | 1 | 2 | 3 | 4")
+    assert next_change(config, walked).endswith("is lost at the partition")  # its first effect
+    assert "starts an election" in next_change(config, walked)
 
 
 @pytest.mark.slow

@@ -62,7 +62,10 @@ def test_undo_after_a_bookmark_leaves_the_action_before_it(begin):
     bookmark(session, "Healed")
     do(session, "undo")
     assert (session.snapshot.position, session.snapshot.captions) == (5, ())
-    assert (session.undo_text, session.redo_text) == ("Undo heal", "Redo bookmark at step 5")
+    assert (session.undo_text, session.redo_text) == (
+        "Undo heal the network",
+        "Redo bookmark at step 5",
+    )
 
 
 @pytest.mark.slow
