@@ -41,7 +41,7 @@ To add a kind of fault:
    `end_timed_faults`.
 4. Word its events in events/wording.py, and for exported files in export/frozen_text.py.
 5. Model it in explore/fault_model.py, or say there that a search leaves it out.
-6. Describe it in docs/reference/scenarios.md, and test its effect. Leave the built-in scenarios as
-   they are, since their runs are published.
+6. Describe it in docs/reference/scenarios.md, and check its contract in the tests'
+   fault_contracts.py. Leave the built-in scenarios as they are, since their runs are published.
 7. Run test_fault_kinds.py and test_frozen_text.py with ``--all``. They name what is still missing.
 """

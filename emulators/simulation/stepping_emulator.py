@@ -493,11 +493,11 @@ class SteppingEmulator(Simulation):
         `UserActions` and `Interventions` have one method for each kind, which is named after it.
         """
         if action.kind == "pick":
-            self._interventions.check_receiver_runs(action.subject)
-            port, envelope = self._interventions.take_message_to_deliver(action.subject)
+            self._interventions.check_can_arrive(action.subject)
+            port, envelope = self._interventions.take_message(action.subject)
             self._picker.pick(port, envelope)
         elif action.kind == "deliver":
-            self._interventions.check_receiver_runs(action.subject)
+            self._interventions.check_can_arrive(action.subject)
             self._picker.pick_under_schedule(action.subject)
         elif action.kind == "swap":
             self._swap_timing()

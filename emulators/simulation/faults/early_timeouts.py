@@ -99,13 +99,19 @@ class EarlyTimeouts(Observer):
         run = self._run
         if _is_ready(self._run, port):
             self._request(port, max_advance, cause)  # try again after it has run
-        elif port.ended:
+        elif port.ended or self._is_paused(port):
             self.pending_devices.discard(port.index)
         else:
             self._max_ticks_ahead[port.index] = port.ticks_ahead + max_advance
             run.observers.emit("timeout", port.index, cause)
             run.count_step(receiver=None)
             run.scheduler.call_soon(partial(self._skip_next_wait, port, is_by_user=cause is None))
+
+    def _is_paused(self, port: Port) -> bool:
+        """Return whether a pause has come between the request for a timeout and its end."""
+        if port.ended or self._run.timing.old_rules.paused_device_may_go_on:
+            return False
+        return not _is_running(self._run, port)
 
     def _on_reaction(self, event: RawEvent) -> None:
         """Stop advancing the clock of a device, because it has done something."""
@@ -127,6 +133,9 @@ class EarlyTimeouts(Observer):
         run = self._run
         max_ticks_ahead = self._max_ticks_ahead.get(port.index)
         if max_ticks_ahead is None:  # the device has reacted
+            return
+        if self._is_paused(port):
+            self._finish(port.index)
             return
         if not _is_ready(run, port):
             remaining = self._ticks_until_wakeup(port)

@@ -69,29 +69,20 @@ class Interventions:
             self._release_message(serial)
         return port, envelope
 
-    def take_message_to_deliver(self, serial: int) -> tuple[Port, RawEnvelope]:
-        """Do as `take_message`, but refuse a held message that a partition or a crash blocks."""
+    def check_can_arrive(self, serial: int) -> None:
+        """Raise `UsageError` if a fault keeps a message from being received next."""
         run = self._run
-        if run.fault_injector is not None and not run.old_rules.partition_spares_inboxes:
-            for envelope in map(as_envelope, run.transport.held_messages()):
-                destination = int(envelope.destination)
-                is_blocked = run.fault_injector.blocks(envelope.sender, destination)
-                if envelope.serial == serial and is_blocked:
-                    raise UsageError(
-                        f"message {serial} cannot reach device {destination}, "
-                        "which is down or cut off from its sender"
-                    )
-        return self.take_message(serial)
-
-    def check_receiver_runs(self, serial: int) -> None:
-        """Raise `UsageError` if a message cannot be received next, since its device is paused."""
-        run = self._run
-        if run.fault_injector is None or run.old_rules.paused_device_may_go_on:
+        injector = run.fault_injector
+        envelope = next((each for each in run.in_transit() if each.serial == serial), None)
+        if injector is None or envelope is None:
             return
-        for envelope in run.in_transit():
-            is_paused = envelope.destination in run.fault_injector.paused_until
-            if envelope.serial == serial and is_paused:
-                raise UsageError(f"device {envelope.destination} is paused, and receives nothing")
+        device = int(envelope.destination)
+        if device in injector.paused_until and not run.old_rules.paused_device_may_go_on:
+            raise UsageError(f"device {device} is paused, and receives nothing")
+        is_held = any(raw[SERIAL] == serial for raw in injector.held_messages())
+        is_blocked = is_held and injector.blocks(envelope.sender, device)
+        if is_blocked and not run.old_rules.partition_spares_inboxes:
+            raise UsageError(f"device {device} is down, or cut off from device {envelope.sender}")
 
     def drop(self, action: Action) -> None:
         """Lose a message that is in transit."""
@@ -115,13 +106,16 @@ class Interventions:
         """Delay a message by a round or, without rounds, until after all other ones."""
         run = self._run
         serial = action.subject
+        counts_from_now = run.old_rules.delay_counts_from_now
+        is_held = any(raw[SERIAL] == serial for raw in run.transport.held_messages())
+        if is_held and not counts_from_now:
+            raise UsageError(f"message {serial} is waiting already, and a delay would hasten it")
         due_round = run.transport.due_rounds.get(serial, run.number_of_rounds + 1)
         is_on_its_way = any(
             raw[SERIAL] == serial for port in run.ports.values() for raw in port.arriving
         )
-        port, envelope = self.take_message_to_deliver(serial)
+        port, envelope = self.take_message(serial)
         run.observers.emit("delay", as_envelope(envelope).destination, envelope)
-        counts_from_now = run.old_rules.delay_counts_from_now
         if not run.in_rounds:
             arrivals = [other.arrives for other in run.in_transit()]
             if not counts_from_now:
