@@ -62,7 +62,8 @@ function connectButtons(player: Player): void {
     "#last": () => player.goToIndex(player.lastIndex),
     "#back": () => player.advance(BACKWARD),
     "#next": () => player.advance(FORWARD),
-    "#moment": () => player.goToKeyMoment(),
+    "#moment": () => player.goToKeyMoment(FORWARD),
+    "#moment-back": () => player.goToKeyMoment(BACKWARD),
     "#change": () => player.move(FORWARD, { changes: true }),
     "#change-back": () => player.move(BACKWARD, { changes: true }),
     "#play": () => player.togglePlayback(),
@@ -250,7 +251,7 @@ function createShortcuts(player: Player, moreMenu: MoreMenu): Record<string, (ev
   const click = (selector: string) => getElement(selector).click();
   const movePageBack = () => player.goToIndex(player.stepIndex - PAGE_SIZE);
   return {
-    " ": () => click("#next"),
+    " ": () => click(player.isPlaying ? "#play" : "#next"),
     b: ({ shiftKey }) => click(shiftKey ? "#first" : "#back"),
     ArrowRight: () => player.move(FORWARD),
     ArrowLeft: () => player.move(BACKWARD),
@@ -264,7 +265,7 @@ function createShortcuts(player: Player, moreMenu: MoreMenu): Record<string, (ev
     j: ({ shiftKey }) => (shiftKey ? movePageBack() : movePageForward(player)),
     c: ({ shiftKey }) => player.move(shiftKey ? BACKWARD : FORWARD, { changes: true }),
     n: () => player.move(FORWARD, { device: getInspectedDeviceIndex(player) }),
-    z: () => player.goToKeyMoment(),
+    z: ({ shiftKey }) => player.goToKeyMoment(shiftKey ? BACKWARD : FORWARD),
     r: () => click("#play"),
     k: () => click("#together"),
     d: ({ shiftKey }) => (shiftKey ? click("#unfold") : toggleDeviceFilter(player)),
@@ -290,7 +291,7 @@ function isMeantForBrowser(event: KeyboardEvent): boolean {
     case "Enter":
       return isEventWithin(event, "a, button, #menu");
     case " ":
-      return isEventWithin(event, "#tools, #menu");
+      return isEventWithin(event, "button, #tools, #menu");
     default:
       return false;
   }

@@ -30,6 +30,7 @@ export class Footer {
     getElement("#marks").append(...this.markers.map(({ element }) => element));
     this.slider.max = String(run.story.steps.length - 1);
     getElement("#moment").hidden = !run.hasKeyMoments;
+    getElement("#moment-back").hidden = !run.hasKeyMoments;
     document.body.classList.toggle("captioned", run.hasCaptions);
   }
 
@@ -71,6 +72,7 @@ export class Footer {
     setAriaState(getElement("#next"), "aria-disabled", isFinished);
     setAriaState(getElement("#back"), "aria-disabled", isAtStart);
     setAriaState(getElement("#moment"), "aria-disabled", isFinished);
+    setAriaState(getElement("#moment-back"), "aria-disabled", isAtStart);
     const startLabel = wouldReplay && !hasOpenQuestion ? "Replay" : "Play";
     getElement("#play").textContent = isPlaying ? "Pause" : startLabel;
     // During playback, a screen reader could not keep up with the steps.

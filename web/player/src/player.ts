@@ -114,7 +114,7 @@ export class Player implements NetworkListener, WhyListener {
     return this.isAtEnd || this.stepIndex === this.playbackGoal;
   }
 
-  protected get isPlaying(): boolean {
+  get isPlaying(): boolean {
     return this.playbackTimerId !== null;
   }
 
@@ -172,10 +172,13 @@ export class Player implements NetworkListener, WhyListener {
     this.goToIndex(direction === FORWARD ? Math.min(stopIndex, captionIndex) : Math.max(stopIndex, captionIndex));
   }
 
-  /** Go to the next key moment, failure, question or the end. In a run without key moments, go to the next change. */
-  goToKeyMoment(): void {
-    if (this.hasOpenQuestion || !this.run.hasKeyMoments) this.move(FORWARD, { changes: true });
-    else this.goToIndex(this.run.findNextKeyMoment(this.stepIndex));
+  /** Go to the nearest key moment, failure, question or end in a direction. Without key moments, go to a change. */
+  goToKeyMoment(direction: Direction): void {
+    const index = this.run.findNextKeyMoment(this.stepIndex, direction);
+    const revealsAnswer = direction === FORWARD && this.hasOpenQuestion;
+    // At an end of the story, the run may continue on another page, which only `move` can reach.
+    if (revealsAnswer || !this.run.hasKeyMoments || index === this.stepIndex) this.move(direction, { changes: true });
+    else this.goToIndex(index);
   }
 
   /** Do what Next and Back do: go from caption to caption, or from step to step in a run without captions. */

@@ -75,15 +75,16 @@ export class Run {
     return this.story.steps.some((step) => step.key_moment);
   }
 
-  /** Return the index of the next step with a key moment, the failure or a question, or else the last index. */
-  findNextKeyMoment(startIndex: number): number {
+  /** Return the index of the next step with a key moment, the failure or a question, or else the first or last index. */
+  findNextKeyMoment(startIndex: number, direction: Direction): number {
     const { steps, captions } = this.story;
     const questionSteps = captions.filter(({ answer }) => answer).map(({ step }) => step);
-    for (let index = startIndex + 1; index < steps.length; index++) {
+    let index = startIndex + direction;
+    for (; index >= 0 && index < steps.length; index += direction) {
       const step = steps[index]!;
-      if ([step.key_moment?.step, step.failure?.step, ...questionSteps].includes(step.number)) return index;
+      if ([step.key_moment?.step, step.failure?.step, ...questionSteps].includes(step.number)) break;
     }
-    return steps.length - 1;
+    return clamp(index, 0, steps.length - 1);
   }
 
   /**

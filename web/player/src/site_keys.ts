@@ -58,8 +58,6 @@ function isLeftToBrowser(event: KeyboardEvent): boolean {
   switch (normalizeKey(event)) {
     case "t": // The site chooses the theme.
       return true;
-    case " ":
-      return isEventWithin(event, "button, select");
     case "Enter":
       return isEventWithin(event, "#menu") && !isEventWithin(event, "input");
     default:

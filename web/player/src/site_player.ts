@@ -273,7 +273,7 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     return null;
   }
 
-  protected override get isPlaying(): boolean {
+  override get isPlaying(): boolean {
     return super.isPlaying || this.tour.isRunning;
   }
 

@@ -49,6 +49,7 @@ test("the indicator is red from a failure on, and its list leads with that", { s
 });
 
 test("Space, B, Home and End move through the run", { skip }, async () => {
+  await open(deadlockPage);
   await press("Home");
   const first = await readText("#sentence");
   await press("Space");
@@ -75,11 +76,18 @@ test("a laptop without Home, Page and F keys has letters for them", { skip }, as
   await press("Shift+D");
 });
 
-test("Space is the next step also after a click on a button", { skip }, async () => {
-  await press("Home");
-  await page.click("#back", { force: true });
+test("Space presses the button that has the focus", { skip }, async () => {
+  await open(`${deadlockPage}#step=3`);
+  await page.press("#back", "Space");
+  assert.equal(await readStepNumber(), 2);
+});
+
+test("Space pauses a run that is playing", { skip }, async () => {
+  await open(`${deadlockPage}#step=3`);
+  await press("r");
+  assert.equal(await readText("#play"), "Pause");
   await press("Space");
-  assert.equal(await readStepNumber(), 1);
+  assert.equal(await readText("#play"), "Play");
 });
 
 test("a link leads to its step, and one that names an event to the step of that", { skip }, async () => {
@@ -105,7 +113,7 @@ test("a filter stops at the messages of one device", { skip }, async () => {
   const events = (await readStory()).rows.filter((row) => row.kind === "send" && row.destination === 2);
   await page.click("#more");
   await page.selectOption("#device", "2");
-  await press("Escape", "Home", "Space");
+  await press("Escape", "Home", "ArrowRight");
   assert.equal(await readStepNumber(), events[0]!.step);
 });
 
@@ -221,15 +229,42 @@ test("Z goes from one key moment to the next, and then to the end", { skip }, as
   assert.match(await readText("#count"), /^step (\d+) of \1$/);
 });
 
+test("Shift+Z goes back through the key moments, and then to the start", { skip }, async () => {
+  await open(deadlockPage);
+  const { steps } = await readStory();
+  const moments = steps.filter((step) => step.key_moment?.step === step.number && !step.is_end);
+  assert.ok(moments.length > 0);
+  for (const { number } of [...moments.reverse(), steps[0]!]) {
+    await press("Shift+Z");
+    assert.equal(await readStepNumber(), number);
+  }
+});
+
+test("a phone has buttons for the key moments in both directions, each large enough to tap", { skip }, async () => {
+  for (const width of [390, 320]) {
+    await page.setViewportSize({ width, height: 568 });
+    await open(`${deadlockPage}#step=0`);
+    for (const button of await page.locator("footer button:visible").all()) {
+      const box = (await button.boundingBox())!;
+      assert.ok(box.width >= 44 && box.height >= 44 && box.x + box.width <= width && box.y + box.height <= 568);
+    }
+    await page.click("#moment");
+    assert.ok(Number(await page.inputValue("#position")) > 0);
+    await page.click("#moment-back");
+    assert.equal(await page.inputValue("#position"), "0");
+  }
+  await page.setViewportSize({ width: 1280, height: 720 });
+});
+
 test("no key moment distracts from a failure", { skip }, async () => {
   await open(deadlockPage);
   assert.ok((await readStory()).steps.at(-1)!.key_moment);
   assert.ok(await page.isHidden("#key-moment"));
 });
 
-test("the footer has five buttons, and keys alone choose from the More menu", { skip }, async () => {
+test("the footer has six buttons, and keys alone choose from the More menu", { skip }, async () => {
   await open(captionedPage);
-  assert.equal(await page.locator("footer button:visible").count(), 5);
+  assert.equal(await page.locator("footer button:visible").count(), 6);
   await page.press("#more", "Enter");
   await press("ArrowDown", "Space");
   assert.match(await readText("#count"), /^step (\d+) of \1$/);

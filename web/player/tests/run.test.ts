@@ -62,5 +62,6 @@ test("the search wraps around at the ends, in both directions", () => {
 test("the way to the next key moment stops at a failure", () => {
   const steps = run.story.steps.map((step) => (step.number < 13 ? step : { ...step, failure: { step: 13 } }));
   const failedRun = new Run({ ...run.story, steps, captions: [] } as unknown as Story);
-  assert.deepEqual([0, 2].map((index) => failedRun.findNextKeyMoment(index)), [2, 5]);
+  assert.deepEqual([0, 2].map((index) => failedRun.findNextKeyMoment(index, FORWARD)), [2, 5]);
+  assert.deepEqual([5, 2].map((index) => failedRun.findNextKeyMoment(index, BACKWARD)), [2, 0]);
 });
