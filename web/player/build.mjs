@@ -15,7 +15,9 @@ const SOURCE_FOLDER = join(ROOT, "src");
 const TEST_FOLDER = join(ROOT, "tests");
 const TARGET = join(ROOT, "..", "..", "emulators", "export", "player.html");
 
-const STYLE_SHEETS = ["style.css", "controls.css", "site.css", "site_pictures.css"];
+const STYLE_SHEETS = ["style.css", "controls.css"];
+/** These stay nested, which is shorter, because every browser that can run the site understands that. */
+const SITE_STYLE_SHEETS = ["site.css", "site_pictures.css"];
 /**
  * The dark theme. It replaces `DARK` in style.css, which needs it twice: for the system's choice and for the user's.
  */
@@ -48,13 +50,13 @@ async function bundleScript() {
   return code.replaceAll("</script", "<\\/script");
 }
 
-async function bundleStyle() {
-  const contents = STYLE_SHEETS.map(readSource).join("").replaceAll("DARK", DARK_THEME);
+async function bundleStyle(names, { nesting }) {
+  const contents = names.map(readSource).join("").replaceAll("DARK", DARK_THEME);
   const { outputFiles: [style] } = await build({
     stdin: { contents, loader: "css" },
     charset: "utf8",
     minify: true,
-    supported: { nesting: false },
+    supported: { nesting },
     write: false,
   });
   return style.text.trim();
@@ -68,14 +70,18 @@ function computeSourceDigest() {
 }
 
 async function buildPage() {
-  const [script, style] = await Promise.all([bundleScript(), bundleStyle()]);
+  const [script, ...styles] = await Promise.all([
+    bundleScript(),
+    bundleStyle(STYLE_SHEETS, { nesting: false }),
+    bundleStyle(SITE_STYLE_SHEETS, { nesting: true }),
+  ]);
   const template = readSource("page.html")
     .replace(/^ +/gm, "")
     .replace(/\n(?=<\/?(div|footer|h\d|header|main|meta|nav|p|section|table|ul)\b)/g, "") // Blocks need no space.
     .replace(/\b(aria-\w+|class|role|scope|tabindex)="([\w+-]+)"/g, "$1=$2")
     .trimEnd();
   // The replacements are functions, because `$` would have a special meaning in a string.
-  const page = template.replace("STYLE", () => style).replace("SCRIPT", () => script);
+  const page = template.replace("STYLE", () => styles.join("")).replace("SCRIPT", () => script);
   const contents = `${page}\n<!-- built from web/player/src: ${computeSourceDigest()} -->\n`;
   writeFileSync(TARGET, contents);
   console.log(`${TARGET}: ${(Buffer.byteLength(contents) / 1000).toFixed(1)} kB`);
