@@ -237,7 +237,7 @@ _ALL_SYNTAXES = (
         keyword="delay",
         usage="N",
         description=(
-            "deliver message N in the next round (sync), or after all other messages in transit "
+            "deliver message N one round later (sync), or after all other messages in transit "
             "(async)"
         ),
         example="delay 5",
