@@ -70,7 +70,7 @@ def build_missing_class_verdict(config: RunConfig) -> Verdict:
     declared_names = config.declared_lecture.algorithms
     are_both_declared = similar_class in declared_names and config.algorithm in declared_names
 
-    hint = f"Write {config.algorithm}, or choose another class under Options."
+    hint = f"Write {config.algorithm}, and then try again."
     if similar_class and not are_both_declared:
         hint = f"Did you mean {similar_class}? {hint}"
     return Verdict(f"Your program has no class {config.algorithm} yet.", OPEN, hint)

@@ -16,7 +16,7 @@ from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import closest_match
 from emulators.bootstrap.file_locations import users_folder
 from emulators.course.catalog import current_course
-from emulators.course.declaration import Lecture
+from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.course.roles import algorithms_and_parts
 from emulators.events.error_text import format_error
 from emulators.inspection.device_classes import find_algorithms, per_run_files
@@ -24,7 +24,12 @@ from emulators.runs.config import RunConfig, exercise_file
 
 
 class UnknownAlgorithm(UsageError):
-    """Raised if an exercise file has no class with the name of the algorithm."""
+    """Raised if the exercise file of `lecture` has no class with the name `algorithm`."""
+
+    def __init__(self, text: str, lecture: int = NO_LECTURE, algorithm: str = "") -> None:
+        super().__init__(text)  # Unpickling passes only the text, and then restores the rest.
+        self.lecture = lecture
+        self.algorithm = algorithm
 
 
 class Misfit(UsageError):
@@ -126,10 +131,12 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
     )
     message = f"{searched_in} has no algorithm {name!r}"
     if module := _find_module_that_template_imports(name, config.lecture):
-        return UnknownAlgorithm(f"{message}: restore the import `from {module} import {name}`")
+        message += f": restore the import `from {module} import {name}`"
+        return UnknownAlgorithm(message, config.lecture, name)
     lecture = current_course().get(config.lecture, Lecture())
     if name in lecture.algorithms and algorithms:  # A task asks for it, so it is no typo.
-        return UnknownAlgorithm(f"{message} yet: add that class to {exercise_file(config).name}")
+        message += f" yet: add that class to {exercise_file(config).name}"
+        return UnknownAlgorithm(message, config.lecture, name)
     other_lecture = _find_lecture_with_class(name, config) if name else None
 
     # A role, such as a server, cannot run alone. Offer roles only if there is nothing else.
@@ -144,7 +151,7 @@ def unknown_algorithm_error(config: RunConfig, algorithms: list[str]) -> Unknown
         message += f"; {searched_in} has {', '.join(choices)}"
     else:
         message += ", nor any other device class: is the file saved?"
-    return UnknownAlgorithm(message)
+    return UnknownAlgorithm(message, config.lecture, name)
 
 
 def _find_module_that_template_imports(name: str, lecture: int) -> str | None:

@@ -128,10 +128,10 @@ def _explain_usage_error(error: UsageError, options: argparse.Namespace) -> Verd
     If the student's own program lacks the class, that is work to do rather than an error.
     """
     lecture = getattr(options, "lecture", None)
-    algorithm = getattr(options, "algorithm", None)
     is_students_program = lecture is not None and getattr(options, "exercises", None) is None
-    if isinstance(error, UnknownAlgorithm) and is_students_program and algorithm:
-        return build_missing_class_verdict(RunConfig(options.lecture, algorithm))
+    if isinstance(error, UnknownAlgorithm) and is_students_program and error.algorithm:
+        # A sweep's options have lists of lectures and algorithms, so only the error knows which.
+        return build_missing_class_verdict(RunConfig(error.lecture, error.algorithm))
     return build_error_verdict(error)
 
 
