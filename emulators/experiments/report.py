@@ -15,6 +15,7 @@ from emulators.base.outcomes import (
 )
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
+from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.experiments.findings import GrowthFinding, has_size_axis, needs_fit
 from emulators.experiments.measures import (
     BUILTIN_MEASURES,
@@ -185,7 +186,8 @@ def bad_run_lines(results: ExperimentResults) -> Iterator[str]:
             yield f"    {run.command}"
     omitted_count = len(results.bad_runs) - len(listed_runs)
     if omitted_count > 0:
-        yield f"… and {omitted_count:,} more such runs, which --csv and --json list"
+        where = "" if IN_BROWSER else ", which --csv and --json list"
+        yield f"… and {omitted_count:,} more such runs{where}"
 
 
 def growth_rate_lines(

@@ -34,6 +34,7 @@ from emulators.base.outcomes import (
     format_not_implemented,
 )
 from emulators.base.phrases import devices, listed, wait_or_waits
+from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.course.declaration import NO_LECTURE
 from emulators.course.templates.stubs import find_stubs
 from emulators.events.model import as_event
@@ -777,6 +778,8 @@ def _limit_hint(result: Result) -> str:
         return ""
     if result.config.user_actions and _suggest_remedy(result):
         return ""  # More time would not help.
+    if IN_BROWSER:  # The site's buttons and actions take no options.
+        return ""
     return f"--max-{result.emulator.stopped_by} sets another limit"
 
 

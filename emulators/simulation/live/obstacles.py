@@ -7,6 +7,7 @@ is named `explain_…` returns the reason for a refusal, or an empty string if t
 
 from __future__ import annotations
 
+from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.scenarios.workload import ClientRequest, Workload, matches_selector
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
@@ -47,7 +48,8 @@ def explain_missed_start(run: Simulation, request: ClientRequest) -> str:
         return ""
     if run.critical_section.is_manual:
         return "the run has already started; go back to its beginning"
-    return "this needs a live run that has not started; start again with --live"
+    how = "Live, in the menu beside Run" if IN_BROWSER else "--live"
+    return f"this needs a live run that has not started; start again with {how}"
 
 
 def explain_device_down(run: Simulation, port: Port, workload: Workload) -> str:

@@ -131,6 +131,18 @@ def test_a_class_that_is_not_written_yet_is_no_failure(name, question):
     assert words.startswith(f"Your program has no class {name} yet. | {question or 'Write'} ")
 
 
+def test_a_sweep_names_the_class_that_is_not_written_yet():
+    _, words = said(do("sweep --lecture 1 --algorithm Gossip,RingGossip --devices 3,4"))
+    assert words.startswith("Your program has no class RingGossip yet. | Write RingGossip")
+
+
+def test_a_limit_names_no_option_in_a_browser(monkeypatch):
+    command = f"{PING_PONG} --type sync --max-rounds 2"
+    assert "--max-rounds" in said(do(command))[1]
+    monkeypatch.setattr("emulators.runs.verdict.IN_BROWSER", True)
+    assert "--" not in said(do(command))[1]
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["", "explore", "stress --runs 20"])
 def test_a_violated_property_has_its_chain_in_the_page_and_blames_no_line(write, command):
