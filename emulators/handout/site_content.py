@@ -8,10 +8,13 @@ side is in web/site/src/course.
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import inspect
 import re
+import string
+from array import array
 from collections.abc import Iterator, Mapping, Sequence
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 from typing import Any
 
 import msgspec
@@ -20,6 +23,7 @@ from emulators.base.input_limits import read_toml
 from emulators.base.source_locations import display_path
 from emulators.base.traversal import find_reachable
 from emulators.base.usage_error import UsageError
+from emulators.bootstrap.course_folders import LECTURES_FOLDER, declaration_lecture_number
 from emulators.course import manual
 from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES
@@ -51,6 +55,8 @@ _MAX_EXAMPLE_DEVICES = 12
 _EXAMPLE_SEED = 7
 _MAX_SUMMARY_LENGTH = 400
 """A lecture with a longer introduction gets no summary, since a part would stop in mid-thought."""
+_FNV_OFFSET_BASIS = 0x811C9DC5
+_FNV_PRIME = 0x01000193
 _SENTENCE_BOUNDARY = re.compile(r"(?<=[.?!])\s+(?=[\"“]?[A-Z])")
 
 
@@ -125,7 +131,7 @@ def collect_site_content(
             files[example_path] = render_page(example).encode()
         lecture = _build_lecture(number, given, example_path)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
-        entries.append(_build_entry(lecture, _find_first_picture(number, given)))
+        entries.append(_build_entry(lecture, given))
     course_data = {
         "title": current_course().title or DEFAULT_TITLE,
         "lectures": entries,
@@ -222,7 +228,7 @@ def _collect_given_code(
 
     These are the files that the lecture's template imports, and those that its text links to.
     """
-    paths = _find_imported_files(template_path, handout)
+    paths = _find_imported_files([template_path], handout)
     for path, is_picture in links.find_link_targets(text_path, handout.get(text_path, b"")):
         if path in handout and not is_picture and not path.endswith(".md"):
             paths.append(path)
@@ -234,8 +240,8 @@ def _collect_given_code(
     return sources
 
 
-def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> list[str]:
-    """Return the template and the course's files that it imports, directly or indirectly."""
+def _find_imported_files(paths: Sequence[str], handout: Mapping[str, bytes]) -> list[str]:
+    """Return those of the `paths` that a handout has, and the course's files that they import."""
     roots = [Path(root) for root in current_course().roots]
 
     def list_imports(path: str) -> Iterator[str]:
@@ -244,13 +250,13 @@ def _find_imported_files(template_path: str, handout: Mapping[str, bytes]) -> li
             if is_course_file and not module.is_parent_package:
                 yield module.name
 
-    return find_reachable([template_path], list_imports) if template_path in handout else []
+    return find_reachable([path for path in paths if path in handout], list_imports)
 
 
 # -- a lecture's entry on the front page, which lists the lectures without loading them
 
 
-def _build_entry(lecture: _SiteLecture, picture: str | None) -> dict[str, Any]:
+def _build_entry(lecture: _SiteLecture, handout: Mapping[str, bytes]) -> dict[str, Any]:
     """Return a `LectureEntry` of web/site/src/course/course.ts."""
     cases = [case for task in lecture.tasks for case in task.cases]
     hand_points = sum(task.hand_points for task in lecture.tasks)
@@ -259,10 +265,50 @@ def _build_entry(lecture: _SiteLecture, picture: str | None) -> dict[str, Any]:
         "title": lecture.title,
         "file": lecture.file,
         "summary": summarize(lecture.text),
-        "picture": picture,
+        "picture": _find_first_picture(lecture.number, handout),
+        "template": identify_program(lecture.source),
+        "version": compute_lecture_version(lecture.number, handout),
         "points": hand_points + sum(case.points for case in cases if not case.bonus),
         "tasks": [_outline_task(task) for task in lecture.tasks],
     }
+
+
+def identify_program(source: str) -> str:
+    """Return what `identifyProgram` of web/site/src/work/program_snapshot.ts gives for a program.
+
+    That is its length and its FNV-1a hash in base 36, both over the UTF-16 units of the editor.
+    """
+    units = array("H", re.sub(r"\r\n?", "\n", source).encode("utf-16"))[1:]  # without the BOM
+    checksum = _FNV_OFFSET_BASIS
+    for unit in units:
+        checksum = (checksum ^ unit) * _FNV_PRIME % 2**32
+    digits = ""
+    while checksum or not digits:
+        checksum, digit = divmod(checksum, 36)
+        digits = (string.digits + string.ascii_lowercase)[digit] + digits
+    return f"{len(units)}-{digits}"
+
+
+def compute_lecture_version(number: int, handout: Mapping[str, bytes]) -> str:
+    """Return a hash of the course's code and data that decide a program's results in a lecture.
+
+    Texts, templates, other lectures and the framework are left out, so that publishing those does
+    not make the students grade everything again.
+    """
+    lecture = current_course()[number]
+    template_path = f"exercises/{lecture.file}.py"
+    paths = {template_path, f"tests/lectures/test_lecture{number}.py"}
+    for path in handout:
+        folder, _, rest = path.partition("/")
+        name, _, _ = rest.partition("/")
+        if folder == LECTURES_FOLDER and declaration_lecture_number(name) == number:
+            paths.add(path)
+    code_paths = [path for path in paths if path.endswith(".py")]
+    paths = {*_find_imported_files(code_paths, handout)} - {template_path}
+    for pattern in lecture.data:
+        paths.update(path for path in handout if PurePosixPath(path).full_match(pattern))
+    contents = [(path, handout[path]) for path in sorted(paths)]
+    return hashlib.sha256(msgspec.msgpack.encode(contents)).hexdigest()[:16]
 
 
 def summarize(text: str) -> str:

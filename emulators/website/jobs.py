@@ -15,8 +15,10 @@ import msgspec
 
 from emulators.base.blame import framework_failure
 from emulators.base.outcomes import BAD
+from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import Verdict
 from emulators.checklists.wording import to_sentences
+from emulators.course.catalog import current_course
 from emulators.runs.signal_handlers import handle_signals
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stand_ins import loader
@@ -28,6 +30,7 @@ from emulators.website.messages import (
     Act,
     Ask,
     Check,
+    Imports,
     Locate,
     Outcome,
     Request,
@@ -52,6 +55,7 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     try:
         student_files = msgspec.json.decode(files, type=dict[str, str])
         install_files(student_files)
+        _report_imports(request, send_update)
         return encode_message(_run_watched(request, student_files, send_update))
     except MemoryError:
         text = "The browser does not have enough memory for this"
@@ -62,6 +66,15 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
         failure = framework_failure(error)
         verdict = Verdict(failure.headline, BAD, failure.hint)
     return encode_message(Outcome(verdict))
+
+
+def _report_imports(asked: str, send_update: Callable[[object], object]) -> None:
+    """Tell the page which programs a check uses, so that its results outlast edits of others."""
+    request = msgspec.json.decode(asked, type=Request)
+    course = current_course()
+    if isinstance(request, Check) and request.lecture in course:
+        program = course.exercise_file(course[request.lecture], course.exercises_folder)
+        send_update(Imports([file.name for file in ProgramVersion.read(program).contents]))
 
 
 def _run_watched(

@@ -86,6 +86,15 @@ class CommandUpdate(Struct, tag_field="kind", tag="command"):
     words: list[str]
 
 
+class Imports(Struct, tag_field="kind", tag="imports"):
+    """Reports the files on which the results of a check depend: its program, and what that imports.
+
+    The page knows the student's programs by these `names`.
+    """
+
+    names: list[str]
+
+
 class IfStopped(Struct, tag_field="kind", tag="if stopped"):
     """Reports the verdict to show if the student presses Stop. None withdraws an earlier one."""
 

@@ -108,3 +108,20 @@ def test_the_page_hears_of_a_line_before_it_is_done():
 def test_a_pulse_tells_how_far_a_run_is():
     _, news = run("import signal", "signal.raise_signal(signal.SIGALRM)")
     assert "progress" in news
+
+
+def test_a_check_names_the_programs_that_it_imports():
+    files = {
+        "exercises/exercise1.py": "import exercises.exercise2",
+        "exercises/exercise2.py": "from exercises import exercise3",
+        "exercises/exercise3.py": "",
+        "exercises/exercise4.py": "",
+    }
+    updates = []
+    request = {"kind": "check", "lecture": 1, "cases": []}
+    work(json.dumps(request), json.dumps(files), updates.append)
+    assert set(json.loads(updates[0])["names"]) - {"__init__.py"} == {
+        "exercise1.py",
+        "exercise2.py",
+        "exercise3.py",
+    }

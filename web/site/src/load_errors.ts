@@ -2,6 +2,7 @@
 
 import { getCurrentView } from "./current_view.js";
 import { getElement } from "./elements.js";
+import { revealRun } from "./screen/panes.js";
 import { showMessage } from "./screen/report.js";
 
 /** Show an error in the current view. Only a lecture has room for the `advice`. */
@@ -11,6 +12,7 @@ export function showLoadError(error: unknown, advice: string): void {
     getElement("front-notice").textContent = text;
   } else {
     showMessage(text, { tone: "bad", advice: [advice] });
+    revealRun();
   }
 }
 

@@ -34,7 +34,9 @@ export class Router {
       await this.#showView(new URLSearchParams(location.hash.slice(1)));
     } catch (error) {
       // While the URL names the lecture that has failed, another click on its link does nothing.
+      const shownLecture = getCurrentView() === "lecture" ? this.lecturePage.lecture : undefined;
       if (getCurrentView() === "front") history.replaceState(null, "", "#");
+      if (shownLecture) history.replaceState(null, "", `#lecture=${shownLecture.number}`);
       showLoadError(error, "Check your connection and try again.");
     }
   }

@@ -15,6 +15,7 @@ after(() => browser.close().finally(server.close));
 
 const course: Course = JSON.parse(readFileSync(join(SITE, "course.json"), "utf8"));
 const KEY_PREFIX = "course /course/#";
+const PROGRAM_ID = course.lectures[1]!.template;
 
 /** Visit an address as a student whose browser has stored some values. */
 async function visit(
@@ -43,7 +44,7 @@ function storageWithPassedTasks(count: number): Record<string, string> {
   const cases = Object.fromEntries(
     tasks
       .flatMap((task) => task.cases)
-      .map(({ name }) => [name, { state: "passed", blocker: "", program: "" }]),
+      .map(({ name }) => [name, { state: "passed", blocker: "", program: PROGRAM_ID }]),
   );
   return {
     [`${KEY_PREFIX}lecture`]: "1",
@@ -82,7 +83,7 @@ test("stored results are progress, and Continue leads to the task of the last vi
 
 test("a task is not done while only some of its cases pass", async (t) => {
   const { name } = course.lectures[1]!.tasks[0]!.cases[0]!;
-  const cases = { [name]: { state: "passed", blocker: "", program: "" } };
+  const cases = { [name]: { state: "passed", blocker: "", program: PROGRAM_ID } };
   const progress = JSON.stringify({ task: "1b", done: [], cases });
   const student = await visit(t, "", { [`${KEY_PREFIX}progress:1`]: progress });
   assert.match(await readStatus(student, 1), /^Started · /);

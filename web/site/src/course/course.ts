@@ -20,6 +20,10 @@ export interface LectureEntry {
   summary: string;
   /** The path of the first picture in its text. */
   picture: string | null;
+  /** Its template, as `identifyProgram` identifies it. */
+  template: string;
+  /** Changes with the course's code and data that decide a program's results in this lecture. */
+  version: string;
   /** The points of a full grade, without bonus points. */
   points: number;
   tasks: TaskOutline[];

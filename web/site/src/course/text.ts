@@ -3,6 +3,7 @@
  * are redirected to what the site has, and their commands become buttons.
  */
 
+import { insertBreakOpportunities } from "../../../player/src/code_breaks.js";
 import { createElement } from "../elements.js";
 import { getFileUrl } from "../offline/edition.js";
 import { addCommandButtons, type ButtonActions } from "./command_buttons.js";
@@ -44,6 +45,7 @@ export function renderText(
     redirectLink(link, text, textPath, actions);
   }
   makeTablesAccessible(text);
+  allowBreaksInTables(text);
   // The manual's commands get no buttons, because they use files that the reader has to create.
   if (textPath.startsWith(LECTURES_FOLDER)) addCommandButtons(text, actions);
   return text;
@@ -61,6 +63,13 @@ function makeTablesAccessible(text: DocumentFragment): void {
   }
   for (const emptyHeader of text.querySelectorAll("th:empty")) {
     emptyHeader.replaceWith(createElement("td"));
+  }
+}
+
+/** Let the code in a table wrap between its names, or it would push a column out of sight. */
+function allowBreaksInTables(text: DocumentFragment): void {
+  for (const code of text.querySelectorAll("table code")) {
+    code.replaceChildren(...insertBreakOpportunities(code.textContent ?? ""));
   }
 }
 

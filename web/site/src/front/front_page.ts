@@ -20,6 +20,8 @@ interface LectureStatus {
   /** Whether each task is done. A bonus task is included only once it is. */
   tasksDone: boolean[];
   earnedPoints: number;
+  /** The points of earlier programs, which do not count. */
+  earlierPoints: number;
   isStarted: boolean;
   isComplete: boolean;
 }
@@ -27,9 +29,7 @@ interface LectureStatus {
 export class FrontPage {
   constructor(private readonly course: Course) {
     getElement("course-title").textContent = course.title;
-    for (const lecture of course.lectures) {
-      watchProgress(lecture.number, () => this.#refresh());
-    }
+    watchProgress(course, () => this.#refresh());
     courseStorage.watch(LAST_LECTURE_KEY, () => this.#refresh());
   }
 
@@ -52,7 +52,7 @@ export class FrontPage {
   /** Redraw the page from what the browser has stored, if it is the current view. */
   #refresh(): void {
     if (getCurrentView() !== "front") return;
-    const statuses = this.course.lectures.map(readStatus);
+    const statuses = this.course.lectures.map((lecture) => readStatus(this.course, lecture));
     showLectureCards(statuses);
     getElement("course-progress").textContent = describeCourseProgress(statuses);
     this.#showContinueLink(statuses);
@@ -67,7 +67,7 @@ export class FrontPage {
       statuses.findLast((status) => status.isStarted);
     const candidates = lastStatus ? statuses.slice(statuses.indexOf(lastStatus)) : statuses;
     const { lecture } = candidates.find((status) => !status.isComplete) ?? lastStatus!;
-    const task = new LectureProgress<TaskOutline>(lecture).currentTask;
+    const task = new LectureProgress<TaskOutline>(this.course, lecture).currentTask;
 
     const verb = lastStatus ? "Continue" : "Start";
     const link = getElement<HTMLAnchorElement>("continue");
@@ -92,22 +92,25 @@ function findLectureLink(url: string): HTMLElement | undefined {
 }
 
 /** Work out how far the student has come in a lecture, from what the browser has stored. */
-function readStatus(lecture: LectureEntry): LectureStatus {
-  const progress = new LectureProgress<TaskOutline>(lecture);
+function readStatus(course: Course, lecture: LectureEntry): LectureStatus {
+  const progress = new LectureProgress<TaskOutline>(course, lecture);
+  const { results } = progress;
   const isAllBonus = lecture.tasks.every((task) => task.bonus);
   const countedTasks = lecture.tasks.filter(
-    (task) => isAllBonus || !task.bonus || progress.isDone(task),
+    (task) => isAllBonus || !task.bonus || progress.isDone(task, results),
   );
-  const tasksDone = countedTasks.map((task) => progress.isDone(task));
+  const tasksDone = countedTasks.map((task) => progress.isDone(task, results));
 
   const stores = { courseStorage, legacyStorage };
   const hasProgram = lecture.file !== "" && Boolean(readStoredProgram(stores, lecture.file));
-  const hasResults = Object.keys(progress.results).length > 0;
+  const hasResults = Object.keys(results).length > 0;
   const isStarted = hasProgram || hasResults || tasksDone.includes(true);
+  const score = progress.countRegularPoints(results);
   return {
     lecture,
     tasksDone,
-    earnedPoints: progress.countRegularPoints().earned,
+    earnedPoints: score.earned,
+    earlierPoints: score.earlier,
     isStarted,
     isComplete: isStarted && tasksDone.every(Boolean),
   };
@@ -177,7 +180,7 @@ function describeStartedLecture(status: LectureStatus): string {
   if (lecture.points) {
     text += ` · ${earnedPoints} of ${pluralize(roundPoints(lecture.points), "point")}`;
   }
-  return text;
+  return text + describeEarlierPoints(status.earlierPoints);
 }
 
 /** Return a text such as "3 of 20 lectures done · 31 of 200 points". */
@@ -190,5 +193,9 @@ function describeCourseProgress(statuses: LectureStatus[]): string {
   const maxPoints = sumPoints(statuses.map((status) => status.lecture.points));
   let text = `${completeCount} of ${lectures} done`;
   if (maxPoints) text += ` · ${earnedPoints} of ${pluralize(maxPoints, "point")}`;
-  return text;
+  return text + describeEarlierPoints(sumPoints(statuses.map((status) => status.earlierPoints)));
+}
+
+function describeEarlierPoints(points: number): string {
+  return points > 0 ? ` · ${points} earned earlier: grade again` : "";
 }

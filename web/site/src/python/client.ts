@@ -211,6 +211,7 @@ function updateJob(pendingJob: PendingJob, message: WorkerMessage): void {
       break;
     case "command":
     case "progress":
+    case "imports":
     case "case":
       pendingJob.onUpdate(message);
       break;

@@ -122,6 +122,8 @@ export type JobUpdate =
   | { kind: "command"; words: string[] }
   /** `share` is the fraction of the job that is done, if that is known. */
   | { kind: "progress"; text: string; share: number | null }
+  /** The names of the files that a check's results depend on. This comes before those results. */
+  | { kind: "imports"; names: string[] }
   /** A case has started, if `result` is null, or else it has finished. */
   | { kind: "case"; name: string; result: CaseResult | null };
 

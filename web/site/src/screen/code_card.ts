@@ -142,6 +142,7 @@ export class CodeCard {
         this.#selectTab("program");
         editor.replace(text);
       },
+      clearHistory: () => editor.clearHistory(),
     };
   }
 

@@ -21,6 +21,7 @@ import { basicSetup } from "codemirror";
 import type { CompletionTable } from "../course/course.js";
 import { findChange } from "../work/program_text.js";
 import { type EditorMark, hangingIndent, markedLines, setMarks } from "./editor_lines.js";
+import { trackLine } from "./line_tracking.js";
 
 /** Matches the name that is being typed, with what qualifies it: `self.medium.se`, for example. */
 const DOTTED_NAME = /(?:\w+\.)*\w*/;
@@ -104,23 +105,38 @@ export class CodeEditor {
     this.#view.setState(EditorState.create({ doc: text, extensions: this.#extensions }));
   }
 
-  /** Replace the text as one undoable change. A cursor outside the changed part stays in place. */
+  /** Replace the text as one undoable change. The cursor stays on its line, if that remains. */
   replace(text: string): void {
-    const normalizedText = this.#view.state.toText(text).toString();
-    const { start, removed, inserted } = findChange(this.text, normalizedText);
+    const newDocument = this.#view.state.toText(text);
+    const newText = newDocument.toString();
+    const { start, removed, inserted } = findChange(this.text, newText);
+    const end = start + removed.length;
+    const { head } = this.#view.state.selection.main;
+    const oldLine = this.#view.state.doc.lineAt(head);
+    const isBetweenChanges = start < oldLine.from && oldLine.to < end;
+    const lineNumber = isBetweenChanges ? trackLine(oldLine.number, this.text, newText) : null;
+    const anchor = lineNumber && newDocument.line(lineNumber).from + head - oldLine.from;
     this.#view.dispatch({
-      changes: { from: start, to: start + removed.length, insert: inserted },
+      changes: { from: start, to: end, insert: inserted },
+      selection: anchor === null ? undefined : { anchor },
       annotations: isolateHistory.of("full"),
     });
   }
 
-  /** Put the cursor at the end of a line, and scroll that line to the middle. */
+  /** Forget what could be undone. The text, the cursor and the view stay as they are. */
+  clearHistory(): void {
+    const { doc, selection } = this.#view.state;
+    const scrollPosition = this.#view.scrollSnapshot();
+    this.#view.setState(EditorState.create({ doc, selection, extensions: this.#extensions }));
+    this.#view.dispatch({ effects: scrollPosition });
+  }
+
+  /** Put the cursor at the end of a line, and scroll that line to the middle of the editor. */
   goToLine(lineNumber: number): void {
     const lineEnd = this.#view.state.doc.line(lineNumber).to;
-    this.#view.dispatch({
-      selection: { anchor: lineEnd },
-      effects: EditorView.scrollIntoView(lineEnd, { y: "center" }),
-    });
+    this.#view.dispatch({ selection: { anchor: lineEnd } });
+    // CodeMirror's own `scrollIntoView` would scroll a phone's page too, away from the task.
+    scrollToPosition(this.#view, lineEnd, MAX_SCROLL_RETRIES, { evenIfInView: true });
   }
 
   /** Replace all marks on lines. */
@@ -198,13 +214,18 @@ function handleMultilineInput(event: InputEvent, view: EditorView): boolean {
  * Centre the line at a position of the document, unless it is in view. The heights of wrapped lines
  * are estimates until they are drawn, so check again after scrolling, up to `retries` times.
  */
-function scrollToPosition(view: EditorView, position: number, retries: number): void {
+function scrollToPosition(
+  view: EditorView,
+  position: number,
+  retries: number,
+  { evenIfInView = false } = {},
+): void {
   const scroller = view.scrollDOM;
   function scrollIfNeeded({ top, bottom }: BlockInfo): void {
     const visibleHeight = measureVisibleHeight(scroller);
     const isInView =
       top >= scroller.scrollTop && bottom + SCROLL_MARGIN <= scroller.scrollTop + visibleHeight;
-    if (isInView) return;
+    if (isInView && !evenIfInView) return;
     const centredScrollTop = (top + bottom - visibleHeight) / 2;
     scroller.scrollTop = Math.min(top, centredScrollTop); // of a very tall line, show the top
     if (retries > 0) requestAnimationFrame(() => scrollToPosition(view, position, retries - 1));

@@ -13,17 +13,22 @@ import { connectMenu } from "../menu.js";
 import { getProgramPath } from "../paths.js";
 import { courseStorage, tabStorage } from "../work/storage.js";
 import { CodeCard } from "./code_card.js";
+import { updateEarlierNotes } from "./earlier_results.js";
 import { OptionsForm } from "./options.js";
 import {
   closeDrawers,
   hideCoveringLectureText,
   openDrawer,
+  returnToReadingPlace,
   revealRun,
+  revealTask,
   setLectureTextVisible,
+  setReadingPlace,
   toggleDrawer,
   toggleLectureText,
 } from "./panes.js";
 import { watchProgress } from "./progress.js";
+import { updateMessageAge } from "./report.js";
 import { RunController } from "./run_controller.js";
 import { isWideScreen } from "./screen_size.js";
 import { toggleTaskText } from "./task_card.js";
@@ -60,6 +65,7 @@ export class LecturePage {
     this.textActions = this.#createTextActions();
     connectPanes();
     this.#connectRunButtons();
+    watchProgress(course, () => this.#refreshResults());
     addEventListener("pagehide", () => {
       if (this.#tasks) tabStorage.set(OPTIONS_KEY, this.#getLinkParameters().toString());
     });
@@ -74,7 +80,7 @@ export class LecturePage {
   resume(): void {
     if (!this.#tasks) return;
     this.#switchView(this.#tasks.lecture);
-    this.#tasks.refresh();
+    this.#refreshResults();
   }
 
   /**
@@ -90,7 +96,8 @@ export class LecturePage {
     this.#runs.codeCard = codeCard;
     codeCard.show(lecture);
     this.#options.updateAlgorithms(codeCard.text);
-    tasks.selectTask(tasks.currentTask); // again, so that the editor goes to the task's line
+    this.#options.selectTask(tasks.currentTask); // again, now that the program is known
+    codeCard.goToTask(tasks.currentTask);
     document.body.dataset.lecture = String(number);
 
     if (isFirstLecture) this.#restoreOptionsAfterReload(number);
@@ -117,11 +124,12 @@ export class LecturePage {
     if (existingTasks) return existingTasks;
 
     const actions = { ...this.textActions, inTask: true };
-    const tasks = new TaskController(lecture, this.#runs, actions, (task) => {
+    const tasks = new TaskController(this.course, lecture, this.#runs, actions, (task) => {
       this.#options.selectTask(task);
       this.#runs.codeCard?.goToTask(task);
+      setReadingPlace(null);
+      revealTask();
     });
-    watchProgress(lecture.number, () => tasks.refresh());
     this.#tasksByLecture.set(lecture.number, tasks);
     return tasks;
   }
@@ -172,7 +180,14 @@ export class LecturePage {
     const { codeCard } = this.#runs;
     if (!codeCard) return;
     this.#options.updateAlgorithms(codeCard.text);
+    this.#refreshResults();
+  }
+
+  /** Show the stored results, and say of all results whether they are the present program's. */
+  #refreshResults(): void {
     this.#tasks?.refresh();
+    updateMessageAge();
+    updateEarlierNotes();
   }
 
   #createTextActions(): TextActions {
@@ -265,11 +280,20 @@ export class LecturePage {
   }
 }
 
+function rememberCommandButton({ target }: Event): void {
+  const button = (target as Element).closest<HTMLElement>(".command button");
+  if (button) setReadingPlace(button);
+}
+
 /** Connect the buttons that open and close menus and panes. A wide screen starts with the text. */
 function connectPanes(): void {
   connectMenu(getElement("run-menu"), getElement("run-list"));
   connectTaskFitting(hideCoveringLectureText);
   getElement("read").onclick = toggleLectureText;
+  getElement("back-to-text").onclick = returnToReadingPlace;
+  for (const text of [getElement("text"), getElement("task-text")]) {
+    text.addEventListener("click", rememberCommandButton, { capture: true });
+  }
   getElement("fold").onclick = toggleTaskText;
   getElement("show-log").onclick = () => toggleDrawer("log");
   getElement("show-options").onclick = () => {

@@ -1,18 +1,24 @@
 /** The output pane: what a command prints, and the input in which commands are typed. */
 
 import { getElement } from "../elements.js";
+import type { ProgramSnapshot } from "../work/program_snapshot.js";
+import { setProgramOf } from "./earlier_results.js";
 
 /** Of a long output, only this many lines at its beginning and at its end are kept. */
 const MAX_HEAD_LINES = 2000;
 const MAX_TAIL_LINES = 50;
 
 export class OutputLog {
+  /** The program whose output this is. */
+  program: ProgramSnapshot | null = null;
   #head: string[] = [];
   #tail: string[] = [];
   #lineCount = 0;
 
   /** Clear the output for a new command, and show that command's words. */
-  reset(commandWords: string[] = []): void {
+  reset(program: ProgramSnapshot | null, commandWords: string[] = []): void {
+    this.program = program;
+    setProgramOf("output", program);
     this.#head = [];
     this.#tail = [];
     this.#lineCount = 0;

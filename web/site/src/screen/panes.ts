@@ -2,10 +2,14 @@
 
 import { getElement } from "../elements.js";
 import { isPhoneScreen, isWideScreen } from "./screen_size.js";
+import { expandTaskText } from "./task_card.js";
 import { hideWholeTask } from "./task_fitting.js";
 
 /** The panes below the player. There is room for only one of them at a time. */
 type Drawer = "options" | "log";
+
+/** The button in a text that has taken the reader away to a run, until they have returned. */
+let readingPlace: HTMLElement | null = null;
 
 /** Show or hide the lecture's text. Unless the screen is wide, it covers the player. */
 export function setLectureTextVisible(isVisible: boolean): void {
@@ -15,8 +19,37 @@ export function setLectureTextVisible(isVisible: boolean): void {
 }
 
 export function toggleLectureText(): void {
-  const isVisible = document.body.classList.contains("reading");
-  setLectureTextVisible(!isVisible);
+  if (document.body.classList.contains("reading")) {
+    setLectureTextVisible(false);
+  } else if (getElement("text").contains(readingPlace)) {
+    returnToReadingPlace();
+  } else {
+    setLectureTextVisible(true);
+  }
+}
+
+/** Remember the button of a text to return to, or forget it. A phone offers the way back. */
+export function setReadingPlace(button: HTMLElement | null): void {
+  readingPlace = button;
+  getElement("back-to-text").hidden = button === null;
+}
+
+export function returnToReadingPlace(): void {
+  if (getElement("text").contains(readingPlace)) {
+    setLectureTextVisible(true);
+  } else {
+    expandTaskText();
+  }
+  readingPlace?.scrollIntoView({ block: isPhoneScreen() ? "center" : "nearest" });
+  readingPlace?.focus({ preventScroll: true });
+  setReadingPlace(null);
+}
+
+/** On a phone, bring the task's card into view, and close the lecture's text, which hides it. */
+export function revealTask(): void {
+  if (!isPhoneScreen()) return;
+  setLectureTextVisible(false);
+  scrollTo(0, 0);
 }
 
 /** Hide the lecture's text if it covers the player's place. */

@@ -1,18 +1,24 @@
-/** A student's progress in a lecture, which the browser stores: mainly each case's last result. */
+/**
+ * A student's progress in a lecture, which the browser stores: mainly each case's last result. Only
+ * the results of the present program earn points or complete a task.
+ */
 
-import type { Task, TaskOutline } from "../course/course.js";
+import type { Course, Task, TaskOutline } from "../course/course.js";
 import type { CaseResult } from "../python/messages.js";
-import { hashText } from "../work/program_text.js";
+import { watchStoredProgram } from "../work/program.js";
+import { createAgeCheck, type ResultAge, type ResultOrigin } from "../work/program_snapshot.js";
 import { courseStorage } from "../work/storage.js";
 
 /** What is stored of a case's last result. */
-export interface StoredResult {
+export interface StoredResult extends ResultOrigin {
   state: CaseResult["state"];
   blocker: string;
-  /** The program that was graded, as `identifyProgram` identifies it. */
-  program: string;
   /** The points that a case earns without passing, because the program only breaks a rule. */
   points?: number;
+}
+
+export interface LastResult extends StoredResult {
+  age: ResultAge;
 }
 
 /** What is stored for a lecture, as JSON. Tasks are identified by their labels. */
@@ -24,20 +30,14 @@ interface ProgressRecord {
   /** How many hints of each task are shown. */
   hints: Record<string, number>;
   cases: Record<string, StoredResult>;
-  /** The points earned, without bonus points. */
-  points: number;
 }
 
 export interface Score {
+  /** The points of the present program. */
   earned: number;
+  /** The points of earlier programs, in the cases for which the present one has no result. */
+  earlier: number;
   max: number;
-}
-
-/**
- * Return a short string that identifies a program in stored results. Its format must not change.
- */
-export function identifyProgram(program: string): string {
-  return `${program.length}-${hashText(program)}`;
 }
 
 /** The share of its points that a case keeps if only a rule is broken, as in verdict.py. */
@@ -52,9 +52,12 @@ export function sumPoints(points: number[]): number {
   return roundPoints(points.reduce((total, value) => total + value, 0));
 }
 
-/** Call `onChange` whenever another tab changes the progress in a lecture. */
-export function watchProgress(lectureNumber: number, onChange: () => void): void {
-  courseStorage.watch(getProgressKey(lectureNumber), onChange);
+/** Call `onChange` whenever another tab changes the results or the program of any lecture. */
+export function watchProgress(course: Course, onChange: () => void): void {
+  for (const { number, file } of course.lectures) {
+    courseStorage.watch(getProgressKey(number), onChange);
+    watchStoredProgram(courseStorage, file, onChange);
+  }
 }
 
 /**
@@ -65,13 +68,21 @@ export class LectureProgress<TaskType extends TaskOutline = Task> {
   /** The cases of all tasks. */
   readonly cases: TaskType["cases"][number][];
 
-  constructor(readonly lecture: { number: number; tasks: TaskType[] }) {
+  constructor(
+    private readonly course: Course,
+    readonly lecture: { number: number; tasks: TaskType[] },
+  ) {
     this.cases = lecture.tasks.flatMap((task): TaskType["cases"][number][] => task.cases);
   }
 
   /** The last result of each case that has been graded, by the case's name. */
-  get results(): Record<string, StoredResult | undefined> {
-    return this.#read().cases;
+  get results(): Record<string, LastResult | undefined> {
+    const getAge = createAgeCheck(this.course, this.lecture.number);
+    const results: Record<string, LastResult> = {};
+    for (const [name, result] of Object.entries(this.#read().cases)) {
+      if (result) results[name] = { ...result, age: getAge(result) };
+    }
+    return results;
   }
 
   /** The task that the student was at last, or else the first task. */
@@ -91,8 +102,13 @@ export class LectureProgress<TaskType extends TaskOutline = Task> {
     return this.lecture.tasks.find((task) => task.cases.some(({ name }) => name === caseName));
   }
 
-  /** Return whether all cases of a task pass, or if it has none, whether it was ticked off. */
-  isDone(task: TaskType): boolean {
+  /** Return whether the present program passes a task, or if it has no cases, it is ticked off. */
+  isDone(task: TaskType, results = this.results): boolean {
+    return this.hasPassed(task) && task.cases.every(({ name }) => results[name]?.age === "current");
+  }
+
+  /** Like `isDone`, but the results of earlier programs count too. */
+  hasPassed(task: TaskType): boolean {
     const record = this.#read();
     if (task.cases.length === 0) return record.done.includes(task.label);
     return task.cases.every(({ name }) => record.cases[name]?.state === "passed");
@@ -128,9 +144,9 @@ export class LectureProgress<TaskType extends TaskOutline = Task> {
   }
 
   /** Store the result that a program has had in a case. */
-  recordResult(caseName: string, result: CaseResult, program: string): void {
+  recordResult(caseName: string, result: CaseResult, origin: ResultOrigin): void {
     const { state, blocker, points } = result;
-    const storedResult: StoredResult = { state, blocker, program: identifyProgram(program) };
+    const storedResult: StoredResult = { state, blocker, ...origin };
     if (state !== "passed" && points) storedResult.points = points;
     this.#update((record) => {
       record.cases[caseName] = storedResult;
@@ -141,24 +157,22 @@ export class LectureProgress<TaskType extends TaskOutline = Task> {
   #read(): ProgressRecord {
     try {
       const json = courseStorage.get(getProgressKey(this.lecture.number)) ?? "";
-      const { task, done, hints, cases, points } = JSON.parse(json);
+      const { task, done, hints, cases } = JSON.parse(json);
       return {
         task: String(task),
         done: [...done],
         hints: { ...hints },
         cases: { ...cases },
-        points: Number(points) || 0,
       };
     } catch {
-      return { task: "", done: [], hints: {}, cases: {}, points: 0 };
+      return { task: "", done: [], hints: {}, cases: {} };
     }
   }
 
-  /** Read the record afresh, let `modify` change it in place, and store it with its new points. */
+  /** Read the record afresh, let `modify` change it in place, and store it. */
   #update(modify: (record: ProgressRecord) => void): void {
     const record = this.#read();
     modify(record);
-    record.points = this.countRegularPoints(record.cases).earned;
     courseStorage.set(getProgressKey(this.lecture.number), JSON.stringify(record));
   }
 }
@@ -170,13 +184,25 @@ function getProgressKey(lectureNumber: number): string {
 /** Add up the points that some cases have earned in their last results, and those they can earn. */
 function computeScore(
   cases: TaskOutline["cases"],
-  results: Record<string, StoredResult | undefined>,
+  results: Record<string, LastResult | undefined>,
 ): Score {
-  const earnedPoints = cases.map(({ name, points }) => {
+  const currentPoints = [];
+  const earlierPoints = [];
+  for (const { name, points } of cases) {
     const result = results[name];
-    if (result?.state === "passed") return points;
+    if (!result) continue;
     // The course may have changed the points of the case since the result was stored.
-    return result?.points ? SHARE_OF_GUARANTEES * points : 0;
-  });
-  return { earned: sumPoints(earnedPoints), max: sumPoints(cases.map(({ points }) => points)) };
+    const partialPoints = result.points ? SHARE_OF_GUARANTEES * points : 0;
+    const casePoints = result.state === "passed" ? points : partialPoints;
+    if (result.age === "current") {
+      currentPoints.push(casePoints);
+    } else {
+      earlierPoints.push(casePoints);
+    }
+  }
+  return {
+    earned: sumPoints(currentPoints),
+    earlier: sumPoints(earlierPoints),
+    max: sumPoints(cases.map(({ points }) => points)),
+  };
 }

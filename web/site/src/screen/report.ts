@@ -4,6 +4,7 @@ import { SIGNS } from "../../../player/src/names.js";
 import { createElement, getElement } from "../elements.js";
 import { toSentence } from "../phrases.js";
 import type { LineSearchResult, Tone } from "../python/messages.js";
+import type { ProgramSnapshot } from "../work/program_snapshot.js";
 
 /** A part of the advice below a verdict. An empty string is left out. */
 export type Advice = string | Node;
@@ -15,34 +16,65 @@ interface MessageOptions {
   advice?: Advice[];
   /** Follows the text in grey. */
   remark?: string;
+  /** The program that the text is about. Once it is an earlier one, the report says so. */
+  program?: ProgramSnapshot;
+  /** Ends the advice, but only as long as `program` is the present one. */
+  nextStep?: string;
 }
+
+interface ShownMessage extends MessageOptions {
+  text: string;
+  isEarlier: boolean;
+  hasFollowUp: boolean;
+}
+
+let shownMessage: ShownMessage = { text: "", isEarlier: false, hasFollowUp: false };
 
 /** Show a verdict or another message, in place of the previous one and of its follow-up button. */
 export function showMessage(text: string, options: MessageOptions = {}): void {
-  const { tone, advice = [], remark = "" } = options;
+  const isEarlier = options.program?.isCurrent === false;
+  shownMessage = { ...options, text, isEarlier, hasFollowUp: false };
+  renderMessage();
+}
+
+/** Label the message if its program has become an earlier one, or take that back. */
+export function updateMessageAge(): void {
+  const isEarlier = shownMessage.program?.isCurrent === false;
+  if (isEarlier === shownMessage.isEarlier) return; // or a screen reader would repeat the message
+  shownMessage.isEarlier = isEarlier;
+  renderMessage();
+}
+
+function renderMessage(): void {
+  const { text, advice = [], remark = "", isEarlier, hasFollowUp } = shownMessage;
+  const tone = isEarlier ? undefined : shownMessage.tone;
+  const nextStep = isEarlier ? undefined : shownMessage.nextStep;
   const headline = getElement("verdict");
   headline.replaceChildren(createElement("b", {}, text), " ", createElement("span", {}, remark));
+  if (isEarlier) headline.prepend(createElement("mark", {}, "From an earlier program:"), " ");
   headline.dataset.tone = tone ?? "";
   headline.style.setProperty("--sign", tone ? `"${SIGNS[tone]} "` : null);
 
   const adviceElement = getElement("advice");
   adviceElement.replaceChildren();
-  for (const part of advice) {
+  for (const part of [...advice, nextStep]) {
     if (part) adviceElement.append(part, " ");
   }
-  hideFollowUp();
+  getElement("next-task").hidden = isEarlier || !hasFollowUp;
   getElement("said").scrollTop = 0;
 }
 
-/** Show a button beside the message, which suggests what to do next. */
+/** Show a button beside the message, which suggests what to do next with its program. */
 export function offerFollowUp(label: string, action: () => void): void {
   const button = getElement("next-task");
-  button.hidden = false;
+  shownMessage.hasFollowUp = true;
+  button.hidden = shownMessage.isEarlier;
   button.textContent = label;
   button.onclick = action;
 }
 
 export function hideFollowUp(): void {
+  shownMessage.hasFollowUp = false;
   getElement("next-task").hidden = true;
 }
 

@@ -10,14 +10,16 @@ import type {
   Action,
   Answer,
   Command,
-  Job,
   JobUpdate,
   Outcome,
   ProgramFiles,
+  Request,
   Run,
   Verdict,
 } from "../python/messages.js";
+import { ProgramSnapshot } from "../work/program_snapshot.js";
 import type { CodeCard, CodeMark } from "./code_card.js";
+import { setProgramOf } from "./earlier_results.js";
 import { OutputLog } from "./log.js";
 import { openDrawer, revealRun } from "./panes.js";
 import {
@@ -36,8 +38,8 @@ import { hideCauseChain, hideTableCard, showTable } from "./table_card.js";
 export interface ResultDisplay {
   /** With null, the player keeps what it has. */
   run: Run | null;
-  /** The programs that have had this result. */
-  files: ProgramFiles;
+  /** The program that has had this result. */
+  program: ProgramSnapshot;
   /** The line that the verdict is about. */
   verdictMark: CodeMark | null;
   /** Whether the verdict describes the run's failure, so that the player need not. */
@@ -70,8 +72,8 @@ export class RunController {
   readonly #log = new OutputLog();
   readonly #stage: Stage;
   #lecture!: Lecture;
-  /** The student's run in the player, with its programs. It is null while the example is shown. */
-  #currentRun: { run: Run; files: ProgramFiles } | null = null;
+  /** The student's run in the player, with its program. It is null while the example is shown. */
+  #currentRun: { run: Run; program: ProgramSnapshot } | null = null;
   /** The mark of a verdict without a run. It shows at steps of the older run that have no marks. */
   #fallbackMarks: CodeMark[] = [];
   /** The faulty line that a search has found. It stays marked at every step of the run. */
@@ -103,24 +105,23 @@ export class RunController {
   }
 
   /** Return the student's programs for all lectures, since one may import another. */
-  collectPrograms(): ProgramFiles {
+  takeSnapshot(): ProgramSnapshot {
     const files: ProgramFiles = {};
-    if (!this.codeCard) return files;
     for (const lecture of this.course.lectures) {
-      if (!lecture.file) continue;
+      if (!lecture.file || !this.codeCard) continue;
       const isInEditor = lecture.file === this.#lecture.file;
       const text = isInEditor
         ? this.codeCard.text
         : this.codeCard.workspace.getProgramText(lecture.file);
       if (text !== null) files[getProgramPath(lecture)] = text;
     }
-    return files;
+    return new ProgramSnapshot(this.course, this.#lecture.number, files);
   }
 
   /** Switch to a lecture: clear the log, and play its example. */
   show(lecture: Lecture): void {
     this.#lecture = lecture;
-    this.#log.reset();
+    this.#log.reset(null);
     this.showExample();
   }
 
@@ -128,6 +129,7 @@ export class RunController {
   showExample(): void {
     const exampleFile = this.#lecture.watch;
     this.#currentRun = null;
+    setProgramOf("run", null);
     this.#clearMarks();
     hideTableCard();
     getElement("stage").style.visibility = exampleFile ? "" : "hidden";
@@ -159,19 +161,21 @@ export class RunController {
   }
 
   /**
-   * Have Python do a job, and show its `title`, progress and output meanwhile. Call
+   * Have Python answer a request for a program, and show its `title`, progress and output. Call
    * `checkAvailability` first. The result is null if the student has left the lecture by the end.
    */
   async runJob(
-    job: Job,
+    request: Request,
+    program: ProgramSnapshot,
     title: string,
     onUpdate?: (update: JobUpdate) => void,
   ): Promise<Outcome | null> {
     const lecture = this.#lecture;
     this.#setBusy(true);
-    this.#showJobStart(job, title);
-    const outcome = await this.#python!.run(job, (update) => {
-      this.#showJobUpdate(job, lecture, update);
+    this.#showJobStart(request, program, title);
+    const outcome = await this.#python!.run({ request, files: program.files }, (update) => {
+      if (update.kind === "imports") program.usedFiles = update.names;
+      this.#showJobUpdate(request, lecture, update);
       onUpdate?.(update);
     });
     this.#setBusy(false);
@@ -190,36 +194,43 @@ export class RunController {
   async runCommand(command: Command, { keepTable = false } = {}): Promise<void> {
     const name = command.kind === "options" ? command.command : command.words[0];
     if (!name || !this.checkAvailability()) return;
-    const files = this.collectPrograms();
+    const program = this.takeSnapshot();
     this.#clearMarks();
-    const outcome = await this.runJob({ request: command, files }, getCommandTitle(name));
+    const outcome = await this.runJob(command, program, getCommandTitle(name));
     if (!outcome) return;
 
-    if (!keepTable) this.#replaceTable(outcome.table);
+    if (!keepTable) this.#replaceTable(outcome.table, program);
     const hasOnlyOutput = !outcome.verdict && !outcome.run && !outcome.table;
     if (hasOnlyOutput) openDrawer("log");
     const algorithm = getAlgorithm(command);
-    this.showOutcome(outcome, files, algorithm ? `(${algorithm})` : "");
+    this.showOutcome(outcome, program, { remark: algorithm ? `(${algorithm})` : "" });
   }
 
-  /**
-   * Show the verdict and the run of a finished job. `files` are the programs that the job ran, and
-   * `remark` is shown after the verdict.
-   */
-  showOutcome(outcome: Outcome, files: ProgramFiles, remark = ""): void {
+  /** Show the verdict and the run of a finished job. `showMessage` explains the options. */
+  showOutcome(
+    outcome: Outcome,
+    program: ProgramSnapshot,
+    { remark = "", nextStep = "" } = {},
+  ): void {
     const { text, tone, hint, place } = outcome.verdict ?? NO_VERDICT;
     const isFailure = tone === "bad";
     const note = isFailure ? FAILURE_NOTE : "this is the line in question";
     const verdictMark = place ? { place, note, isFailure } : null;
     const playerNote = this.showResult({
       run: outcome.run,
-      files,
+      program,
       verdictMark,
       verdictShowsFailure: isFailure,
       verdictText: text,
     });
     const advice = isFailure ? renderHint(hint) : renderBackticks(toSentence(hint));
-    showMessage(text, { tone: outcome.verdict?.tone, advice: [advice, playerNote], remark });
+    showMessage(text, {
+      tone: outcome.verdict?.tone,
+      advice: [advice, playerNote],
+      remark,
+      program,
+      nextStep,
+    });
   }
 
   /**
@@ -227,13 +238,14 @@ export class RunController {
    * something older, return a note for the report that says so.
    */
   showResult(display: ResultDisplay): Advice {
-    const { run, files, verdictMark } = display;
+    const { run, program, verdictMark } = display;
     const marks = verdictMark ? [verdictMark] : [];
     this.#locatedMark = display.locatedMark ?? null;
     this.#isAwaitingFirstStep = run !== null;
     this.#fallbackMarks = run ? [] : marks;
     if (run) {
-      this.#currentRun = { run, files };
+      this.#currentRun = { run, program };
+      setProgramOf("run", program);
       const stageElement = getElement("stage");
       stageElement.style.visibility = "";
       stageElement.classList.remove("outdated");
@@ -241,7 +253,7 @@ export class RunController {
     } else {
       this.#stage.detachVerdict();
     }
-    this.#showMarks(marks, files, { scrollToLocated: true });
+    this.#showMarks(marks, program, { scrollToLocated: true });
     return run ? "" : this.#describeOlderRun();
   }
 
@@ -270,7 +282,7 @@ export class RunController {
   }
 
   /** Show that a job has begun. A run that it will replace fades, and the log starts afresh. */
-  #showJobStart({ request }: Job, title: string): void {
+  #showJobStart(request: Request, program: ProgramSnapshot, title: string): void {
     const isAboutCurrentRun = request.kind === "act" || request.kind === "locate";
     const willReplaceRun = this.#currentRun !== null && !isAboutCurrentRun;
     getElement("stage").classList.toggle("outdated", willReplaceRun);
@@ -278,9 +290,9 @@ export class RunController {
     const isPythonLoading = document.body.dataset.python === "loading";
     showProgress(isPythonLoading ? "Starting as soon as Python has loaded" : "");
     if (request.kind === "command") {
-      this.#log.reset(request.words);
-    } else if (request.kind !== "act") {
-      this.#log.reset();
+      this.#log.reset(program, request.words);
+    } else if (request.kind !== "act" || program !== this.#log.program) {
+      this.#log.reset(program);
     }
   }
 
@@ -288,7 +300,7 @@ export class RunController {
    * Show an update from a job that was started in `lecture`. If the student has since opened
    * another lecture, only the progress is shown.
    */
-  #showJobUpdate(job: Job, lecture: Lecture, update: JobUpdate): void {
+  #showJobUpdate(request: Request, lecture: Lecture, update: JobUpdate): void {
     const isCurrentLecture = lecture === this.#lecture;
     switch (update.kind) {
       case "output":
@@ -299,15 +311,15 @@ export class RunController {
         break;
       case "progress":
         // During grading, the progress bar counts cases instead.
-        if (job.request.kind !== "check") this.showJobProgress(lecture, update.text, update.share);
+        if (request.kind !== "check") this.showJobProgress(lecture, update.text, update.share);
         break;
     }
   }
 
   /** Show a command's table, or hide the previous one. A click on a row runs that row's command. */
-  #replaceTable(table: Outcome["table"]): void {
+  #replaceTable(table: Outcome["table"], program: ProgramSnapshot): void {
     if (table) {
-      showTable(table, (command) => this.runCommand(command, { keepTable: true }));
+      showTable(table, program, (command) => this.runCommand(command, { keepTable: true }));
     } else {
       hideTableCard();
     }
@@ -321,23 +333,26 @@ export class RunController {
     if (this.#currentRun) {
       const marks = stepMarks.length > 0 ? stepMarks : this.#fallbackMarks;
       const scrollToLocated = this.#isAwaitingFirstStep;
-      this.#showMarks(marks, this.#currentRun.files, { scrollToLocated });
+      this.#showMarks(marks, this.#currentRun.program, { scrollToLocated });
     }
     this.#isAwaitingFirstStep = false;
   }
 
-  /** Repeat the current run with the student's action at a step, and show how it continues. */
+  /**
+   * Repeat the current run with the student's action at a step, and show how it continues. It stays
+   * a run of its own program, because an edited one may never get to that step or that message.
+   */
   async #act(step: number, action: Action): Promise<void> {
     if (!this.#currentRun || !this.checkAvailability()) return;
-    const { run, files } = this.#currentRun;
-    const job: Job = { request: { kind: "act", handle: run.handle, step, action }, files };
-    const outcome = await this.runJob(job, "Continuing from there");
+    const { run, program } = this.#currentRun;
+    const request: Request = { kind: "act", handle: run.handle, step, action };
+    const outcome = await this.runJob(request, program, "Continuing from there");
     if (!outcome) return;
     if (outcome.isRefusal && outcome.verdict) {
       this.#stage.detachVerdict();
-      showMessage(outcome.verdict.text, { tone: "open" });
+      showMessage(outcome.verdict.text, { tone: "open", program });
     } else {
-      this.showOutcome(outcome, files);
+      this.showOutcome(outcome, program);
     }
   }
 
@@ -348,14 +363,14 @@ export class RunController {
     if (!this.#currentRun || !this.#python || this.#isBusy) {
       return createMissingAnswer("Python is still busy");
     }
-    const { run, files } = this.#currentRun;
-    const job: Job = { request: { kind: "ask", handle: run.handle, step, question }, files };
+    const { run, program } = this.#currentRun;
+    const request: Request = { kind: "ask", handle: run.handle, step, question };
     this.#setBusy(true);
     const timer = setTimeout(
       () => showProgress("Repeating the run to find out why"),
       SLOW_ANSWER_MS,
     );
-    const { answer, verdict } = await this.#python.run(job);
+    const { answer, verdict } = await this.#python.run({ request, files: program.files });
     clearTimeout(timer);
     hideProgress();
     this.#setBusy(false);
@@ -367,13 +382,15 @@ export class RunController {
     this.codeCard?.showMarks([], "");
   }
 
-  /**
-   * Mark some lines of the programs in `files`, together with the line that a search has located.
-   */
-  #showMarks(marks: CodeMark[], files: ProgramFiles, options: { scrollToLocated: boolean }): void {
+  /** Mark some lines of a program, together with the line that a search has located. */
+  #showMarks(
+    marks: CodeMark[],
+    program: ProgramSnapshot,
+    options: { scrollToLocated: boolean },
+  ): void {
     const locatedMark = this.#locatedMark;
     const allMarks = locatedMark ? addLocatedMark(marks, locatedMark, options) : marks;
-    this.codeCard?.showMarks(allMarks, files[getProgramPath(this.#lecture)] ?? "");
+    this.codeCard?.showMarks(program.isCurrent ? allMarks : allMarks.map(markAsEarlier), program.text);
   }
 }
 
@@ -381,6 +398,10 @@ export class RunController {
 function showPythonState(state: string, description: string): void {
   document.body.dataset.python = state;
   getElement("python").textContent = description;
+}
+
+function markAsEarlier(mark: CodeMark): CodeMark {
+  return { ...mark, note: mark.note && `in an earlier program: ${mark.note}` };
 }
 
 /** Return what the report says while a command is running. */

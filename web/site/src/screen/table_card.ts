@@ -5,9 +5,16 @@
 import { SIGNS } from "../../../player/src/names.js";
 import { createElement, getElement, isDisplayed } from "../elements.js";
 import type { OptionsCommand, Table, TableRow } from "../python/messages.js";
+import type { ProgramSnapshot } from "../work/program_snapshot.js";
+import { setProgramOf } from "./earlier_results.js";
 
-/** Show a table. A click on a row that has a command calls `runCommand` with it. */
-export function showTable(table: Table, runCommand: (command: OptionsCommand) => void): void {
+/** Show a program's table. A click on a row that has a command calls `runCommand` with it. */
+export function showTable(
+  table: Table,
+  program: ProgramSnapshot,
+  runCommand: (command: OptionsCommand) => void,
+): void {
+  setProgramOf("table", program);
   const card = getElement("table");
   card.hidden = false;
   card.classList.remove("folded");
@@ -29,6 +36,7 @@ export function showTable(table: Table, runCommand: (command: OptionsCommand) =>
 
 /** Hide the card, whatever it shows. */
 export function hideTableCard(): void {
+  setProgramOf("table", null);
   const card = getElement("table");
   card.hidden = true;
   card.classList.remove("folded");
@@ -36,7 +44,8 @@ export function hideTableCard(): void {
 }
 
 /** Show the chain of causes for a failure that has no run to play. */
-export function showCauseChain(text: string): void {
+export function showCauseChain(text: string, program: ProgramSnapshot): void {
+  setProgramOf("table", program);
   const card = getElement("table");
   card.hidden = false;
   card.replaceChildren(createElement("pre", { id: "chain", tabIndex: 0 }, text));

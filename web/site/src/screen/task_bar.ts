@@ -6,10 +6,10 @@ import { COMMANDS, SIGNS } from "../../../player/src/names.js";
 import type { Task } from "../course/course.js";
 import { toPlainText } from "../course/markdown.js";
 import { createElement, getElement } from "../elements.js";
-import { type LectureProgress, type Score, type StoredResult, sumPoints } from "./progress.js";
+import { type LastResult, type LectureProgress, type Score, sumPoints } from "./progress.js";
 
-/** The state of a case's last result, or undefined if it has not been graded. */
-type BoxState = StoredResult["state"] | undefined;
+/** How a case's box looks. It is "earlier" if only an earlier program is known to pass the case. */
+type BoxState = "passed" | "failed" | "earlier" | "";
 
 /** Create an empty tab for each task. `updateTaskBar` fills them in. */
 export function createTaskTabs(tasks: Task[], onSelect: (task: Task) => void): void {
@@ -17,26 +17,27 @@ export function createTaskTabs(tasks: Task[], onSelect: (task: Task) => void): v
   getElement("tasks").replaceChildren(...tabs);
 }
 
-/** Show the progress in each task, and the points. `programId` identifies the editor's program. */
-export function updateTaskBar(
-  progress: LectureProgress,
-  currentTask: Task,
-  programId: string,
-): void {
+/** Show the progress in each task, and the points. */
+export function updateTaskBar(progress: LectureProgress, currentTask: Task): void {
   const tabs = getElement("tasks").querySelectorAll("button");
   for (const [index, task] of progress.lecture.tasks.entries()) {
     const tab = tabs[index]!;
     fillTab(tab, task, getBoxStates(task, progress));
     tab.setAttribute("aria-current", task === currentTask ? "step" : "false");
   }
-  updatePointsButton(progress, programId);
+  updatePointsButton(progress);
 }
 
 /** Return the state of each case of a task. A task without cases has one box, for its tick. */
 function getBoxStates(task: Task, progress: LectureProgress): BoxState[] {
-  if (task.cases.length === 0) return [progress.isDone(task) ? "passed" : undefined];
+  if (task.cases.length === 0) return [progress.isDone(task) ? "passed" : ""];
   const { results } = progress;
-  return task.cases.map(({ name }) => results[name]?.state);
+  return task.cases.map(({ name }) => getBoxState(results[name]));
+}
+
+function getBoxState(result: LastResult | undefined): BoxState {
+  if (result?.state === "passed") return result.age === "current" ? "passed" : "earlier";
+  return result?.state === "failed" && result.age === "current" ? "failed" : "";
 }
 
 /** Give a task's tab its label, its short title, its row of boxes and its tooltip. */
@@ -62,34 +63,29 @@ function fillTab(tab: HTMLElement, task: Task, states: BoxState[]): void {
 }
 
 function createBox(state: BoxState): HTMLElement {
-  const isColoured = state === "passed" || state === "failed";
-  return createElement("i", { className: isColoured ? state : "" });
+  return createElement("i", { className: state });
 }
 
-/**
- * Show the student's points. They are green only if the student has full points, and has not edited
- * the program since its cases passed.
- */
-function updatePointsButton(progress: LectureProgress, programId: string): void {
+/** Show the points of the present program, and apart from them those of earlier ones. */
+function updatePointsButton(progress: LectureProgress): void {
   const { results } = progress;
   const regular = progress.countRegularPoints(results);
   const bonus = progress.countBonusPoints(results);
   const mainScore = regular.max > 0 ? regular : bonus;
   const hasFullPoints = mainScore.earned === mainScore.max && regular.earned + bonus.earned > 0;
-  const isOutdated = progress.cases.some(({ name }) => {
-    const result = results[name];
-    return result?.state === "passed" && result.program !== programId;
-  });
-
+  const earlierPoints = mainScore.earlier > 0 ? ` (${mainScore.earlier} earlier)` : "";
   const handPoints = sumPoints(progress.lecture.tasks.map((task) => task.hand_points));
 
   const button = getElement("points");
   button.hidden = progress.cases.length === 0;
-  button.dataset.tone = hasFullPoints && !isOutdated ? "good" : "";
+  button.dataset.tone = hasFullPoints ? "good" : "";
+  button.title = "Grade all tasks of this lecture";
+  if (earlierPoints) button.title += ". Points from an earlier program do not count until you do";
   button.replaceChildren(
     createElement("b", {}, describePoints(regular, bonus, handPoints)),
+    earlierPoints,
     " ",
-    createElement("small", {}, isOutdated ? "Edited: grade all" : COMMANDS.grade_all),
+    createElement("small", {}, COMMANDS.grade_all),
   );
 }
 

@@ -5,7 +5,7 @@ import type { Case, Task } from "../course/course.js";
 import { renderInline } from "../course/markdown.js";
 import { renderText, type TextActions } from "../course/text.js";
 import { createElement, getElement, isDisplayed } from "../elements.js";
-import type { LectureProgress, StoredResult } from "./progress.js";
+import type { LastResult, LectureProgress, StoredResult } from "./progress.js";
 import { fitTaskCard, prioritize, showWholeTask } from "./task_fitting.js";
 
 /** What the checklist shows besides the stored results. Cases are identified by their names. */
@@ -42,7 +42,7 @@ const SIGN_BY_STATE = {
 const NOT_GRADED: RowAppearance = { state: "unknown", sign: SIGNS.open, remark: "not graded yet" };
 
 /** Show the task's text, and give it priority over the checklist. */
-function expandTaskText(): void {
+export function expandTaskText(): void {
   getElement("task-text").hidden = false;
   prioritize("text");
   fitTaskCard();
@@ -169,19 +169,18 @@ function revealLastHint(): void {
   hint.scrollIntoView({ block: "nearest" });
 }
 
-/** Show the state of each case of a task. `programId` identifies the program in the editor. */
+/** Show the state of each case of a task. */
 export function updateChecklist(
   task: Task,
   progress: LectureProgress,
   status: GradingStatus,
-  programId: string,
 ): void {
   const { results } = progress;
   const rows = getElement("checklist").querySelectorAll("button");
   for (const [index, row] of rows.entries()) {
     const { name } = task.cases[index]!;
     const result = results[name];
-    const isOutdated = result !== undefined && result.program !== programId;
+    const isOutdated = result !== undefined && result.age !== "current";
 
     let appearance = NOT_GRADED;
     if (status.runningCase === name) {
@@ -206,10 +205,11 @@ function applyAppearance(row: HTMLElement, { state, sign, remark }: RowAppearanc
   row.querySelector("small")!.textContent = remark;
 }
 
-/** Present a result from before the last edit. Only a pass or a failure is still worth showing. */
-function presentOutdatedResult({ state }: StoredResult): RowAppearance {
+/** Present the result of an earlier program. Only a pass or a failure is still worth showing. */
+function presentOutdatedResult({ state, age }: LastResult): RowAppearance {
   if (state !== "passed" && state !== "failed") return NOT_GRADED;
-  return { state, sign: SIGN_BY_STATE[state], remark: `${state} before your edit` };
+  const time = age === "before an edit" ? "before your edit" : "in an earlier version";
+  return { state, sign: SIGNS.open, remark: `${state} ${time}` };
 }
 
 /**

@@ -3,24 +3,16 @@
  */
 
 import { COMMANDS, OUTCOMES } from "../../../player/src/names.js";
-import type { Case, Lecture, Task } from "../course/course.js";
+import type { Case, Course, Lecture, Task } from "../course/course.js";
 import { toPlainText } from "../course/markdown.js";
 import type { TextActions } from "../course/text.js";
 import { getElement } from "../elements.js";
-import { getProgramPath } from "../paths.js";
 import { capitalize, toSentence } from "../phrases.js";
-import type {
-  CaseResult,
-  Job,
-  LineSearchResult,
-  Outcome,
-  ProgramFiles,
-  Run,
-  Verdict,
-} from "../python/messages.js";
+import type { CaseResult, LineSearchResult, Outcome, Run, Verdict } from "../python/messages.js";
+import type { ProgramSnapshot } from "../work/program_snapshot.js";
 import type { CodeMark } from "./code_card.js";
 import { revealRun } from "./panes.js";
-import { identifyProgram, LectureProgress } from "./progress.js";
+import { LectureProgress } from "./progress.js";
 import {
   type Advice,
   hideFollowUp,
@@ -45,8 +37,7 @@ import { prioritize } from "./task_fitting.js";
 /** A case's full result. Unlike the stored progress, it lasts only while the page is open. */
 interface GradedCase {
   result: CaseResult;
-  /** The programs that were graded. */
-  files: ProgramFiles;
+  program: ProgramSnapshot;
   lineSearch?: LineSearchResult;
 }
 
@@ -54,7 +45,7 @@ interface GradedCase {
 interface GradingJob {
   /** The task that is graded, or null if all tasks are. */
   task: Task | null;
-  files: ProgramFiles;
+  program: ProgramSnapshot;
   requestedCases: string[];
   /** The cases with a result so far, in order. They include those that the others depend on. */
   finishedCases: Set<string>;
@@ -64,7 +55,6 @@ interface GradingJob {
 const PROBLEM_STATES: CaseResult["state"][] = ["failed", "could not run", "to do", "blocked"];
 const HAND_IN_ADVICE = "To hand in your program, choose “Save as file” in the File menu.";
 const LOCATED_LINE_NOTE = "one small change in or after this line makes the cases pass";
-const OUTDATED_NOTE = "This was before your last edit.";
 
 export class TaskController {
   currentTask!: Task;
@@ -76,16 +66,20 @@ export class TaskController {
     waitingCases: new Set(),
     runningCase: null,
     selectedCase: null,
-    describeFailedRuns: (name) => this.#gradedCases.get(name)?.result.runs ?? "",
+    describeFailedRuns: (name) => {
+      const gradedCase = this.#gradedCases.get(name);
+      return gradedCase?.program.isCurrent ? gradedCase.result.runs : "";
+    },
   };
 
   constructor(
+    course: Course,
     readonly lecture: Lecture,
     private readonly runs: RunController,
     private readonly textActions: TextActions,
     private readonly onSelectTask: (task: Task) => void,
   ) {
-    this.#progress = new LectureProgress(lecture);
+    this.#progress = new LectureProgress(course, lecture);
   }
 
   /** Show the lecture's tasks. Select the one with a label, or else the one of the last visit. */
@@ -120,12 +114,11 @@ export class TaskController {
     this.onSelectTask(task);
   }
 
-  /** Update the task bar and the checklist, for the program that is in the editor now. */
+  /** Update the task bar and the checklist, for the program that the student has now. */
   refresh(): void {
     if (!this.#isVisible) return;
-    const programId = identifyProgram(this.runs.codeCard?.text ?? "");
-    updateTaskBar(this.#progress, this.currentTask, programId);
-    updateChecklist(this.currentTask, this.#progress, this.#status, programId);
+    updateTaskBar(this.#progress, this.currentTask);
+    updateChecklist(this.currentTask, this.#progress, this.#status);
   }
 
   gradeCurrentTask(): Promise<void> {
@@ -144,15 +137,15 @@ export class TaskController {
    */
   async #grade(cases: Case[], task: Task | null, title: string): Promise<void> {
     if (!this.runs.checkAvailability()) return;
-    const files = this.runs.collectPrograms();
+    const program = this.runs.takeSnapshot();
     const requestedCases = cases.map(({ name }) => name);
-    const grading: GradingJob = { task, files, requestedCases, finishedCases: new Set() };
+    const grading: GradingJob = { task, program, requestedCases, finishedCases: new Set() };
     const taskAtStart = this.currentTask;
-    const wasDone = this.#progress.isDone(taskAtStart);
+    const hadPassed = this.#progress.hasPassed(taskAtStart);
 
     this.#showGradingStart(requestedCases);
     const request = { kind: "check", lecture: this.lecture.number, cases: requestedCases } as const;
-    const outcome = await this.runs.runJob({ request, files }, title, (update) => {
+    const outcome = await this.runs.runJob(request, program, title, (update) => {
       if (update.kind !== "case") return;
       if (update.result) {
         this.#handleCaseResult(grading, update.name, update.result);
@@ -166,7 +159,8 @@ export class TaskController {
 
     if (outcome) {
       this.#concludeGrading(grading, outcome);
-      if (!wasDone && this.#progress.isDone(taskAtStart)) this.#saveMilestone(taskAtStart, files);
+      const isNewPass = !hadPassed && this.#progress.hasPassed(taskAtStart);
+      if (isNewPass) this.#saveMilestone(taskAtStart, program);
     }
     this.refresh();
   }
@@ -212,8 +206,8 @@ export class TaskController {
     status.runningCase = null;
     status.waitingCases.delete(caseName);
     grading.finishedCases.add(caseName);
-    this.#gradedCases.set(caseName, { result, files: grading.files });
-    this.#progress.recordResult(caseName, result, this.#getProgram(grading.files));
+    this.#gradedCases.set(caseName, { result, program: grading.program });
+    this.#progress.recordResult(caseName, result, grading.program.origin);
 
     const showsOtherCase = status.selectedCase !== null && status.selectedCase !== caseName;
     if (result.state === "failed" && this.#isVisible && !showsOtherCase) this.#showCase(caseName);
@@ -232,12 +226,11 @@ export class TaskController {
       return;
     }
     this.#status.selectedCase = null;
-    const verdict = outcome.verdict ? this.#amendVerdict(outcome.verdict, grading) : null;
-    this.runs.showOutcome(
-      { ...outcome, verdict },
-      grading.files,
-      this.#noteIfOutdated(grading.files),
-    );
+    const verdict = outcome.verdict ? this.#nameGradedTask(outcome.verdict, grading) : null;
+    const { earned, max } = this.#progress.countRegularPoints();
+    const canHandIn = verdict?.tone === "good" && max > 0 && earned === max;
+    const nextStep = canHandIn ? HAND_IN_ADVICE : "";
+    this.runs.showOutcome({ ...outcome, verdict }, grading.program, { nextStep });
     if (isComplete && !problemCase && grading.task === this.currentTask) this.#offerNextTask();
   }
 
@@ -251,20 +244,10 @@ export class TaskController {
     return undefined;
   }
 
-  /**
-   * Return a grading verdict with two additions. Its text names the graded task if the student has
-   * since selected another. Its hint says how to hand in if the program in the editor has earned
-   * full points.
-   */
-  #amendVerdict(verdict: Verdict, { task, files }: GradingJob): Verdict {
-    let { text, hint } = verdict;
-    if (task && task !== this.currentTask) text = `Task ${task.label}: ${text}`;
-    const { earned, max } = this.#progress.countRegularPoints();
-    const hasFullPoints = max > 0 && earned === max;
-    if (verdict.tone === "good" && hasFullPoints && !this.#isOutdated(files)) {
-      hint += ` ${HAND_IN_ADVICE}`;
-    }
-    return { ...verdict, text, hint };
+  /** Name the graded task in a verdict, if the student has since selected another. */
+  #nameGradedTask(verdict: Verdict, { task }: GradingJob): Verdict {
+    if (!task || task === this.currentTask) return verdict;
+    return { ...verdict, text: `Task ${task.label}: ${verdict.text}` };
   }
 
   #offerNextTask(): void {
@@ -273,14 +256,14 @@ export class TaskController {
     if (!nextTask) return;
     offerFollowUp(`Next: task ${nextTask.label}`, () => {
       this.selectTask(nextTask);
-      getElement("task-body").focus();
+      getElement("task-body").focus({ preventScroll: true });
     });
   }
 
   /** Keep the program with which a task has passed as a long-lived version. */
-  #saveMilestone(task: Task, files: ProgramFiles): void {
+  #saveMilestone(task: Task, { text }: ProgramSnapshot): void {
     const program = this.runs.codeCard?.workspace.currentProgram;
-    program?.saveMilestone(`Task ${task.label} passed`, this.#getProgram(files));
+    program?.saveMilestone(`Task ${task.label} passed`, text);
   }
 
   /**
@@ -300,12 +283,9 @@ export class TaskController {
 
   /** Offer to search for the line that makes a case fail, if such a search can help now. */
   #offerLineSearch(caseName: string): void {
-    const { result, files, lineSearch } = this.#gradedCases.get(caseName)!;
+    const { result, lineSearch } = this.#gradedCases.get(caseName)!;
     const isWorthSearching =
-      result.state === "failed" &&
-      result.canLocate !== false &&
-      !lineSearch?.place &&
-      !this.#isOutdated(files);
+      result.state === "failed" && result.canLocate !== false && !lineSearch?.place;
     if (isWorthSearching && this.lecture.locate && !this.runs.isBusy) {
       offerFollowUp("Find the line", () => this.#searchForLine(caseName));
     }
@@ -315,11 +295,9 @@ export class TaskController {
   async #searchForLine(caseName: string): Promise<void> {
     const gradedCase = this.#gradedCases.get(caseName);
     if (!gradedCase || !this.runs.checkAvailability()) return;
-    const job: Job = {
-      request: { kind: "locate", lecture: this.lecture.number, case: caseName },
-      files: gradedCase.files,
-    };
-    const outcome = await this.runs.runJob(job, "Trying small changes to your lines");
+    const request = { kind: "locate", lecture: this.lecture.number, case: caseName } as const;
+    const title = "Trying small changes to your lines";
+    const outcome = await this.runs.runJob(request, gradedCase.program, title);
     if (!outcome) return;
     gradedCase.lineSearch = outcome.located ?? describeAbortedSearch(outcome);
     this.#showCase(caseName);
@@ -333,7 +311,7 @@ export class TaskController {
     prioritize("checks");
     this.refresh();
     if (result.chain) {
-      showCauseChain(result.chain);
+      showCauseChain(result.chain, gradedCase.program);
     } else {
       hideCauseChain();
     }
@@ -344,7 +322,7 @@ export class TaskController {
     }
     const playerNote = this.runs.showResult({
       run: result.run ?? fallbackRun,
-      files: gradedCase.files,
+      program: gradedCase.program,
       verdictMark: createResultMark(result),
       verdictShowsFailure: result.run !== null,
       verdictText: describeResult(result),
@@ -359,37 +337,36 @@ export class TaskController {
   }
 
   /** Say in the report that a case has passed, and which runs were tried for it. */
-  #reportPass(caseName: string, { result, files }: GradedCase): void {
+  #reportPass(caseName: string, { result, program }: GradedCase): void {
     const coverage = result.lookedAt ? `Checked: ${result.lookedAt}.` : "";
     showMessage(this.#getTaskPrefix(caseName) + this.#getCaseSentence(caseName), {
       tone: "good",
       advice: [coverage, result.happened],
-      remark: this.#noteIfOutdated(files),
+      program,
     });
   }
 
   /** Say in the report that a case has reached a `todo` in the program. */
-  #reportUnimplemented(caseName: string, { result, files }: GradedCase, playerNote: Advice): void {
+  #reportUnimplemented(caseName: string, gradedCase: GradedCase, playerNote: Advice): void {
+    const { result, program } = gradedCase;
     showMessage(this.#getTaskPrefix(caseName) + describeResult(result), {
       tone: "open",
       advice: [renderBackticks(result.hint), playerNote],
-      remark: this.#noteIfOutdated(files),
+      program,
     });
   }
 
   /** Say in the report why a case has failed, is blocked, or could not run. */
   #reportProblem(caseName: string, gradedCase: GradedCase, playerNote: Advice): void {
-    const { result, files, lineSearch } = gradedCase;
+    const { result, program, lineSearch } = gradedCase;
     const taskPrefix = this.#getTaskPrefix(caseName);
-    const remarks = [];
     // A case of another task has no row in the checklist, so say here what it checks.
-    if (taskPrefix) remarks.push(`The check: ${this.#getCaseSentence(caseName)}`);
-    if (this.#isOutdated(files)) remarks.push(OUTDATED_NOTE);
+    const remark = taskPrefix ? `The check: ${this.#getCaseSentence(caseName)}` : "";
 
     const advice = [renderHint(result.hint), playerNote];
     if (lineSearch) advice.unshift(renderLineSearchResult(lineSearch));
     const tone = result.state === "blocked" ? "open" : "bad";
-    showMessage(taskPrefix + result.happened, { tone, advice, remark: remarks.join(" ") });
+    showMessage(taskPrefix + result.happened, { tone, advice, remark, program });
   }
 
   /** Return a prefix such as "Task 2: " for a case outside the current task, or else "". */
@@ -406,21 +383,6 @@ export class TaskController {
 
   #findCase(caseName: string): Case | undefined {
     return this.#progress.cases.find(({ name }) => name === caseName);
-  }
-
-  /** Return this lecture's program from the files of a job. */
-  #getProgram(files: ProgramFiles): string {
-    return files[getProgramPath(this.lecture)] ?? "";
-  }
-
-  /** Return whether the student has edited the program since a job was given these files. */
-  #isOutdated(files: ProgramFiles): boolean {
-    return this.#getProgram(files) !== this.runs.codeCard?.text;
-  }
-
-  /** Return a remark for a result if the program has been edited since, or else "". */
-  #noteIfOutdated(files: ProgramFiles): string {
-    return this.#isOutdated(files) ? OUTDATED_NOTE : "";
   }
 }
 

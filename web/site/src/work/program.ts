@@ -121,7 +121,7 @@ export class StudentProgram {
 
   /** Call `onChange` whenever another tab stores this program. */
   watch(onChange: () => void): void {
-    this.stores.courseStorage.watch(getProgramKey(this.file), onChange);
+    watchStoredProgram(this.stores.courseStorage, this.file, onChange);
   }
 
   /** Load what others have stored, and store again what the browser has refused or dropped. */
@@ -323,6 +323,15 @@ export function readStoredProgram(
   const state = parseState(stores.courseStorage.get(getProgramKey(file)));
   if (!state) return stores.legacyStorage.get(file);
   return isUnchangedTemplate(state) ? null : state.text;
+}
+
+/** Call `onChange` whenever another tab stores the program for a file. */
+export function watchStoredProgram(
+  storage: PrefixedStorage,
+  file: string,
+  onChange: () => void,
+): void {
+  storage.watch(getProgramKey(file), onChange);
 }
 
 function getProgramKey(file: string): string {

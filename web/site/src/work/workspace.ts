@@ -18,6 +18,7 @@ export interface ProgramEditor {
   open(text: string): void;
   /** Replace the text, as a change that can be undone. */
   replace(text: string): void;
+  clearHistory(): void;
 }
 
 export interface WorkspaceListener {
@@ -123,10 +124,8 @@ export class Workspace {
     const program = this.#currentProgram;
     if (program && this.editor.text !== program.text) {
       closeDialogs();
-      // `replace` notifies the rest of the page. `open` then clears the history, so that Undo
-      // cannot take back the other tab's work.
       this.editor.replace(program.text);
-      this.editor.open(program.text);
+      this.editor.clearHistory(); // so that Undo cannot take back the other tab's work
     }
     this.listener.onUpdate();
   }
