@@ -17,7 +17,8 @@ const course: Course = JSON.parse(readFileSync(join(SITE, "course.json"), "utf8"
 
 async function visit(t: TestContext, viewport: typeof PHONE, hash = ""): Promise<Student> {
   const context = await browser.newContext({ viewport });
-  await context.addInitScript("delete Navigator.prototype.serviceWorker"); // so that a file can fail
+  // Without the service worker, which stores the whole site, a file can fail to load.
+  await context.addInitScript("delete Navigator.prototype.serviceWorker");
   const student = await Student.visit(context, ADDRESS + hash, { python: false });
   t.after(async () => {
     await context.close();
@@ -28,7 +29,8 @@ async function visit(t: TestContext, viewport: typeof PHONE, hash = ""): Promise
 
 /** Wait for some frames, since the editor scrolls only after it has measured its lines. */
 async function settle(page: Page): Promise<void> {
-  for (let frame = 0; frame < 6; frame++) await page.evaluate(() => new Promise(requestAnimationFrame));
+  for (let frame = 0; frame < 6; frame++)
+    await page.evaluate(() => new Promise(requestAnimationFrame));
 }
 
 async function isInSight(part: Locator): Promise<boolean> {
@@ -101,7 +103,8 @@ test("the cursor and the view stay when a second tab changes lines above and bel
   const program = Array.from({ length: 200 }, (_, index) => `line_${index} = 0\n`).join("");
   await student.write(program);
   await page.focus("#editor .cm-content");
-  for (const key of ["Control+End", "ArrowUp", "ArrowUp", "ArrowUp"]) await page.keyboard.press(key);
+  for (const key of ["Control+End", "ArrowUp", "ArrowUp", "ArrowUp"])
+    await page.keyboard.press(key);
 
   const other = await Student.visit(page.context(), `${ADDRESS}#lecture=1`, { python: false });
   await other.write(`# above\n${program}# below\n`);

@@ -390,7 +390,8 @@ export class RunController {
   ): void {
     const locatedMark = this.#locatedMark;
     const allMarks = locatedMark ? addLocatedMark(marks, locatedMark, options) : marks;
-    this.codeCard?.showMarks(program.isCurrent ? allMarks : allMarks.map(markAsEarlier), program.text);
+    const labelledMarks = program.isCurrent ? allMarks : allMarks.map(markAsEarlier);
+    this.codeCard?.showMarks(labelledMarks, program.text);
   }
 }
 

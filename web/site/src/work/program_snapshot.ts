@@ -59,7 +59,7 @@ export class ProgramSnapshot {
   }
 }
 
-/** Return a function that tells the age of a lecture's results. Use it at once, or make a new one. */
+/** Return a function that tells the age of a lecture's results. It misses later edits. */
 export function createAgeCheck(
   course: Course,
   lectureNumber: number,
