@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.device_names import Names, with_names
-from emulators.base.outcomes import BAD, GOOD, NOT_FINISHED
+from emulators.base.outcomes import BAD, GOOD, NOT_FINISHED, OPEN
 from emulators.checklists.verdicts import CommandSummary, summarize_command
 from emulators.cli.terminal.presenter import print_verdict
 from emulators.cli.terminal.run_summary import print_report
@@ -37,7 +37,7 @@ from emulators.simulation.timing.untimed_standstill import StandstillDetector
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.failure.indicators import list_indicator_labels
 from emulators.visualization.lookahead import build_current_result
-from emulators.visualization.sentences import collect_device_names
+from emulators.visualization.sentences import collect_device_names, to_plain_text
 from emulators.visualization.story import Story
 from emulators.website.handles import MAX_SHOWN_EVENTS, HandleEdit, RunHandle
 from emulators.website.site_page import render_site_page
@@ -144,7 +144,14 @@ class RunWithActions:
                 result, emulator.is_idle, self._subtitle
             )
             status = "The run is live" if emulator.is_live else "The run is not over"
-            verdict = _reword_for_open_run(verdict_of(result), self._story.steps[-1], status)
+            last_step = self._story.steps[-1]
+            verdict = _reword_for_open_run(verdict_of(result), last_step, status)
+        if emulator.missing_repairs and verdict.tone != BAD and not result.todos:
+            # In the middle of a fault, it is too early to say that all is well.
+            if emulator.is_idle:
+                status += f". At step {last_step.number:,}: {to_plain_text(last_step.sentence)}"
+            self.ending = CommandSummary(status, OPEN)
+            return
         ending = CommandSummary(str(verdict.without_property_names()), verdict.shown_tone)
         if verdict.tone == BAD or result.todos:
             hint, location = find_hint_and_location(emulator)

@@ -220,3 +220,14 @@ def test_a_run_of_a_search_ends_although_timers_go_on_for_ever(write):
     write(RUN, f"{RUN}{tick}        if self.index == 2: tick()\n")
     found = do("explore --lecture 42 --algorithm Largest --check nothing_invented --goal True")
     assert "Not finished: stopped after" in said(act(found, 0, "crash", 0))[1]
+
+
+@pytest.mark.parametrize("network", ["sync", "async"])
+@pytest.mark.parametrize(("fault", "repair"), [("pause", "resume"), ("hold", "release")])
+def test_a_fault_by_hand_gets_no_verdict_until_it_is_ended(network, fault, repair):
+    waiting = act(do(f"{PING_PONG} --type {network}"), 1, fault, 1)
+    tone, words = said(waiting)
+    assert tone == "open"
+    assert "wait" in words
+    assert f"try {repair.capitalize()}" in words
+    assert said(act(waiting, story(waiting).steps[-1].number, repair, 1))[0] == "good"
