@@ -57,6 +57,15 @@ def test_a_scenario_that_the_file_lacks_is_refused():
         solved(settings={"SHOW": "comit"})
 
 
+def test_a_paused_coordinator_is_not_said_to_be_down(tmp_path):
+    scenario = tmp_path / "pause.toml"
+    scenario.write_text("[[pause]]\ndevice = 0\nfrom = 2\nto = 100000\n", encoding="utf-8")
+    options = ("--lecture", 19, "--algorithm", "TwoPhaseCommit", "--network", scenario)
+    done = command("--exercises", SOLUTIONS, *options, "--check", "all")
+    assert "wait for the coordinator, which is paused" in done.out
+    assert "is down" not in done.out
+
+
 def test_a_blocked_commit_says_who_waits_for_whom():
     options = ("--lecture", 19, "--algorithm", "TwoPhaseCommit", "--crash", "0@3", "--json")
     done = command("--exercises", SOLUTIONS, *options, "--check", "all")
