@@ -68,7 +68,7 @@ def format_report(
         reasons = reasons[1:]  # The verdict line gives the first reason.
         if answer.unchecked_end_properties:
             holding = [judgement for judgement in answer.judgements if judgement.tone == GOOD]
-            yield _format_summary(answer, holding)
+            yield _format_summary(answer, holding, with_names=True)
     for reason in reasons:
         yield f"  {reason}"
     if answer.holds:
