@@ -73,15 +73,7 @@ def test_a_captioned_run_stops_at_its_key_moments_its_questions_and_its_end(app)
     assert visited == stops
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("run", [(7, "Bully"), (19, "TwoPhaseCommit"), (6, "PAXOS"), (6, None)])
-def test_shift_z_goes_back_through_the_steps_at_which_z_stops(app, run):
-    lecture, algorithm = run
-    if algorithm is None:
-        shown = window(load_captioned_run(current_course()[lecture]))
-    else:
-        shown = window(RunConfig(lecture, algorithm, "stepping", 4, 1, SOLUTIONS))
-    go_to(shown, 0)
+def assert_shift_z_retraces_z(shown):
     stops = {0}
     while not shown.session.snapshot.ended:
         press(shown, Key.Key_Z)
@@ -91,3 +83,25 @@ def test_shift_z_goes_back_through_the_steps_at_which_z_stops(app, run):
         settled(shown.session)
         assert shown.session.snapshot.position == stop
     assert shown.session.close()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("run", [(7, "Bully"), (19, "TwoPhaseCommit"), (6, "PAXOS"), (6, None)])
+def test_shift_z_goes_back_through_the_steps_at_which_z_stops(app, run):
+    lecture, algorithm = run
+    if algorithm is None:
+        shown = window(load_captioned_run(current_course()[lecture]))
+    else:
+        shown = window(RunConfig(lecture, algorithm, "stepping", 4, 1, SOLUTIONS))
+    go_to(shown, 0)
+    assert_shift_z_retraces_z(shown)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["crash 1", "lose from 1", "partition 0 1 | 2 3"])
+def test_shift_z_goes_back_through_the_key_moments_of_a_fault(app, fault):
+    shown = window(RunConfig(1, "Gossip", "stepping", 4, 1, SOLUTIONS, max_rounds=20))
+    go_to(shown, 2)
+    shown.session.request("execute_typed", fault)
+    go_to(shown, 0)
+    assert_shift_z_retraces_z(shown)
