@@ -176,9 +176,11 @@ def _format_clock(visible: VisibleEvents) -> str | None:
 def _find_round(visible: VisibleEvents, column: int) -> str | None:
     """Return a text such as ``round 7`` for a column, or None if it is not that of a round."""
     history = visible.history
-    # What precedes the first round, such as a partition, shares its column.
+    # Only events of the network, such as a partition, can precede a round in its column.
     for row in history.columns.rows_by_column[column]:
-        if row < visible.grid.axis.row_count and history.rows[row].kind == "round":
+        if row >= visible.grid.axis.row_count or history.rows[row].device is not None:
+            break
+        if history.rows[row].kind == "round":
             return history.times[row]
     return None
 
