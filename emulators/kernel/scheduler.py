@@ -578,6 +578,10 @@ class Scheduler:
         timer.duration = time - self.now
         return timer
 
+    def make_due(self, timer: TimerHandle) -> None:
+        """Let a timer fire again now, after those that are already due, and what they start."""
+        heappush(self.timers, (self.now, self.next_serial(), timer))
+
     def call_soon(self, function: Callable[[], Any]) -> None:
         """Call `function` outside every task, after everything that is ready now."""
         self.ready.append(TimerHandle(function))

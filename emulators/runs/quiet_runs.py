@@ -11,7 +11,9 @@ from typing import NamedTuple
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.envelopes import Envelope
 from emulators.events.value_text import format_message
+from emulators.simulation.live.requests import accepted_requests
 from emulators.simulation.live.timeouts import running_timeouts
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import SteppingEmulator
 
 
@@ -34,13 +36,13 @@ def describe_idle_step(
         return None
     open_work = _describe_open_work(run, operations)
     is_quiet = run.is_waiting or is_silent
-    awaits_request = open_work is None and run.is_live and bool(run.workload().requests)
+    requests = _list_requests(run) if open_work is None and run.is_live else []
     obstacles = _list_lasting_faults(run)
-    if not obstacles and is_quiet and not awaits_request:
+    if not obstacles and is_quiet and not requests:
         obstacles = _list_unrepaired_loss(run)
 
     if is_quiet:
-        waits = open_work or _describe_waiting_devices(run, awaits_request and not obstacles)
+        waits = open_work or _describe_waiting_devices(run, bool(requests) and not obstacles)
     else:
         waits = open_work or "messages still flow"
     if obstacles:
@@ -52,18 +54,25 @@ def describe_idle_step(
     if waits is None:
         return "no device is running: try Restart"
 
-    requests = run.workload().requests if awaits_request else ()
-    actions = [name.replace("_", " ").capitalize() for name in requests]
-    if any(running_timeouts(run)):
-        actions.append("Time out now")
+    if requests:
+        action = "the request " + " or ".join(f"“{name}”" for name in requests[:2])
+    else:
+        action = "Time out now" if any(running_timeouts(run)) else "Restart"
     silence = "nothing happens until you act" if run.is_waiting else "nothing arrives"
-    return f"{waits}, and {silence}: try {' or '.join(actions[:2]) or 'Restart'}"
+    return f"{waits}, and {silence}: try {action}"
 
 
 def suggest_remedy(run: SteppingEmulator) -> str | None:
     """Return the actions that may help a run that has ended with devices waiting, if any."""
     obstacles = _list_lasting_faults(run) or _list_unrepaired_loss(run)
     return f"{_join_actions(obstacles)} may let the run go on" if obstacles else None
+
+
+def _list_requests(run: SteppingEmulator) -> list[str]:
+    workload = run.workload()
+    with beside_run(run.scheduler):
+        names = [name for device in run.devices for name in accepted_requests(device, workload)]
+    return [name.replace("_", " ") for name in dict.fromkeys(names)]
 
 
 def _join_actions(obstacles: Sequence[_Obstacle]) -> str:

@@ -98,6 +98,7 @@ class DeviceLifecycle:
         self._stable_storage: dict[int, dict[str, Any]] = {}  # what survives a crash, by device
         self._last_seen_running: Port | None = None
         self._timers: dict[Callable[[], object], TimerHandle] = {}
+        self._overdue_timers: dict[Port, list[TimerHandle]] = {}  # for each paused device
         self._final_locations: dict[int, SourceLocation | None] = {}
         """The line at which each unfinished device waited when the run was closed."""
         simulation.scheduler.on_task_end = self._handle_task_end
@@ -187,10 +188,23 @@ class DeviceLifecycle:
                 function()
 
         def expire() -> None:
+            if port in self._overdue_timers:
+                self._overdue_timers[port].append(timer)
+                return
             self._timers.pop(function, None)
             scheduler.spawn(call_unless_crashed, "timer", port)
 
-        self._timers[function] = scheduler.call_at_for_owner(port, time, expire)
+        timer = scheduler.call_at_for_owner(port, time, expire)
+        self._timers[function] = timer
+
+    def hold_timers(self, port: Port) -> None:
+        """Keep the timers of a device from firing, until `release_timers`."""
+        self._overdue_timers.setdefault(port, [])
+
+    def release_timers(self, port: Port) -> None:
+        """Fire the timers that have been held, in order. One may still cancel the next."""
+        for timer in self._overdue_timers.pop(port, ()):
+            self._simulation.scheduler.make_due(timer)
 
     def cancel_timer(self, callback: Callable[[], Any]) -> None:
         """Cancel the latest `call_later` of `callback`, if it is still pending."""

@@ -15,6 +15,7 @@ from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.interface import with_arrival_time
 from emulators.simulation.timing.round_timing import RoundTiming
 
 _MAX_HOLDS = 10_000
@@ -109,8 +110,7 @@ class MessagePicker:
         inbox = self.port.inbox
         for position, envelope in enumerate(inbox):
             if as_envelope(envelope).serial == self._run.picked_serial:
-                # Replace the first field, the time of arrival, by which the heap is ordered.
-                inbox[position] = (_BEFORE_ALL_ARRIVALS, *envelope[1:])
+                inbox[position] = with_arrival_time(envelope, _BEFORE_ALL_ARRIVALS)
         heapify(inbox)
 
     def _wake_early(self, port: Port) -> None:

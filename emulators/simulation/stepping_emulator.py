@@ -226,17 +226,9 @@ class SteppingEmulator(Simulation):
     @property
     def missing_repairs(self) -> list[tuple[str, int]]:
         """The actions that would end the user's pauses and holds, each with its subject."""
-        injector = self.fault_injector
-        if injector is None or self.old_rules.run_ends_during_fault:
+        if self.fault_injector is None or self.old_rules.run_ends_during_fault:
             return []
-        repairs = [
-            ("resume", index)
-            for index in sorted(injector.paused_by_user)
-            if not self.ports[index].ended or self.lifecycle.pending_restarts
-        ]
-        if self._interventions.held_serials:
-            repairs.append(("release", 0))
-        return repairs
+        return self._interventions.list_missing_repairs()
 
     def _follow_faults(self) -> None:
         if self.is_open or self.missing_repairs:
@@ -324,15 +316,17 @@ class SteppingEmulator(Simulation):
     def _run_scheduler(self) -> None:
         """Run the scheduler. The end of a schedule or an attack does not end the user's fault."""
         scheduler = self.scheduler
-        scheduler.run()
-        if scheduler.interrupted or scheduler.stop_reason not in ("", "moves"):
-            return
-        if self.is_open and self.missing_repairs and not self.diagnostics.has_failed:
+        while True:
+            scheduler.run()
+            has_used_up_plan = not scheduler.interrupted and scheduler.stop_reason in ("", "moves")
+            is_in_fault = has_used_up_plan and self.is_open and bool(self.missing_repairs)
+            if not is_in_fault or self.diagnostics.has_failed:
+                return
+            has_run_out_of_work = not scheduler.stop_reason
             scheduler.stop_reason = ""
-            if self.timing.is_scheduled:
+            if self.timing.is_scheduled or has_run_out_of_work:
                 self._ensure_open_run().wait_for_user()
-            else:
-                self._run_scheduler()
+                return
 
     def _ensure_started(self) -> None:
         """Start the run on the first call. If a constructor has failed, it ends at once."""

@@ -1,7 +1,7 @@
 """Carries out an action that the user has typed or chosen, and collects the feedback for it.
 
-An action applies to the run as the user sees it. The picture can be ahead of the run, so a crash or
-a restart may first have to let the run catch up.
+An action applies to the run as the user sees it. The picture can be ahead of the run, so a crash, a
+restart or a pause may first have to let the run catch up.
 """
 
 from __future__ import annotations
@@ -51,8 +51,8 @@ def perform_action(
     """
     side_effect = None
     action = parse_action(line)
-    if action.kind in ("crash", "restart"):
-        step = find_crash_step(config, stepper, action.subject)
+    if action.kind in ("crash", "restart", "pause"):
+        step = find_stopping_step(config, stepper, action.subject, action.kind == "pause")
         if step > stepper.position:
             stepper.leave_later_actions()
             stepper.go_to(step)
@@ -74,13 +74,15 @@ def perform_action(
     return PerformedAction(action, description, [note] if note else [])
 
 
-def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
-    """Return the step at which a device can crash: the current one, or a later one of its turn.
+def find_stopping_step(
+    config: RunConfig, stepper: Stepper, device: int, is_pause: bool = False
+) -> int:
+    """Return the step at which a device can stop: the current one, or a later one of its turn.
 
-    A crash must not take back anything that has been shown, and nearly always it does not. But
-    messages that are received together are each shown with their effect, although the device
-    reaches a later effect only after it has answered the earlier messages. A key moment can also
-    rest on an answer that is still to be sent.
+    A crash or a pause must not take back anything that has been shown, and nearly always it does
+    not. But messages that are received together are each shown with their effect, although the
+    device reaches a later effect only after it has received them all, and answered the earlier
+    ones. A key moment can also rest on an answer that a crashed device will never send.
     """
     port = stepper.emulator.ports.get(device)
     if stepper.ended or port is None or find_interrupted_task(port) is None:
@@ -93,26 +95,26 @@ def find_crash_step(config: RunConfig, stepper: Stepper, device: int) -> int:
             if (step.number, step.actor, step.time) != (number, device, turn[0].time):
                 break
             turn.append(step)
-        trial.go_to(turn[-1].number + 1)  # so that each crash opens a branch of its own
+        trial.go_to(turn[-1].number + 1)  # so that each action opens a branch of its own
         branch = trial.branch
 
-        def survives_crash(shown: Step) -> bool:
+        def keeps_what_is_shown(shown: Step) -> bool:
             trial.go_to_branch(branch, shown.number)
             try:
-                trial.do(f"crash {device}", as_shown=True)
+                trial.do(f"{'pause' if is_pause else 'crash'} {device}", as_shown=True)
             except UsageError:  # The action itself will report that.
                 return True
-            if shown.key_moment is not None and shown.key_moment.lecture_sentence:
+            if not is_pause and shown.key_moment is not None and shown.key_moment.lecture_sentence:
                 key_step = shown.key_moment.step
                 moment = lookahead.describe_step(config, trial, key_step, hurried=True).key_moment
                 if moment is None or moment.step != key_step or not moment.lecture_sentence:
                     return False
-            crashed = lookahead.describe_step(config, trial, shown.number, hurried=True)
-            return _read_values(crashed.devices[device]) == _read_values(shown.devices[device])
+            stopped = lookahead.describe_step(config, trial, shown.number, hurried=True)
+            return _read_values(stopped.devices[device]) == _read_values(shown.devices[device])
 
-        if len(turn) == 1 or survives_crash(turn[0]):
+        if len(turn) == 1 or keeps_what_is_shown(turn[0]):
             return stepper.position
-        index = bisect_left(turn, True, lo=1, key=survives_crash)
+        index = bisect_left(turn, True, lo=1, key=keeps_what_is_shown)
         return turn[index].number if index < len(turn) else stepper.position
 
 

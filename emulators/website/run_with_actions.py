@@ -86,7 +86,8 @@ class RunWithActions:
                 self._recorder.begin_with(lambda: self._emulator.advance(0, once=True))
             if not handle.is_live and self._config.actions:
                 self._emulator.advance(self._config.actions[-1].step)
-            if handle.is_live or self._emulator.is_open:
+            # A rule to hold messages opens the run as soon as it catches one.
+            if handle.is_live or self._emulator.is_open or self._emulator.holds_messages:
                 self._run_beyond_step(run, step)
             else:
                 self._run_to_end(run)

@@ -334,7 +334,7 @@ STATE_IN_TRANSIT = ("request 0 increment 1", 3)
 
 def test_a_duplicated_state_changes_nothing():
     moments = key_moments(COUNTER, *STATE_IN_TRANSIT, "duplicate 2", 6)
-    assert moments[-1] == "Device 1 merges the same state again, and shows 1"
+    assert moments[-1] == "Device 1 merges the same state again, and still shows 1"
 
 
 def test_an_outdated_state_changes_nothing():

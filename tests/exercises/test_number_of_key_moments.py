@@ -135,9 +135,10 @@ def test_a_requested_transfer_is_followed_among_the_random_ones():
 @pytest.mark.slow
 def test_reliable_multicast_ignores_a_duplicate_and_relays_before_it_delivers():
     crash = ("live", "request 0 multicast", 5, "drop 3", "drop 4", "crash 0")
-    assert list_key_moments(solved(5, "ReliableMulticast", 4), *crash, 5, "duplicate 7")[:2] == [
-        "Device 2 ignores the duplicate of 0#1: it has received it before",
+    assert list_key_moments(solved(5, "ReliableMulticast", 4), *crash, 5, "duplicate 7")[:3] == [
         "Device 2 delivers 0#1 because device 1 has relayed it",
+        "Device 3 delivers 0#1 because device 1 has relayed it",
+        "Device 2 ignores the duplicate of 0#1: it has received it before",
     ]
 
 

@@ -15,6 +15,8 @@ class Recording:
         header, *self.lines = map(json.loads, content.splitlines())
         self.options = header["options"]
         self.actions = header.get("actions", [])
+        holds = [action for action in self.actions if action[1] == "hold"]
+        self.has_timed_hold = any("seconds" in action[-1] for action in holds if len(action) > 3)
         self.origins = {}  # the line in which each message first appears
         self.receipts = {}
         step = 0
@@ -73,8 +75,8 @@ def early_arrivals(recording):
             sent = recording.origins[line["m"]]["t"]
             if receipt["t"] < max(line["t"], sent + ROUND) + 1:
                 yield receipt
-        elif not any(
-            kind in ("release", "heal") and line["step"] <= step < receipt["step"]
+        elif not recording.has_timed_hold and not any(
+            kind in ("release", "heal", "end") and line["step"] <= step < receipt["step"]
             for step, kind, *_ in recording.actions
         ):
             yield receipt

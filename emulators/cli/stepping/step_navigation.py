@@ -37,6 +37,7 @@ from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.annotation_search import seek_annotation, seek_key_moment
 from emulators.visualization.device_menu import list_offers
+from emulators.visualization.sentences import to_plain_text
 from emulators.visualization.typed_actions import perform_action
 
 RUN_IS_OVER = "The run is over"
@@ -74,6 +75,7 @@ class TerminalStepper:
             print(f"{RUN_IS_OVER}; back (b) goes back, exit (c) shows the results")
             return False
         if self.stepper.is_waiting:
+            print(self._describe_wait())
             print(
                 "The run is waiting for you: menu lists what a device can do, exit (c) lets the "
                 "run end"
@@ -91,6 +93,8 @@ class TerminalStepper:
         else:
             with self._folding_output():
                 self.stepper.step()
+            if self.stepper.is_idle:
+                print(self._describe_wait())
         if self.stepper.ended:
             print(RUN_IS_OVER)
 
@@ -244,6 +248,8 @@ class TerminalStepper:
         event = stepper.last
         if event is None:
             return text
+        if stepper.is_idle:
+            return f"{text}: {self._describe_wait()}"
 
         sentences = self.config.declared_lecture.picture.sentences
         describer = EventDescriber(self._read_device_names(), sentences)
@@ -251,6 +257,9 @@ class TerminalStepper:
         for invocation in stepper.trace.of("invoke"):
             describer.note(invocation)
         return f"{text}: {describer.clause(event)}"
+
+    def _describe_wait(self) -> str:
+        return to_plain_text(self.printer.describe_step().sentence)
 
     @property
     def shown_devices(self) -> ShownDevices:

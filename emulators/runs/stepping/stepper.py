@@ -629,8 +629,13 @@ class Stepper:
         task = find_interrupted_task(self.emulator.ports[index])
         if task is None:
             return False
-        if kind == "pause" and not is_in_receive_all(task):
-            return False  # The device does that work anyway.
+        if kind == "pause":  # Anywhere else, the device does that work anyway.
+            # It goes on after a pause, so `receive_all` must not leave out a message.
+            has_more = any(
+                message.ready and message.envelope.destination == index
+                for message in self.waiting()
+            )
+            return is_in_receive_all(task) and not has_more
         trace = Trace()
         with suppress_output(), closing(self.new_emulator(trace)) as copy:
             copy.advance(self.position)

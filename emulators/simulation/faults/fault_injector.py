@@ -192,7 +192,7 @@ class Channel:
         if behavior.fifo:
             arrives = max(arrives, self.last_arrival)
             self.last_arrival = arrives
-        return (arrives, *envelope[1:])
+        return with_arrival_time(envelope, arrives)
 
     def _apply_round_latency(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
         """Decide in which round a message arrives, and return its envelope with that arrival.
@@ -881,6 +881,11 @@ class FaultInjector:
         self.paused_until.pop(index, None)
         if end_times or index in self.paused_by_user:
             self.paused_until[index] = max(end_times, default=0)
-            if not self.simulation.old_rules.paused_device_may_go_on:
-                self.simulation.scheduler.after_wait = self._hold_running_task
         self.slowdowns[index] = max(factors, default=1.0)
+
+        run = self.simulation
+        if index not in self.paused_until:
+            run.lifecycle.release_timers(run.ports[index])
+        elif not run.old_rules.paused_device_may_go_on:
+            run.lifecycle.hold_timers(run.ports[index])
+            run.scheduler.after_wait = self._hold_running_task

@@ -8,14 +8,14 @@ A *rule* is a "lose" or "hold" action that applies to all future messages that m
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Iterable
 from functools import cached_property, partial
 from heapq import heapify
 from inspect import signature
 
 from emulators.base.errors import UsageError
-from emulators.base.time_units import ROUND, ticks
-from emulators.events.envelopes import ARRIVES, SERIAL, Envelope, RawEnvelope, as_envelope
+from emulators.base.time_units import NEVER, ROUND, ticks
+from emulators.events.envelopes import ARRIVES, SENT, SERIAL, Envelope, RawEnvelope, as_envelope
 from emulators.events.model import RawEvent
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.scenarios.attack import Cue
@@ -56,6 +56,8 @@ class Interventions:
         """The "lose" and "hold" actions that apply to all future messages that match them."""
         self._holds: dict[int, tuple[Action, RawEnvelope]] = {}
         """The cause and the envelope of each message that the user holds back, by serial number."""
+        self._pauses: dict[int, Action] = {}  # the latest of each device
+        self._self_ending_faults: list[Action] = []
 
     # -- messages
 
@@ -79,8 +81,7 @@ class Interventions:
         device = int(envelope.destination)
         if device in injector.paused_until and not run.old_rules.paused_device_may_go_on:
             raise UsageError(f"device {device} is paused, and receives nothing")
-        is_held = any(raw[SERIAL] == serial for raw in injector.held_messages())
-        is_blocked = is_held and injector.blocks(envelope.sender, device)
+        is_blocked = self._is_held(serial) and injector.blocks(envelope.sender, device)
         if is_blocked and not run.old_rules.partition_spares_inboxes:
             raise UsageError(f"device {device} is down, or cut off from device {envelope.sender}")
 
@@ -107,8 +108,7 @@ class Interventions:
         run = self._run
         serial = action.subject
         counts_from_now = run.old_rules.delay_counts_from_now
-        is_held = any(raw[SERIAL] == serial for raw in run.transport.held_messages())
-        if is_held and not counts_from_now:
+        if self._is_held(serial) and not counts_from_now:
             raise UsageError(f"message {serial} is waiting already, and a delay would hasten it")
         due_round = run.transport.due_rounds.get(serial, run.number_of_rounds + 1)
         is_on_its_way = any(
@@ -157,7 +157,14 @@ class Interventions:
 
     def is_waiting_copy(self, serial: int) -> bool:
         """Return whether a message is a copy that waits until its original has been received."""
-        return self._run.fault_injector is not None and serial in self._waiting_copies.serials
+        injector = self._run.fault_injector
+        if injector is None or serial not in injector.held_by_serial:
+            return False
+        return serial in self._waiting_copies.serials
+
+    def _is_held(self, serial: int) -> bool:
+        """Return whether a message waits outside the network, for whatever reason."""
+        return any(raw[SERIAL] == serial for raw in self._run.transport.held_messages())
 
     def _find_message(self, serial: int) -> Envelope:
         """Return a message that is in transit and not held, or raise `UsageError`."""
@@ -230,10 +237,20 @@ class Interventions:
         self._rules = [rule for rule in self._rules if rule.kind != "hold"]
         self._release_all_messages()
 
-    @property
-    def held_serials(self) -> Collection[int]:
-        """The messages that the user holds back."""
-        return self._holds.keys()
+    def list_missing_repairs(self) -> list[tuple[str, int]]:
+        """Return the actions that would end the pauses and holds, each with its subject.
+
+        A fault that ends by itself before the run's limit needs none.
+        """
+        run = self._run
+        repairs = []
+        for index in sorted(self._injector.paused_by_user):
+            may_run = not run.ports[index].ended or run.lifecycle.pending_restarts
+            if may_run and self._pauses[index] not in self._self_ending_faults:
+                repairs.append(("resume", index))
+        if any(cause not in self._self_ending_faults for cause, _ in self._holds.values()):
+            repairs.append(("release", 0))
+        return repairs
 
     @property
     def holds_messages(self) -> bool:
@@ -292,10 +309,9 @@ class Interventions:
     def _recall_message(self, serial: int) -> RawEnvelope:
         """Take a message out of transit, and return an envelope that can enter a channel again."""
         _, raw = self._remove_message(serial)
-        envelope = Envelope(*raw)
         # A message that the user has picked to be received next has the arrival time -1. That
         # would give it a negative latency.
-        return envelope._replace(arrives=max(envelope.arrives, envelope.sent))
+        return with_arrival_time(raw, max(raw[ARRIVES], raw[SENT]))
 
     def _hold_message(self, cause: Action, raw: RawEnvelope) -> None:
         """Hold back a message before its channel, because of the rule or action `cause`."""
@@ -360,6 +376,7 @@ class Interventions:
         port.pause_injector = self._injector  # from now on, the port checks for pauses
         if action.after_step:
             port.task_ending_batch = find_interrupted_task(port)
+        self._pauses[port.index] = action
         self._injector.pause_device(port.index)
 
     def resume(self, action: Action) -> None:
@@ -488,6 +505,9 @@ class Interventions:
         run.timing.handle_user_action(action.step)  # from here on, all devices share one clock
         time = run.scheduler.now + ticks(action.seconds)
         self._injector.schedule_at(time, end)
+        rounds = run.limits.rounds if run.in_rounds else None
+        if time < min(run.scheduler.deadline, rounds * ROUND if rounds else NEVER):
+            self._self_ending_faults.append(action)
         return time
 
 

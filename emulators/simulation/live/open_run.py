@@ -1,4 +1,4 @@
-"""An open run, which has no limit and does not end, but waits for the user when nothing happens.
+"""An open run, which has no time limit, and waits for the user instead of ending.
 
 A run is open while it is live, and while the user is in the middle of a fault: a verdict would
 then blame the program for a device that is only paused, or a message that is only held.
@@ -58,6 +58,7 @@ class OpenRun:
         self._original_limits = run.limits
         self._uncounted_time = 0  # what the original limits are extended by
         self._uncounted_rounds = 0
+        self._opened_at = (0, 0)  # the time and the round at which the user's fault began
         self._quiet_after = run.workload().quiet_after
         self._pause_at = NEVER  # when the run pauses, unless the user acts before
         self._check_series = 0  # Only the latest series of checks goes on.
@@ -92,12 +93,12 @@ class OpenRun:
         if run.is_live or self.is_active == self._is_in_fault():
             return
         if self.is_active:
-            self._uncounted_time += run.scheduler.now
-            self._uncounted_rounds += run.number_of_rounds
+            time, rounds = self._opened_at
+            self._uncounted_time += run.scheduler.now - time
+            self._uncounted_rounds += run.number_of_rounds - rounds
             self._close()
         else:
-            self._uncounted_time -= run.scheduler.now
-            self._uncounted_rounds -= run.number_of_rounds
+            self._opened_at = (run.scheduler.now, run.number_of_rounds)
             self._open()
             self._start_checks()
 
@@ -127,7 +128,9 @@ class OpenRun:
             # An asynchronous run would never reach a limit on rounds, so it gets one on time.
             time = seconds(rounds * ROUND)
         if time is not None:
-            time = round(seconds(self._uncounted_time) + time, ndigits=1)
+            time += seconds(self._uncounted_time)
+            if self._uncounted_time or self.has_been_live:  # A verdict shows this number.
+                time = round(time, ndigits=1)
             run.scheduler.deadline = min(run.scheduler.deadline, ticks(time))
         if rounds:
             rounds += self._uncounted_rounds
@@ -182,15 +185,9 @@ class OpenRun:
                 self._stop_at_standstill()
         elif is_standstill or self._has_been_quiet():
             self.wait_for_user()
-        elif self._is_unattended():
+        elif self._run.scheduler.now >= self._pause_at:
             reason = f"{seconds(MAX_UNATTENDED_TIME):g} virtual seconds have passed"
             self._take_idle_step(reason, is_waiting=False)
-
-    def _is_unattended(self) -> bool:
-        """Return whether the run has long gone on by itself, and might do so forever."""
-        if self._run.scheduler.now < self._pause_at:
-            return False
-        return self._run.is_live or not self._expects_restart_or_fault()
 
     def _take_idle_step(self, reason: str, is_waiting: bool) -> None:
         """Hand control to the user. `is_waiting` is False if the run could also go on by itself."""

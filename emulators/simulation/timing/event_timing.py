@@ -65,7 +65,7 @@ class EventTiming(Timing):
             sender = envelope[SENDER]
             arrives = max(envelope[ARRIVES], port.last_arrival_from.get(sender, 0))
             port.last_arrival_from[sender] = arrives
-            envelope = (arrives, *envelope[1:])
+            envelope = with_arrival_time(envelope, arrives)
         heappush(port.inbox, envelope)
         if port.waiters:
             self.wake_at(port, envelope[ARRIVES])

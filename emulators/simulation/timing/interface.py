@@ -14,7 +14,14 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.old_rules import OldRules
 from emulators.base.time_units import seconds
-from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
+from emulators.events.envelopes import (
+    ARRIVES,
+    SENDER,
+    DuplicateEnvelope,
+    RawEnvelope,
+    as_envelope,
+    new_tuple,
+)
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
@@ -35,8 +42,13 @@ def zero_latency() -> int:
 
 
 def with_arrival_time(envelope: RawEnvelope, time: int) -> RawEnvelope:
-    """Return a copy of an envelope, as a plain tuple, that arrives at `time`."""
-    return (time, *envelope[1:])  # the time of arrival is the first field
+    """Return a copy of an envelope that arrives at `time`. A duplicate stays one."""
+    fields = (time, *envelope[1:])  # the time of arrival is the first field
+    if type(envelope) is not DuplicateEnvelope:
+        return fields
+    duplicate = new_tuple(DuplicateEnvelope, fields)
+    duplicate.original = envelope.original
+    return duplicate
 
 
 class Timing:

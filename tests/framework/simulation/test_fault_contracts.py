@@ -41,6 +41,7 @@ def draw_action(stepper, rng):
     lines = [f"{kind} {device}" for kind in ("pause", "pause", "crash", "restart", "timeout")]
     lines += [f"isolate {device}", f"cut {device} {other}", f"hold to {other}", "heal", "release"]
     lines += [f"{kind} {subject or ''}" for kind, subject in stepper.emulator.missing_repairs] * 2
+    lines += [rng.choice(["swap", "live", "end", f"pause {device} for 0.3"])]
     if messages := stepper.waiting():
         envelope = rng.choice(messages).envelope
         kinds = ("lose", "duplicate", "duplicate", "repeat", "delay", "hold", "pick")

@@ -1,5 +1,8 @@
 """A stepped run gives no verdict while the user keeps a device paused or holds a message."""
 
+from contextlib import closing
+from dataclasses import replace
+
 import pytest
 
 from emulators.api.scripts import RunConfig
@@ -7,8 +10,10 @@ from emulators.base.errors import UsageError
 from emulators.runs.run import in_steps, open_recording, prepared, save_recording
 from emulators.runs.verdict import verdict_of
 from emulators.scenarios.actions import Action
+from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import to_plain_text
+from emulators.window.model.run_controller import RunController
 from tests.exercise_runs import SOLUTIONS
 
 BOTH_NETWORKS = pytest.mark.parametrize("network", ["sync", "async"])
@@ -53,7 +58,7 @@ def test_run_waits_without_a_verdict(play, network, fault):
 
 
 @BOTH_NETWORKS
-@pytest.mark.parametrize("fault", ["pause 1", "hold to 1", "pause 1 for 200"])
+@pytest.mark.parametrize("fault", ["pause 1", "hold to 1", "pause 1 for 30", "pause 1 for 1e5"])
 def test_finish_ends_the_fault_after_its_effect(play, network, fault):
     _, stepper = play(1, "Gossip", 3, fault, network=network)
     stepper.finish()
@@ -143,6 +148,36 @@ class Sleeper(Counter):
     def wait(self):
         time.sleep(1)
 
+class Listener(Counter):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        while True:
+            self.listen()
+
+    def listen(self):
+        self.medium.wait_for_message()
+
+    def increment(self):
+        self.count += 1
+
+class Selective(Listener):
+    def listen(self):
+        self.medium.receive_from([1 - self.index])
+
+class Polling(Listener):
+    def listen(self):
+        self.medium.receive()
+
+class Timers(Counter):
+    def run(self):
+        self.fired = []
+        self.medium.set_timer(1, lambda: last.cancel())
+        for delay in (2, 3, 4):
+            self.medium.set_timer(delay, lambda delay=delay: self.fired.append(delay))
+        last = self.medium.set_timer(5, lambda: self.fired.append(5))
+        self.medium.send(MessageStub(self.index, self.index))
+        threading.Event().wait()
+
 class Blocked(Sleeper):
     def wait(self):
         threading.Event().wait(1)
@@ -161,11 +196,20 @@ def program(tmp_path):
 
 
 @BOTH_NETWORKS
-@pytest.mark.parametrize("received", [1, 2, 3])
-def test_pause_within_a_batch_keeps_what_was_received(play, program, network, received):
+@pytest.mark.parametrize(("received", "handled"), [(2, 0), (3, 3)])
+def test_pause_lets_only_a_whole_batch_be_handled(play, program, network, received, handled):
     scene = (3 + received, "pause 0", "wait")
     _, stepper = play(-1, "Counter", 3, *scene, network=network, exercises=program)
-    assert stepper.emulator.devices[0].count == received
+    assert stepper.emulator.devices[0].count == handled
+
+
+@BOTH_NETWORKS
+@pytest.mark.parametrize("lines", [(), ("hold 2", "release"), ("pick 2",)])
+def test_copy_names_its_original_when_it_is_received(play, program, network, lines):
+    scene = (1, "duplicate 1", *lines, "wait")
+    _, stepper = play(-1, "Listener", 2, *scene, network=network, exercises=program)
+    receipts = [event.envelope for event in stepper.trace.of("receive")]
+    assert {envelope.original for envelope in receipts if envelope.serial == 2} == {1}
 
 
 @BOTH_NETWORKS
@@ -173,3 +217,59 @@ def test_pause_within_a_batch_keeps_what_was_received(play, program, network, re
 def test_paused_device_does_not_wake_up(play, program, network, algorithm):
     _, stepper = play(-1, algorithm, 2, 2, "pause 0", "wait", network=network, exercises=program)
     assert [device.count for device in stepper.emulator.devices] == [0, 1]
+
+
+@BOTH_NETWORKS
+def test_timers_keep_their_order_and_can_be_canceled_after_a_pause(play, program, network):
+    scene = (2, "pause 0", "wait", "resume 0", "wait")
+    _, stepper = play(-1, "Timers", 2, *scene, network=network, exercises=program)
+    assert stepper.emulator.devices[0].fired == [2, 3, 4]
+
+
+@pytest.mark.parametrize("algorithm", ["Selective", "Polling"])
+def test_paused_device_receives_nothing_however_it_asks(play, program, algorithm):
+    scene = (2, "pause 0", "wait")
+    _, stepper = play(-1, algorithm, 2, *scene, network="async", exercises=program)
+    assert [event.device for event in stepper.trace.of("receive")] == [1]
+
+
+def test_cue_waits_for_the_end_of_a_pause(play, program):
+    _, stepper = play(-1, "Listener", 2, 2, "pause 0", "cue 0 increment", "wait", exercises=program)
+    assert stepper.emulator.devices[0].count == 0
+
+
+def test_request_waits_for_the_end_of_a_pause(play):
+    _, stepper = play(20, "SharedCounter", 3, "live", 1, "pause 0", "request 0 increment", "wait")
+    assert not list(stepper.trace.of("request"))
+
+
+def test_run_without_a_clock_waits_too(play):
+    config, _ = play(1, "Gossip", 3)
+    config = replace(config, synchronous=False, plan=ScheduleOptions(moves=40))
+    _, stepper = in_steps(config)
+    with closing(stepper):
+        stepper.go_to(2)
+        stepper.do("pause 1")
+        stepper.go_to(100)
+        assert stepper.is_waiting
+        assert all(event.device != 1 for event in stepper.trace.of("receive"))
+
+
+def test_live_mutual_exclusion_suggests_a_request(play):
+    text = headline(*play(4, "RicartAgrawala", 3, "live", "wait"))
+    assert text.endswith("try the request “enter”")
+
+
+def test_enter_in_the_window_first_shows_the_effect_and_then_ends_the_fault(play):
+    config, _ = play(7, "Bully", 4)
+    run = RunController(config, lambda *report: None)
+    run.open(None)
+    with closing(run.stepper), closing(run.lookahead):
+        run.act_as_typed("pause 3")
+        has_ended = []
+        for _ in range(2):
+            run.finish()
+            while run.goal is not None:
+                run.advance()
+            has_ended.append(run.stepper.ended)
+    assert has_ended == [False, True]

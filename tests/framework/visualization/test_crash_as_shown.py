@@ -9,7 +9,7 @@ from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.run_in_steps import open_recording, save_recording
 from emulators.visualization.annotation_search import iter_coming_steps
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.typed_actions import find_crash_step, perform_action
+from emulators.visualization.typed_actions import find_stopping_step, perform_action
 
 COUNTER = """
 from emulators.Device import Device
@@ -107,7 +107,7 @@ def test_a_recording_keeps_when_the_crash_struck(counter, tmp_path):
 @pytest.mark.slow
 def test_a_crash_waits_for_the_answers_that_come_before_what_is_shown(counter):
     config, stepper = counter(answers=True)
-    stepper.go_to(find_crash_step(config, stepper, 0))
+    stepper.go_to(find_stopping_step(config, stepper, 0))
     stepper.do("crash 0", as_shown=True)
     assert stepper.emulator.devices[0].count == 3
 
@@ -115,7 +115,7 @@ def test_a_crash_waits_for_the_answers_that_come_before_what_is_shown(counter):
 @pytest.mark.slow
 def test_any_other_crash_stays_at_its_step(counter):
     config, stepper = counter()
-    assert find_crash_step(config, stepper, 0) == SECOND_RECEIPT
+    assert find_stopping_step(config, stepper, 0) == SECOND_RECEIPT
 
 
 def test_a_live_run_that_waits_has_no_coming_steps():
@@ -164,6 +164,15 @@ def test_a_pause_keeps_the_effect_of_the_shown_messages(counter):
     stepper.do("pause 0", as_shown=True)
     with closing(Lookahead()) as lookahead:
         assert lookahead.describe_step(config, stepper, 6).devices[0].text == "3"
+
+
+@pytest.mark.parametrize("answers", [False, True])
+def test_a_pause_within_a_round_takes_back_nothing(counter, answers):
+    config, stepper = counter(answers=answers)
+    perform_action(config, stepper, "pause 0")
+    stepper.step()
+    with closing(Lookahead()) as lookahead:
+        assert int(lookahead.describe_step(config, stepper, stepper.position).devices[0].text) >= 2
 
 
 def test_a_pause_does_not_shorten_the_result_of_receive_all(counter):

@@ -135,9 +135,17 @@ def test_a_partition_heals_and_a_held_message_is_released():
     cut = act(run, 0, "partition 0 1 | 2")
     held = act(run, 1, "hold", 1)
     assert said(cut)[1].startswith("You chose “partition devices 0 and 1 | device 2”. At the end: ")
-    assert said(held)[1].startswith("You held back “ping” from device 0 to device 1. At the end: ")
+    assert said(held)[1].startswith(
+        "You held back “ping” from device 0 to device 1. The run is not"
+    )
     outcomes = [cut, act(cut, 1, "heal"), held, act(held, 3, "release", 1)]
-    assert [said(outcome)[0] for outcome in outcomes] == ["bad", "good", "bad", "good"]
+    assert [said(outcome)[0] for outcome in outcomes] == ["bad", "good", "open", "good"]
+
+
+def test_a_rule_to_hold_messages_keeps_the_verdict_back():
+    outcome = act(do(f"{PING_PONG} --seed 1"), 0, "hold to 1")
+    assert said(outcome)[0] == "open"
+    assert "still held: try Release" in said(outcome)[1]
 
 
 @pytest.mark.slow
