@@ -41,3 +41,35 @@ test("a run that a search has found goes on with its own program, although that 
   await student.player.locator("#why", { hasText: "Device 2 crashes" }).waitFor();
   assert.deepEqual(student.errors, []);
 });
+
+test("a paused device and a held message get no verdict until they are let go", async (context) => {
+  const [browser, server] = [await launch(), await serve({ course: SITE })];
+  context.after(() => browser.close().finally(server.close));
+  const student = await Student.visit(
+    await browser.newContext({ viewport: LAPTOP, reducedMotion: "reduce" }),
+    `${server.address}course/#lecture=0`,
+  );
+  await student.waitForPython();
+
+  /** Choose an action from the player's list, and wait for a verdict with a tone and a text. */
+  async function act(label: string, tone: string, hasText: RegExp): Promise<void> {
+    const player = await student.playerFrame();
+    if (await player.isHidden("#choices")) await student.chooseInPlayer("#act");
+    await player.locator(`#choices [aria-label^="${label}"]`).first().click();
+    await student.page
+      .locator(`#verdict[data-tone=${tone}]`, { hasText })
+      .waitFor({ timeout: 300_000 });
+  }
+
+  for (const [fault, repair] of [
+    ["Pause: device 1", "Resume"],
+    ["Hold back", "Release"],
+  ] as const) {
+    await student.type("--lecture 0 --algorithm PingPong --type async --seed 1");
+    await (await student.playerFrame()).locator("#position").fill("1");
+    await act(fault, "open", new RegExp(`waits? for a message.*try ${repair}`));
+    await (await student.playerFrame()).locator("#next").press("End");
+    await act(repair, "good", /Finished/);
+  }
+  assert.deepEqual(student.errors, []);
+});
