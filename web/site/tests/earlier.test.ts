@@ -96,9 +96,11 @@ describe("stored results", () => {
     await student.goTo(1);
     await page.click("#file-menu");
     await page.click(".work-menu button:text('Start over')");
-    await page.click("#home");
+    await student.playerFrame(); // Firefox reports an error for a download that a reload cuts off.
     await page.reload();
     await page.waitForSelector("body[data-ready]");
+    await page.click("#home");
+    await page.waitForSelector("#front");
     assert.equal(await readStatus(student), NOT_DONE);
     assert.match(await student.text("#course-progress"), /^0 of \d+ lectures done · 0 of/);
     await student.goTo(1);
