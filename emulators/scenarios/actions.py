@@ -17,7 +17,6 @@ from typing import Any
 
 from emulators.base.input_limits import MAX_DURATION, has_large_number
 from emulators.base.usage_error import UsageError
-from emulators.events.message_selectors import MessageRule
 from emulators.scenarios.fault_kinds import FAULT_BY_ACTION
 from emulators.scenarios.takeover import TAKEOVER, Takeover
 
@@ -159,11 +158,6 @@ class Action:
         if details:
             return (self.step, self.kind, self.subject, details)
         return (self.step, self.kind, self.subject)
-
-    @property
-    def messages(self) -> MessageRule:
-        """The messages to which this action applies, if it is a rule."""
-        return MessageRule(self.message, self.sender, self.destination)
 
     @property
     def ends_story(self) -> bool:

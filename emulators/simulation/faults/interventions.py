@@ -16,6 +16,7 @@ from inspect import signature
 from emulators.base.errors import UsageError
 from emulators.base.time_units import NEVER, ROUND, ticks
 from emulators.events.envelopes import ARRIVES, SENT, SERIAL, Envelope, RawEnvelope, as_envelope
+from emulators.events.message_selectors import MessageRule
 from emulators.events.model import RawEvent
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.scenarios.attack import Cue
@@ -291,7 +292,11 @@ class Interventions:
 
     def rules_for(self, raw: RawEnvelope) -> list[Action]:
         """Return the user's "lose" and "hold" rules that match a message."""
-        return [rule for rule in self._rules if rule.messages.matches_envelope(raw)]
+        return [
+            rule
+            for rule in self._rules
+            if MessageRule(rule.message, rule.sender, rule.destination).matches_envelope(raw)
+        ]
 
     def _apply_rules(self, target: Port, raw: RawEnvelope) -> None:
         """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""
