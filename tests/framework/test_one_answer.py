@@ -76,7 +76,7 @@ def test_a_run_or_a_search_has_one_verdict(program, name):
     assert timeless(typed.out.splitlines()[-1]) == timeless(result.verdict_line)
     for outcome in (do(" ".join(words)), ask(kind="options", command=name, options=options)):
         assert outcome["verdict"]["tone"] == result.tone
-        assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.summary))
+        assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.shown_summary))
 
 
 @pytest.mark.slow
