@@ -138,7 +138,7 @@ ACTION_WORDINGS = {
     "duplicate": ActionWording("duplicate {}", "duplicated {}"),
     "delay": ActionWording("delay {}", "delayed {}"),
     "hold": ActionWording("hold back {}", "held back {}"),
-    "release": ActionWording("release {}"),
+    "release": ActionWording("release {}", "released {}"),
     "change": ActionWording("change {}"),
     "crash": ActionWording("crash {}", "crashed {}"),
     "restart": ActionWording("restart {}", "restarted {}"),

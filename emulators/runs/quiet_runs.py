@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.envelopes import Envelope
 from emulators.events.value_text import format_message
@@ -37,7 +38,7 @@ def describe_idle_step(
     open_work = _describe_open_work(run, operations)
     is_quiet = run.is_waiting or is_silent
     requests = _list_requests(run) if open_work is None and run.is_live else []
-    obstacles = _list_lasting_faults(run)
+    obstacles = _list_lasting_faults(run, is_stuck=is_quiet and not requests)
     if not obstacles and is_quiet and not requests:
         obstacles = _list_unrepaired_loss(run)
 
@@ -64,7 +65,7 @@ def describe_idle_step(
 
 def suggest_remedy(run: SteppingEmulator) -> str | None:
     """Return the actions that may help a run that has ended with devices waiting, if any."""
-    obstacles = _list_lasting_faults(run) or _list_unrepaired_loss(run)
+    obstacles = _list_lasting_faults(run, is_stuck=True) or _list_unrepaired_loss(run)
     return f"{_join_actions(obstacles)} may let the run go on" if obstacles else None
 
 
@@ -79,7 +80,8 @@ def _join_actions(obstacles: Sequence[_Obstacle]) -> str:
     return " or ".join(dict.fromkeys(obstacle.action for obstacle in obstacles))
 
 
-def _list_lasting_faults(run: SteppingEmulator) -> list[_Obstacle]:
+def _list_lasting_faults(run: SteppingEmulator, is_stuck: bool) -> list[_Obstacle]:
+    """List the faults in effect. A run `is_stuck` if its devices wait for more than a request."""
     if run.fault_injector is None:
         return []
     obstacles = []
@@ -92,13 +94,25 @@ def _list_lasting_faults(run: SteppingEmulator) -> list[_Obstacle]:
         obstacles.append(_Obstacle(f"{subject} still held", "Release"))
     if crashed := run.lifecycle.crashed_devices:
         obstacles.append(_Obstacle(f"{devices(crashed)} {_is_or_are(crashed)} down", "Restart"))
+    # Healing brings back no lost message, so it helps only while the devices keep sending.
+    repair = "Undo" if is_stuck and not held and _has_stopped_resending(run) else "Heal"
+    if repair == "Undo" and not run.has_user_acted:
+        return obstacles
     if splits := run.fault_injector.partition_sides:
         is_one_link = [[len(side) for side in sides] for sides in splits] == [[1, 1]]
         clause = "a link is cut" if is_one_link else "the network is split"
-        obstacles.append(_Obstacle(clause, "Heal"))
+        obstacles.append(_Obstacle(clause, repair))
     if run.loses_messages:
-        obstacles.append(_Obstacle("your rule still loses messages", "Heal"))
+        obstacles.append(_Obstacle("your rule still loses messages", repair))
     return obstacles
+
+
+def _has_stopped_resending(run: SteppingEmulator) -> bool:
+    loss_time = run.last_loss_time
+    if loss_time is None:
+        return False
+    is_at_standstill = run.is_waiting or run.deadlocked
+    return is_at_standstill or run.time - loss_time >= QUIET_PERIOD
 
 
 def _list_unrepaired_loss(run: SteppingEmulator) -> list[_Obstacle]:

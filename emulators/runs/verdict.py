@@ -195,7 +195,10 @@ def _with_remedy(
         judgement.violation and not judgement.violation.at_end and judgement.name != "deadlock"
         for judgement in violated
     )
-    if verdict.tone == GOOD or has_error or has_done_wrong:
+    is_blocked = any(judgement.outcome == BLOCKED for judgement in verdict.judgements)
+    is_unfinished = _should_have_ended(result) or verdict.outcome_text == NOT_FINISHED
+    has_waited = is_blocked or is_unfinished or is_deadlock(result)
+    if not has_waited or has_error or has_done_wrong:
         return verdict
     remedy = _suggest_remedy(result)
     if remedy is None or not result.config.user_actions:

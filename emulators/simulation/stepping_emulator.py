@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import UsageError
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND
 from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, Envelope, RawEnvelope
-from emulators.events.model import RawEvent
+from emulators.events.model import RawEvent, as_event
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.faults.step_completion import StepCompletion
@@ -583,6 +583,12 @@ class SteppingEmulator(Simulation):
     def find_unrepaired_loss(self) -> Envelope | None:
         """Return the latest lost message that is the last one on its channel, if there is one."""
         return self._sent_messages.find_unrepaired_loss()
+
+    @property
+    def last_loss_time(self) -> int | None:
+        """When the latest message was lost, in ticks, or None if none has been."""
+        losses = self._sent_messages.losses
+        return as_event(losses[-1]).time if losses else None
 
     def has_rule_to_drop(self, envelope: RawEnvelope) -> bool:
         """Return whether one of the user's rules drops a message if it is sent now."""

@@ -59,6 +59,8 @@ def perform_action(
             names = read_device_names(stepper.emulator, config.declared_lecture.picture)
             note = f"Device {action.subject} first finishes what was shown, up to step {step}"
             side_effect = with_names(note, names)
+    elif action.kind == "change":
+        _check_changes_one_value(stepper, action)
     elif action.kind == "heal" and stepper.emulator.holds_messages:
         side_effect = "Healing also releases what you held back"
     if requests_go_live and competes_with_automatic_work(stepper, action):
@@ -72,6 +74,19 @@ def perform_action(
     description = ShownNames(config, stepper).describe_action(action)
     note = side_effect or stepper.action_note
     return PerformedAction(action, description, [note] if note else [])
+
+
+def _check_changes_one_value(stepper: Stepper, action: Action) -> None:
+    """Raise `UsageError` if a change would put a single value in place of a whole list."""
+    for message in stepper.waiting():
+        old_value = message.envelope.fields.get(action.field)
+        old_value = message.envelope.fields.get(f"_{action.field}", old_value)
+        is_list = isinstance(old_value, (list, tuple)) and len(old_value) > 0
+        if message.serial == action.subject and is_list and action.value is not None:
+            raise UsageError(
+                f"the field {action.field} is a list; to change its first item, type "
+                f"change {action.subject} {action.field}.0 {action.value!r}"
+            )
 
 
 def find_stopping_step(

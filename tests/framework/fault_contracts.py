@@ -55,7 +55,8 @@ def wrong_copies(recording):
     yield from (copy for copy in copies if (copy["type"], copy["f"]) not in versions)
 
     originals = [action[2] for action in recording.actions if action[1] in ("duplicate", "repeat")]
-    moved_by_hand = {line["m"] for line in recording.of("pick", "delay")}
+    moved_by_hand = {line["m"] for line in recording.of("pick")}
+    moved_by_hand |= {action[2] for action in recording.actions if action[1] == "hold"}
     for original, copy in zip(originals, copies, strict=bool(originals)):
         receipt = recording.receipts.get(copy["m"])
         if receipt is None or copy["m"] in moved_by_hand:

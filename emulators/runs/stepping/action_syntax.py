@@ -16,6 +16,7 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.message_selectors import MessageRule
 from emulators.events.wording import ACTION_WORDINGS
 from emulators.scenarios.actions import LINK_BASE, Action
+from emulators.scenarios.message_parts import SCALAR_TYPES
 
 _ActionFields = dict[str, Any]
 """The subject and the details of an action, as keyword arguments for `Action.create`."""
@@ -157,7 +158,13 @@ def _parse_value(word: str) -> Any:
 def _parse_change(words: list[str]) -> _ActionFields:
     """Parse ``N FIELD VALUE``: a message, one of its fields, and the new value."""
     serial, field, value = words
-    return {"subject": parse_number(serial), "field": field, "value": _parse_value(value)}
+    new_value = _parse_value(value)
+    if type(new_value) not in SCALAR_TYPES:
+        raise UsageError(
+            "change sets a number, a text, True, False or None; "
+            f"for an item of a list, type change {serial} {field}.0 VALUE"
+        )
+    return {"subject": parse_number(serial), "field": field, "value": new_value}
 
 
 def _parse_cue(words: list[str]) -> _ActionFields:

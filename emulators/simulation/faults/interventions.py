@@ -109,8 +109,13 @@ class Interventions:
         run = self._run
         serial = action.subject
         counts_from_now = run.old_rules.delay_counts_from_now
+        if self.is_waiting_copy(serial):
+            copy = self._find_message(serial)
+            run.observers.emit("delay", copy.destination, copy)
+            self._waiting_copies.postpone(serial)
+            return
         if self._is_held(serial) and not counts_from_now:
-            raise UsageError(f"message {serial} is waiting already, and a delay would hasten it")
+            raise UsageError(f"message {serial} is held back, so a delay would hasten it")
         due_round = run.transport.due_rounds.get(serial, run.number_of_rounds + 1)
         is_on_its_way = any(
             raw[SERIAL] == serial for port in run.ports.values() for raw in port.arriving

@@ -6,7 +6,7 @@ the network until the original is received or lost, and arrives one round later.
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from functools import partial
 
 from emulators.base.time_units import ROUND
@@ -24,6 +24,7 @@ class WaitingCopies(Observer):
         self._run = injector.simulation
         self.serials: set[int] = set()
         """The copies that wait. Remove one when something else takes charge of it."""
+        self._extra_rounds: Counter[int] = Counter()
         self._serials_by_original: defaultdict[int, list[int]] = defaultdict(list)
 
     def add(self, copy: RawEnvelope) -> None:
@@ -35,6 +36,10 @@ class WaitingCopies(Observer):
         expected_arrival = max(envelope.arrives, self._run.scheduler.now) + ROUND
         self._injector.held_by_serial[envelope.serial] = with_arrival_time(copy, expected_arrival)
         self._serials_by_original[envelope.original].append(envelope.serial)
+
+    def postpone(self, serial: int) -> None:
+        """Let a waiting copy arrive one round later."""
+        self._extra_rounds[serial] += 1
 
     def on_receive(self, event: RawEvent) -> None:
         """Send off the copies of a message that is received or lost."""
@@ -54,5 +59,8 @@ class WaitingCopies(Observer):
             return
         run = self._run
         latency = run.timing.latency() if run.in_rounds else ROUND
-        copy = with_arrival_time(copy, run.scheduler.now + latency)
+        extra_rounds = self._extra_rounds[serial]
+        if run.in_rounds and extra_rounds:
+            run.transport.due_rounds[serial] = run.number_of_rounds + 1 + extra_rounds
+        copy = with_arrival_time(copy, run.scheduler.now + latency + extra_rounds * ROUND)
         self._injector.deliver_unless_blocked(copy, run.ports[copy[DESTINATION]])

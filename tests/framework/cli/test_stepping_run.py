@@ -73,7 +73,9 @@ def test_what_was_done_is_counted_and_recorded_and_replayed(call, tmp_path):
     file = tmp_path / "run.jsonl"
     walked = call(f"{STEPS} --max-rounds 9 --record {file}", "\n\ndrop 1\nswap\nswap\n").out
     assert "2 of 3 messages received, 1 lost" in walked
-    assert "Not finished: stopped after 9 rounds (--max-rounds sets another limit)" in walked
+    assert "Not finished: stopped after 9 rounds" in walked
+    assert "Undo may let the run go on" in walked
+    assert "--max-rounds" not in walked
     status, again, _ = call(f"--replay {file}")
     again = re.sub(r"  Step through it: .*\n", "", again)
     assert (status, results(again)) == (1, results(walked))

@@ -294,7 +294,7 @@ def test_a_held_message_that_is_lost_holds_up_no_other():
         ("release", "you are not holding back any message"),
         ("repeat 99", "message 99 has not been sent"),
         ("change 1 colour 3", "message 1 has no field 'colour'; it has count"),
-        ("change 1 count [1]", "change cannot take that"),
+        ("change 1 count [1]", "change sets a number"),
         ("change 1 count 1e999", "change cannot take such a large number"),
         ("lose from 0 to 7", "there is no device 7"),
         ("lose from 0 from 1", "describes no messages"),

@@ -13,6 +13,7 @@ from emulators.scenarios.actions import Action
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import to_plain_text
+from emulators.visualization.typed_actions import perform_action
 from emulators.window.model.run_controller import RunController
 from tests.exercise_runs import SOLUTIONS
 
@@ -111,11 +112,28 @@ def test_headline_says_who_waits_and_what_to_try(play, scene, text):
     assert headline(*play(*scene, "wait")) == text
 
 
-@pytest.mark.parametrize(("fault", "action"), [("crash 1", "Restart"), ("isolate 1", "Heal")])
+@pytest.mark.parametrize(("fault", "action"), [("crash 1", "Restart"), ("isolate 1", "Undo")])
 def test_verdict_names_the_repair_instead_of_the_limit(play, fault, action):
     end = describe(*play(1, "Gossip", 3, fault, "wait"))
     assert f"{action} may let the run go on" in end.detail
     assert "--max" not in end.verdict
+
+
+def test_verdict_suggests_healing_while_the_devices_keep_sending(play):
+    end = describe(*play(21, "MovingShards", 6, 5, "isolate 1", "wait"))
+    assert "Heal may let the run go on" in end.detail
+
+
+def test_verdict_suggests_nothing_if_nobody_waits(play):
+    end = describe(*play(2, "RipCommunication", 4, 2, "cut 0 1", "wait"))
+    assert "may let the run go on" not in end.detail
+
+
+@pytest.mark.parametrize("value", ["0", "[0]"])
+def test_change_of_a_list_names_the_way_to_its_item(play, value):
+    config, stepper = play(6, "FResilientConsensus", 4, 2)
+    with pytest.raises(UsageError, match=r"type change 2 value\.0 "):
+        perform_action(config, stepper, f"change 2 value {value}")
 
 
 def test_paused_device_cannot_be_given_a_message(play):
