@@ -122,7 +122,9 @@ class Scene:
             self._baselines = {}
 
         postponed_devices: set[int] = set()
-        if old_views and running is not None and running in self.dirty_devices:
+        is_dirty = running in self.dirty_devices
+        # A device that has just restarted no longer has the values that were shown last.
+        if old_views and running is not None and is_dirty and not old_views[running].is_down:
             postponed_devices.add(running)
         candidates = (self.dirty_devices - postponed_devices) | seen.keys()
         updated_devices = candidates & self._run.ports.keys()
@@ -130,6 +132,9 @@ class Scene:
             self._update_snapshot(index, seen.get(index))
         self.dirty_devices = postponed_devices
 
+        for index in postponed_devices:  # Its flags follow the events, which belong to this step.
+            if self._get_visible_flags(index) != set(old_views[index].flags):
+                updated_devices.add(index)
         self.devices = self._rebuild_views(updated_devices, devices_to_clear - updated_devices)
         can_compare = bool(old_views) and not self._has_missed_steps
         self.changes_mark = can_compare and has_visible_change(
