@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from emulators.base.device_names import capitalize_first, list_devices
 from emulators.events.wording import format_action_title
 from emulators.scenarios.actions import combine_partitions
-from emulators.visualization.description import DeviceView, RequestView, Step
+from emulators.visualization.description import DeviceView, Refusal, RequestView, Step
 from emulators.visualization.partitions import combine_splits
 from emulators.visualization.sentences import collect_device_names
 
@@ -67,11 +67,7 @@ def _offer_requests(step: Step, device: int) -> list[Offer]:
     for request in step.requests:
         if device not in (request.device, request.also_offered_at):
             continue
-        refusals = [
-            refusal
-            for refusal in step.refusals
-            if (refusal.device, refusal.action) == (request.device, f"request {request.name}")
-        ]
+        refusals = _find_refusals(step, request)
         if not refusals:
             offers.append(build_request_offer(request, request.values))
         elif request.fields and all(refusal.about_values for refusal in refusals):
@@ -79,6 +75,24 @@ def _offer_requests(step: Step, device: int) -> list[Offer]:
             title = f"{format_request_name(request)}…"
             offers.append(Offer(title, line, request, needs_values=True))
     return offers
+
+
+def explain_missing_request(step: Step, device: int) -> str | None:
+    """Say which request a device refuses, and why. Return None if it refuses none."""
+    for request in step.requests:
+        refusals = _find_refusals(step, request) if request.device == device else []
+        if refusals:
+            title = build_request_offer(request, request.values).title
+            return f"“{title}” is not possible: {refusals[0].reason}"
+    return None
+
+
+def _find_refusals(step: Step, request: RequestView) -> list[Refusal]:
+    return [
+        refusal
+        for refusal in step.refusals
+        if (refusal.device, refusal.action) == (request.device, f"request {request.name}")
+    ]
 
 
 def format_request_name(request: RequestView) -> str:

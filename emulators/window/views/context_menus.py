@@ -5,6 +5,7 @@ They have only the items that are possible at the current step.
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
 from functools import partial
 from itertools import groupby
@@ -15,7 +16,12 @@ from emulators.base.device_names import capitalize_first
 from emulators.events.wording import format_action_title
 from emulators.properties import subjects
 from emulators.visualization.description import NOBODY, DeviceView
-from emulators.visualization.device_menu import Offer, format_request_name, list_offers
+from emulators.visualization.device_menu import (
+    Offer,
+    explain_missing_request,
+    format_request_name,
+    list_offers,
+)
 from emulators.visualization.partitions import Partition, are_in_different_groups
 from emulators.visualization.sentences import name_device
 from emulators.visualization.why_questions.question_parser import make_annotation_subject
@@ -34,7 +40,8 @@ from emulators.window.widgets.labels import shorten_label
 
 _MAX_LISTED_DEVICES = 24
 _MAX_LISTED_MESSAGES = 12
-_MESSAGE_ACTIONS = ("pick", "drop", "duplicate", "hold", "release")
+_NOTE_WIDTH = 50
+_MESSAGE_ACTIONS = ("pick", "drop", "duplicate", "delay", "hold", "release")
 
 
 def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
@@ -48,12 +55,11 @@ def build_device_menu(session: Session, view: DeviceView, parent: QWidget) -> QM
     _add_heading(menu, name)
 
     if session.story is None and session.snapshot is not None:
-        offers = list_offers(session.snapshot.step, view.index)
+        step = session.snapshot.step
+        offers = list_offers(step, view.index)
         if not view.flags and not any(offer.request for offer in offers):
-            for refusal in session.snapshot.step.refusals:
-                if refusal.device == view.index and refusal.action.startswith("request "):
-                    add_note(menu, format_menu_text(capitalize_first(refusal.reason)))
-                    break
+            for line in textwrap.wrap(explain_missing_request(step, view.index) or "", _NOTE_WIDTH):
+                add_note(menu, format_menu_text(line))
         for _, group in groupby(offers, key=lambda offer: offer.group):
             for offer in group:
                 _add_offer(menu, session, offer, parent)
