@@ -52,7 +52,7 @@ from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
 from emulators.runs.floods import describe_possible_flood, find_flood
 from emulators.runs.missed_faults import MissedFault, describe_missed_faults, find_missed_faults
-from emulators.runs.untolerated_faults import list_untolerated_faults
+from emulators.runs.untolerated_faults import NEEDS_ROUNDS, list_untolerated_faults
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
@@ -86,6 +86,8 @@ class RunVerdict:
     the user has acted."""
     excuse: str = ""
     """The note on what the checks assume, if the run has failed and has gone beyond that."""
+    shown_excuse: str = ""
+    """What the `excuse` says, without naming an option."""
     caveat: str = ""
     """Why a `GOOD` verdict is not shown in green, such as a device that was not checked."""
     flood: Violation | None = None
@@ -120,6 +122,7 @@ class RunVerdict:
         """
         name_lists = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
         notes = [note for note in self.notes if not note.startswith(name_lists)]
+        notes = [self.shown_excuse if note == self.excuse else note for note in notes]
         if not self.property_notes or self.property_notes[0] not in notes:
             return replace(self, notes=notes)
         start = notes.index(self.property_notes[0])
@@ -146,6 +149,7 @@ def verdict_of(result: Result, judgements: Sequence[PropertyVerdict] | None = No
         property_notes=[name_devices(note) for note in verdict.property_notes],
         counted_property_notes=[name_devices(note) for note in verdict.counted_property_notes],
         excuse=name_devices(verdict.excuse),
+        shown_excuse=name_devices(verdict.shown_excuse),
         caveat=name_devices(verdict.caveat),
     )
 
@@ -288,8 +292,10 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
     verdict = _with_missed_faults(_with_open_work(verdict, result), result)
     verdict = _with_remedy(verdict, result, violated)
     has_failed = verdict.tone == BAD or verdict.outcome_text.startswith(NOT_FINISHED)
-    if has_failed and (excuse := _describe_excuse(result.config, result, violated)):
-        return replace(verdict, notes=[*verdict.notes, excuse], excuse=excuse)
+    if has_failed and (phrases := _list_excuses(result.config, result, violated)):
+        excuse = _word_excuse(phrases)
+        notes = [*verdict.notes, excuse]
+        return replace(verdict, notes=notes, excuse=excuse, shown_excuse=_word_for_screen(phrases))
     return verdict
 
 
@@ -435,17 +441,29 @@ def describe_actions_beyond_model(
     config = replace(result.config, actions=actions)
     if not config.user_actions:
         return ""
-    return result.name_devices_in(
-        _describe_excuse(config, result, _violated_properties(judgements))
-    )
+    phrases = _list_excuses(config, result, _violated_properties(judgements))
+    return result.name_devices_in(_word_for_screen(phrases)) if phrases else ""
 
 
-def _describe_excuse(config: RunConfig, result: Result, violated: Sequence[PropertyVerdict]) -> str:
-    """Return a note on the assumptions of the checks that a failed run has broken, or ""."""
+def _word_excuse(phrases: Sequence[str]) -> str:
+    return f"the checks of this exercise assume {', and '.join(phrases)}"
+
+
+def _word_for_screen(phrases: Sequence[str]) -> str:
+    if NEEDS_ROUNDS not in phrases:
+        return _word_excuse(phrases)
+    other_phrases = [phrase for phrase in phrases if phrase != NEEDS_ROUNDS]
+    return _word_excuse(["a synchronous network", *other_phrases])
+
+
+def _list_excuses(
+    config: RunConfig, result: Result, violated: Sequence[PropertyVerdict]
+) -> list[str]:
+    """Return the assumptions of the checks that a failed run has broken."""
     # A test case demands that the program copes with whatever the case itself does.
     is_as_in_case = config.comes_from_case and all(action.ends_story for action in config.actions)
     if config.lecture == NO_LECTURE or is_as_in_case:
-        return ""
+        return []
     run = result.emulator
     blameless = _blameless_fault_events(result, violated)
     names = [judgement.name for judgement in violated]
@@ -459,7 +477,7 @@ def _describe_excuse(config: RunConfig, result: Result, violated: Sequence[Prope
 
         if slow_message := describe_slow_message(config, run):
             phrases.append(slow_message)
-    return f"the checks of this exercise assume {', and '.join(phrases)}" if phrases else ""
+    return phrases
 
 
 def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:

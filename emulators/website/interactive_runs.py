@@ -17,6 +17,7 @@ from emulators.bootstrap.progress import Progress
 from emulators.checklists.results import Run
 from emulators.checklists.verdicts import build_error_verdict, build_verdict
 from emulators.commands.configuration import prepare_data
+from emulators.events.event_text import describe_groups
 from emulators.events.wording import ACTION_WORDINGS
 from emulators.runs.config import RunConfig
 from emulators.runs.run_in_steps import in_steps
@@ -161,7 +162,7 @@ def _build_outcome(
     verdict = build_verdict(run.ending, run.score)
     introduction = [with_names(note, run.device_names) for note in notes if note]
     if introduction and run.is_over:
-        verdict.text = f"At the end: {verdict.text}"
+        introduction.append("Here is how the run ends")
     verdict.text = ". ".join([*introduction, verdict.text])
     tell(Judged(verdict))  # The page of a failed run needs an explanation, which may take long.
     return Outcome(verdict, Run(run.render_page(), step=opening_step, handle=str(run.handle)))
@@ -191,6 +192,8 @@ def _describe_effect(action: Action, description: str, effects: Sequence[EventRo
     """Tell the student in a sentence what they have done."""
     if _is_on_one_message(action):
         return _describe_message_action(action, effects)
+    if action.groups and action.seconds is None:
+        return f"You separated {describe_groups(action.groups, names={})}"
     if action.kind == "cut":
         verb = "restored" if effects[0].kind == "heal" else "cut"
         low, high = sorted(divmod(action.subject, LINK_BASE))

@@ -31,7 +31,7 @@ def test_a_live_run_waits_and_is_judged_when_it_is_ended():
     assert said(run)[0] == "good"
     assert said(run)[1].startswith("The run is live, and no property is violated up to step")
     ended = act(run, last.number, "end")
-    assert said(ended)[1].startswith("You ended the live run. At the end: Finished")
+    assert said(ended)[1].startswith("You ended the live run. Here is how the run ends. Finished")
 
 
 def test_undo_makes_a_live_run_an_ordinary_one_again():

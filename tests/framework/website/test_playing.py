@@ -96,7 +96,7 @@ def test_without_a_message_that_matters_devices_wait_for_ever_and_are_not_blamed
     tone, words = said(outcome)
     assert (tone, outcome["run"]["step"]) == ("bad", 2)
     assert words.startswith(
-        "You lost “ping” from device 0 to device 2. At the end: Deadlock: devices 0"
+        "You lost “ping” from device 0 to device 2. Here is how the run ends. Deadlock: devices 0"
     )
     assert "the program may still be correct" in words
 
@@ -126,7 +126,9 @@ def test_a_link_that_is_cut_again_is_mended():
     cut = act(do(f"{PING_PONG} --seed 1"), 0, "cut", 0, 2)
     tone, words = said(act(cut, 1, "cut", 2, 0))
     assert (said(cut)[0], tone) == ("bad", "good")
-    assert words.startswith("You restored the link between devices 0 and 2. At the end: Finished")
+    assert words.startswith(
+        "You restored the link between devices 0 and 2. Here is how the run ends. Finished"
+    )
 
 
 @pytest.mark.slow
@@ -134,7 +136,9 @@ def test_a_partition_heals_and_a_held_message_is_released():
     run = do(f"{PING_PONG} --seed 1")
     cut = act(run, 0, "partition 0 1 | 2")
     held = act(run, 1, "hold", 1)
-    assert said(cut)[1].startswith("You chose “partition devices 0 and 1 | device 2”. At the end: ")
+    assert said(cut)[1].startswith(
+        "You separated device 2 from devices 0 and 1. Here is how the run ends. "
+    )
     assert said(held)[1].startswith(
         "You held back “ping” from device 0 to device 1. The run is not"
     )
@@ -159,7 +163,7 @@ def test_an_action_at_the_end_is_done_at_the_step_before():
     run = do(f"{PING_PONG} --seed 1")
     end = story(run).steps[-1].number
     outcome = act(run, end, "restart", 0)
-    assert said(outcome)[1].startswith("You restarted device 0. At the end: ")
+    assert said(outcome)[1].startswith("You restarted device 0. Here is how the run ends. ")
     assert outcome["run"]["step"] == end - 1
 
 
@@ -167,7 +171,7 @@ def test_an_action_at_the_end_is_done_at_the_step_before():
 def test_undo_takes_back_the_last_action_only():
     once = act(do(f"{PING_PONG} --seed 1"), 1, "crash", 1)
     undone = act(act(once, 2, "crash", 2), 3, "undo")
-    assert said(undone)[1].startswith("You undid “crash device 2”. At the end: ")
+    assert said(undone)[1].startswith("You undid “crash device 2”. Here is how the run ends. ")
     assert (story(undone).rows, undone["run"]["step"]) == (story(once).rows, 2)
 
 

@@ -251,7 +251,7 @@ describe("with a program that gets stuck", () => {
     await student.chooseInPlayer("#first");
     await inPlayer(".typing input").pressSequentially("partition 0 1 | 2");
     await inPlayer(".typing input").press("Enter");
-    await waitForVerdict("You chose “partition devices 0 and 1 | device 2”");
+    await waitForVerdict("You separated device 2 from devices 0 and 1");
     await inPlayer('#choices [aria-label="Heal: device 0 – device 2"]').press("Space");
     await student.page.locator("#verdict", { hasText: "You healed the network" }).waitFor();
     await waitForNewRun();
@@ -276,7 +276,7 @@ describe("with a program that gets stuck", () => {
         y + height * (0.5 + 0.8 * Math.sin(turn)),
       );
     await mouse.up();
-    await waitForVerdict("You chose “partition device 0 | devices 1 and 2”");
+    await waitForVerdict("You separated device 0 from devices 1 and 2");
     await student.chooseInPlayer("#heal");
     await waitForVerdict("You healed the network");
     await inPlayer("#next").press("Control+z");
@@ -292,7 +292,7 @@ describe("with a program that gets stuck", () => {
     for (const key of ["ArrowDown", "Enter"]) await student.page.keyboard.press(key);
     assert.deepEqual(await findBarriersInPlayer(), []);
     for (const key of ["ArrowDown", "Space", "Enter"]) await student.page.keyboard.press(key);
-    await waitForVerdict("You chose “partition device 1 | devices 0 and 2”");
+    await waitForVerdict("You separated device 1 from devices 0 and 2");
   });
 
   test("the end of a run does not repeat the verdict", async () => {
