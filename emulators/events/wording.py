@@ -81,6 +81,7 @@ WORDINGS = {
         "release", "{text} messages that were held back are released"
     ),
     "corrupt": Wording("change", "{message} from {from} to {to} is changed in transit"),
+    "corrupt:from": Wording("change", "{text} from {from} to {to} is changed to {message}"),
     "corrupt:lie": Wording("lie", "{device} lies: it sends {message} to {to}"),
     "corrupt:omitted": Wording("omit", "{device} omits a message that it should send"),
     "corrupt:forged": Wording("make up", "{from} makes up {message} for {to}"),
@@ -167,7 +168,7 @@ def format_action_title(kind: str) -> str:
 
 
 class Effect(NamedTuple):
-    """What is said about the first message that a fault affects."""
+    """What is said about the first message that a fault affects. `{text}` is a lost message."""
 
     sentence: str
     lead_in: str = ""
@@ -175,6 +176,12 @@ class Effect(NamedTuple):
 
 
 _EFFECTS = {
+    ("lose", "send"): Effect(
+        "still without {text}, {device} sends {message} to {to}", "a message was lost"
+    ),
+    ("lose:retry", "send"): Effect(
+        "after the loss, {device} sends {message} to {to} again", "a message was lost"
+    ),
     ("duplicate", "receive"): Effect(WORDINGS["receive"].sentence, "a copy arrives"),
     ("delay", "receive"): Effect(
         "{device} finally receives {message} from {from}", "a late message arrives"
@@ -205,10 +212,16 @@ _EFFECTS = {
     ("pause", "send"): Effect(
         "{from} sends {message} to {to}, which is paused", "{to} is still paused"
     ),
-    ("pause", "receive"): Effect(
+    ("pause:slow", "send"): Effect("{from} sends {message} to {to}, which runs slowly"),
+    ("resume", "receive"): Effect(
         "after its pause, {device} receives {message} from {from}", "the pause is over"
     ),
-    ("pause:slow", "send"): Effect("{from} sends {message} to {to}, which runs slowly"),
+    ("restart", "receive"): Effect(
+        "after its restart, {device} receives {message} from {from}", "{device} is back"
+    ),
+    ("heal", "receive"): Effect(
+        "{from} can reach {to} again: {message} arrives", "{from} can reach {to} again"
+    ),
 }
 """By the kind of a fault's event, or its special case, and the kind of the message's event."""
 

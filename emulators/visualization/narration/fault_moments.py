@@ -2,12 +2,16 @@
 
 What counts as the first effect follows from the table of faults:
 
-- of a fault that hits a message: its receipt, or that its destination finishes without it;
+- of a loss: a retry, or the next message that its destination sends, if nothing has prompted them;
+- of any other fault that hits a message: its receipt;
 - of a fault of the network: the first message that it blocks;
 - of a fault that lasts at a device: the first message to that device;
-- of any other fault at a device: the next message that it sends.
+- of any other fault at a device: the next message that it sends;
+- of the end of a fault: the first message that the device receives, or that crosses where the
+  partition was.
 
-A message that is lost in the very step of the fault is only a note there, so it does not count.
+For a fault that hits a message, it also counts that the destination finishes without it. A message
+that is lost in the very step of a crash or a partition is only a note there, and does not count.
 """
 
 from __future__ import annotations
@@ -23,6 +27,7 @@ from msgspec.structs import replace
 from emulators.base.device_names import Names
 from emulators.course.key_moments import KeyMoments
 from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, ForgedEnvelope, LostEnvelope
+from emulators.events.event_text import escape_braces
 from emulators.events.model import SWITCHED_OFF, SWITCHED_ON, RawEvent
 from emulators.events.wording import WORDINGS, wording_of_effect
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT, REPAIR_EVENTS, FaultKind
@@ -32,6 +37,8 @@ from emulators.visualization.sentences import build_event_sentence, capitalize, 
 
 _MAX_EARLIER_FAULTS = 2
 """A headline has room for this many faults before the last one of its step."""
+_PROMPT_KINDS = frozenset({"receive", "request", "invoke", "restart"})
+"""What a device sends at the time of such an event, it does not send because of a loss."""
 
 
 class Rank(IntEnum):
@@ -113,6 +120,10 @@ class FaultTracker:
         self._by_destination: dict[int, _FollowedFault] = {}
         self._by_sender: dict[int, _FollowedFault] = {}
         self._by_receiver: dict[int, _FollowedFault] = {}
+        self._losses: list[EventRow] = []
+        self._prompt_times: dict[int, int] = {}
+        """When each device has last received a message or a request, or has restarted."""
+        self._healed_splits: list[Groups] = []
         self._partition: _FollowedFault | None = None
         self._blocked: tuple[int, int] | None = None
         """The serial number and the step of the latest message that was the first to be blocked."""
@@ -124,7 +135,9 @@ class FaultTracker:
 
     def note_event(self, event: RawEvent, row: EventRow | None, step: int, by_user: bool) -> None:
         """Note any event of the run."""
-        kind, _, _, subject = event
+        kind, time, device, subject = event
+        if kind in _PROMPT_KINDS:
+            self._prompt_times[device] = time
         if by_user and (kind == "heal" or (kind == "live" and not subject)):
             self._step_of_general_release = step
         if kind == "lose":
@@ -181,6 +194,8 @@ class FaultTracker:
         case = "corrupt:forged" if isinstance(envelope, ForgedEnvelope) else kind
         if kind != "lose":
             self._follow_message(envelope[SERIAL], row, _FollowedFault(case, step))
+        elif row is not None:
+            self._losses.append(row)
         if row is not None:
             self._add(step, FaultMoment(event, row, Rank.ACTION if by_user else Rank.BRIEF_FAULT))
 
@@ -194,6 +209,7 @@ class FaultTracker:
             self._partition = _FollowedFault(kind, step)
         elif split in self._splits:
             self._splits.remove(split)
+            self._healed_splits.append(split)
 
         last_step, changed_splits = self._changed_splits
         changed_splits = changed_splits | {split} if last_step == step else {split}
@@ -218,8 +234,8 @@ class FaultTracker:
         rank = Rank.LASTING_FAULT
         if kind in REPAIR_EVENTS:
             fault = self._by_destination.pop(device, None)
-            if fault is not None and not fault.has_effect and fault.kind == "pause":
-                self._by_receiver[device] = fault  # What has waited was sent before the pause.
+            if fault is None or fault.kind != "pause:slow":  # A slow device has missed nothing.
+                self._by_receiver[device] = _FollowedFault(kind, step)
         elif _is_lasting(FAULT_BY_EVENT[kind]):
             is_slowdown = kind == "pause" and subject is not None
             case = "pause:slow" if is_slowdown else kind
@@ -293,12 +309,18 @@ class FaultTracker:
     def _note_end(self, event: RawEvent, step: int) -> None:
         """Note that a device finishes, perhaps before a message with a fault has reached it."""
         _, _, device, _ = event
-        for serial, message_row in self._message_rows.items():
-            if message_row.destination == device and not self._by_message[serial].has_effect:
+        awaited_rows = [
+            row
+            for serial, row in self._message_rows.items()
+            if not self._by_message[serial].has_effect
+        ]
+        for message_row in (*awaited_rows, *self._losses):
+            if message_row.destination == device:
                 row = replace(message_row, row=NO_ROW, kind="receive", device=device)
                 template = WORDINGS["end:unreceived"].sentence
                 self._add(step, FaultMoment(event, row, Rank.EFFECT, template))
-                return
+                break
+        self._losses = [loss for loss in self._losses if loss.destination != device]
 
     def _note_send(self, event: RawEvent, row: EventRow | None, step: int) -> None:
         _, _, device, envelope = event
@@ -308,15 +330,40 @@ class FaultTracker:
             if row is not None:
                 template = WORDINGS["corrupt:lie"].sentence
                 self._add(step, FaultMoment(event, row, Rank.BRIEF_FAULT, template))
+        if self._losses and row is not None:
+            self._note_reaction_to_loss(event, row, step)
         if self._by_sender and device in self._by_sender:
             self._add_effect(self._by_sender.pop(device), event, row, step)
         if self._splits or self._by_destination:
             self._note_blocked_message(event, row, step)
 
+    def _note_reaction_to_loss(self, event: RawEvent, row: EventRow, step: int) -> None:
+        """Note a send, which may be a retry, or come from a device that has waited in vain."""
+        _, time, device, _ = event
+        if self._prompt_times.get(device) == time:
+            return
+        for loss in list(self._losses):
+            if loss.time == time:
+                continue
+            if _is_equal_message(loss, row):
+                effect = wording_of_effect("lose:retry", "send")
+            elif loss.destination == device:
+                effect = wording_of_effect("lose", "send")
+            else:
+                continue
+            self._losses.remove(loss)
+            template = effect.sentence.replace("{text}", escape_braces(loss.text))
+            self._add(step, FaultMoment(event, row, Rank.EFFECT, template, effect.lead_in))
+
     def _note_receipt(self, event: RawEvent, row: EventRow | None, step: int) -> None:
+        _, _, device, envelope = event
+        if self._losses and row is not None:  # An equal message makes up for a lost one.
+            self._losses = [loss for loss in self._losses if not _is_equal_message(loss, row)]
+        if self._healed_splits and _find_split(self._healed_splits, event) is not None:
+            self._healed_splits.clear()
+            self._add_effect(_FollowedFault("heal", step), event, row, step)
         if not self._by_message and not self._by_receiver:
             return
-        _, _, device, envelope = event
         faults = (self._by_receiver.pop(device, None), self._forget_message(envelope[SERIAL]))
         for fault in faults:
             if fault is not None and not fault.has_effect:
@@ -324,21 +371,14 @@ class FaultTracker:
 
     def _is_blocked(self, event: RawEvent) -> bool:
         _, _, _, envelope = event
-        return envelope[DESTINATION] in self._down_devices or self._find_split(event) is not None
-
-    def _find_split(self, event: RawEvent) -> Groups | None:
-        """Return a partition that separates the two ends of an event's message, or None."""
-        _, _, _, envelope = event
-        ends = (envelope[SENDER], envelope[DESTINATION])
-        for split in self._splits:
-            if sum(any(end in side for end in ends) for side in split) == len(ends):
-                return split
-        return None
+        if envelope[DESTINATION] in self._down_devices:
+            return True
+        return _find_split(self._splits, event) is not None
 
     def _note_blocked_message(self, event: RawEvent, row: EventRow | None, step: int) -> None:
         """Note the send or the loss of a message, which may be the first that meets an obstacle."""
         _, _, _, envelope = event
-        split = self._find_split(event)
+        split = _find_split(self._splits, event)
         fault = self._partition if split else self._by_destination.get(envelope[DESTINATION])
         if fault is None or fault.step == step:
             return
@@ -358,6 +398,21 @@ class FaultTracker:
         if row is not None:
             template, lead_in = wording_of_effect(fault.kind, row.kind)
             self._add(step, FaultMoment(event, row, Rank.EFFECT, template, lead_in))
+
+
+def _find_split(splits: Sequence[Groups], event: RawEvent) -> Groups | None:
+    """Return a partition that separates the two ends of an event's message, or None."""
+    _, _, _, envelope = event
+    ends = (envelope[SENDER], envelope[DESTINATION])
+    for split in splits:
+        if sum(any(end in side for end in ends) for side in split) == len(ends):
+            return split
+    return None
+
+
+def _is_equal_message(first: EventRow, second: EventRow) -> bool:
+    has_same_ends = (first.source, first.destination) == (second.source, second.destination)
+    return has_same_ends and first.content == second.content
 
 
 def _is_link(split: Groups) -> bool:

@@ -32,10 +32,12 @@ from emulators.visualization.narration.fault_moments import FaultMoment, FaultTr
 from emulators.visualization.narration.guarded_calls import StudentCallGuard
 from emulators.visualization.narration.headline import (
     ACTION_KINDS,
+    SENDER_NOTE,
     compose_fault_aside,
     compose_key_moment_aside,
     join_notes,
     mark_as_earlier,
+    replace_earlier_note,
     split_notes,
 )
 from emulators.visualization.narration.receive_batch import MAX_BATCH_STEPS
@@ -310,7 +312,7 @@ class KeyMomentTracker:
             sentence = self._describe(step.number, step)
             above = () if self._is_idle(step) else mark_as_earlier(step.sentence, names)
         if moment is not None:
-            above = mark_as_earlier(highlight_devices(moment.text, names), names)
+            above = replace_earlier_note(above, highlight_devices(moment.text, names), names)
         return sentence, above
 
     def _compose_at_fault(self, step: Step, fault: FaultMoment) -> tuple[Sentence, Sentence]:
@@ -325,6 +327,7 @@ class KeyMomentTracker:
 
         if step.event != NO_ROW and self._rows[step.event].message == fault.row.message != 0:
             told.append(build_event_sentence(self._rows[step.event], names))
+            told.append(build_event_sentence(self._rows[step.event], names, SENDER_NOTE))
         is_later = fault.rank > Rank.EFFECT and NO_ROW < fault.row.row < step.event
         return sentence, compose_fault_aside(step, told, is_later)
 

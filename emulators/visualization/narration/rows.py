@@ -194,8 +194,10 @@ class EventRowBuilder:
         else:
             copy_of = envelope.original if isinstance(envelope, DuplicateEnvelope) else 0
 
-        if kind == "corrupt":  # The message keeps its serial number, but gets new content.
-            earlier_row = None
+        old_content = ""
+        if kind == "corrupt" and earlier_row is not None:
+            old_content = earlier_row.content
+            earlier_row = None  # The message keeps its serial number, but gets new content.
         if earlier_row is None:
             text, annotations = self._describe_message(envelope)
             if copy_of:
@@ -204,7 +206,12 @@ class EventRowBuilder:
             text = earlier_row.text
             annotations = earlier_row.marks
 
-        is_forged = kind == "corrupt" and isinstance(envelope, ForgedEnvelope)
+        wording = ""
+        if kind == "corrupt" and isinstance(envelope, ForgedEnvelope):
+            wording = WORDINGS["corrupt:forged"].sentence
+        elif old_content and old_content != text.removesuffix(COPY_SUFFIX):
+            template = WORDINGS["corrupt:from"].sentence
+            wording = template.replace("{text}", escape_braces(old_content))
         row = EventRow(
             row=len(self.rows),
             kind=kind,
@@ -218,7 +225,7 @@ class EventRowBuilder:
             destination=_to_device_index(envelope[DESTINATION]),
             type=envelope[CLASS].__name__,
             marks=annotations,
-            wording=WORDINGS["corrupt:forged"].sentence if is_forged else "",
+            wording=wording,
             copy_of=copy_of,
         )
         if earlier_row is None:

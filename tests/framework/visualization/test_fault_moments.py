@@ -10,14 +10,17 @@ from emulators.base.time_units import ROUND
 from emulators.events.wording import wording_of_effect
 from emulators.export.repeated_run import run_with_recorder
 from emulators.export.run_data import RunRecorder
+from emulators.runs.config import DEFAULT_CHECKS
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.scenarios.attack import Attack, Fault, MessageName
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.scenarios.network import Network
 from emulators.visualization.abbreviation import list_abbreviations
 from emulators.visualization.annotation_search import seek_key_moment
+from emulators.visualization.device_menu import explain_missing_request
 from emulators.visualization.lookahead import Lookahead, NoChange
 from emulators.visualization.sentences import format_user_action, to_plain_text
+from tests.exercises.test_key_moments import SOLUTIONS
 
 PROGRAM = """
 from emulators.api.students import Device, MessageStub
@@ -34,8 +37,27 @@ class Ticker(Device):
                 self.medium.send(Tick(0, 1, count))
             self.medium.receive_all()
             self.medium.wait_for_next_round()
+
+class Repeater(Device):
+    def run(self):
+        for _ in range(9):
+            if self.index == 0:
+                self.medium.send(Tick(0, 1, 0))
+            self.medium.receive_all()
+            self.medium.wait_for_next_round()
+
+class Asker(Device):
+    def run(self):
+        if self.index == 0:
+            self.medium.send(Tick(0, 1, 0))
+        self.medium.wait_for_next_round()
+        if self.index == 1:
+            self.medium.send(Tick(1, 2, 1))
 """
 SECOND_TICK = MessageName(0, 1, "Tick", 2)
+RESTARTED = "After its restart, device 1 receives Tick(n=5) from device 0"
+RESUMED = "After its pause, device 1 receives Tick(n=0) from device 0"
+REACHED = "Device 0 can reach device 1 again: Tick(n=5) arrives"
 
 
 @pytest.fixture(params=["sync", "async"])
@@ -63,6 +85,13 @@ def act(config, *moves):
         return replace(stepping_config, actions=tuple(stepper.branch.actions))
 
 
+def describe_end(config):
+    config, stepper = in_steps(replace(config, checks=(DEFAULT_CHECKS,)))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.finish()
+        return lookahead.describe_step(config, stepper, stepper.position)
+
+
 def with_scenario(config, **tables):
     return replace(config, network=Network.parse(tables))
 
@@ -83,27 +112,32 @@ def assert_moments(config, *endings):
 @pytest.mark.parametrize(
     ("moves", "endings"),
     [
-        ([1, "lose 1"], ["Tick(n=0) from device 0 to device 1 is lost"]),
         ([1, "duplicate 1"], ["is duplicated", "receives a copy of Tick(n=0) from device 0"]),
         ([1, "delay 1"], ["is delayed", "Device 1 finally receives Tick(n=0) from device 0"]),
-        ([1, "change 1 n 7"], ["in transit", "Tick(n=7) from device 0, changed in transit"]),
+        (
+            [1, "change 1 n 7"],
+            ["Tick(n=0) from device 0 to device 1 is changed to Tick(n=7)", "changed in transit"],
+        ),
         (
             [1, "hold 1", 4, "release"],
             ["is held back", "released", "finally receives Tick(n=0) from device 0"],
         ),
         (
             [1, "crash 1", 4, "restart 1"],
-            ["Device 1 crashes", "is lost: device 1 has crashed", "Device 1 restarts"],
+            ["Device 1 crashes", "is lost: device 1 has crashed", "Device 1 restarts", RESTARTED],
         ),
         (
             [1, "pause 1", 4, "resume 1"],
-            ["Device 1 pauses", "to device 1, which is paused", "Device 1 resumes"],
+            ["Device 1 pauses", "to device 1, which is paused", "Device 1 resumes", RESUMED],
         ),
         (
             [1, "isolate 1", 4, "heal"],
-            ["device 1 from devices 0 and 2", "is lost at the partition", "The partition heals"],
+            ["device 1 from devices 0 and 2", "is lost at the partition", "heals", REACHED],
         ),
-        ([1, "cut 0 1", 4, "cut 0 1"], ["is cut", "is lost: the link is cut", "works again"]),
+        (
+            [1, "cut 0 1", 4, "cut 0 1"],
+            ["is cut", "is lost: the link is cut", "works again", REACHED],
+        ),
     ],
     ids=lambda value: value[1] if value[0] == 1 else "",
 )
@@ -117,13 +151,47 @@ def test_fault_of_the_user(config, moves, endings):
 def test_partition_of_a_scenario(config, is_held, effect):
     partition = {"groups": [[0], [1, 2]], "start": "5r", "heal": "15r", "hold": is_held}
     config = with_scenario(config, partition=[partition])
-    assert_moments(config, "device 0 from devices 1 and 2", effect, "The partition heals")
+    beginning, first_effect, end, *_ = list_moments(tell(config))
+    assert beginning.endswith("device 0 from devices 1 and 2")
+    assert first_effect.endswith(effect)
+    assert end == "The partition heals"
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "effect"),
+    [
+        ("Ticker", "Device 1 finishes without receiving Tick(n=0) from device 0"),
+        ("Repeater", "After the loss, device 0 sends Tick(n=0) to device 1 again"),
+        ("Asker", "Still without Tick(n=0), device 1 sends Tick(n=1) to device 2"),
+    ],
+)
+def test_loss_has_a_first_effect(config, algorithm, effect):
+    story = tell(act(replace(config, algorithm=algorithm), 1, "lose 1"))
+    assert to_plain_text(story.steps[-1].key_moment.sentence) == effect
+
+
+@pytest.mark.parametrize(("fault", "repair"), [("pause", "resume"), ("crash", "restart")])
+def test_repaired_device_loses_its_flag_at_once(config, fault, repair):
+    story = tell(act(config, 1, f"{fault} 0", 1, f"{repair} 0"))
+    step = next(row.step for row in story.rows if row.kind == repair)
+    assert story.steps[step].devices[0].flags == ()
+
+
+def test_partition_names_its_losses_beside_the_sentence_of_the_lecture(config):
+    class Sends(KeyMoments):
+        def describe(self, turn):
+            for send in turn.sent():
+                yield send, "device 0 ticks"
+
+    aside = to_plain_text(tell(act(config, 1, "isolate 1"), Sends).steps[1].above)
+    assert aside.startswith("Tick(n=0) from device 0 to device 1 is lost")
+    assert aside.endswith("Before that: device 0 ticks")
 
 
 def test_healing_has_the_message_of_its_step_as_a_note(config):
     partition = {"groups": [[0], [1, 2]], "start": "5r", "heal": "15r"}
     story = tell(with_scenario(config, partition=[partition]))
-    healing = story.steps[story.steps[-1].key_moment.step]
+    healing = story.steps[next(row.step for row in story.rows if row.kind == "heal")]
     assert to_plain_text(healing.above).startswith("Then: device 0 sends Tick")
 
 
@@ -170,7 +238,7 @@ def test_lie_of_a_scenario(config):
 def test_lossy_scenario_has_few_key_moments(config):
     story = tell(with_scenario(config, loss=0.5))
     assert sum(row.kind == "lose" for row in story.rows) > 10
-    assert len(list_moments(story)) == KeyMoments.max_per_topic
+    assert sum(text.endswith("is lost") for text in list_moments(story)) == KeyMoments.max_per_topic
 
 
 def test_sentence_of_the_lecture_follows_the_effect(config):
@@ -217,3 +285,29 @@ def test_hold_is_tagged_with_the_word_of_the_menu(config):
     assert [format_user_action(row) for row in rows if row.by_person] == [
         "you: hold back Tick(n=0)"
     ]
+
+
+def test_deadlock_after_a_loss_marks_all_who_wait():
+    config = RunConfig(4, "RicartAgrawala", "async", 3, seed=1, exercises=SOLUTIONS)
+    failure = describe_end(act(config, 7, "lose 5")).failure
+    assert to_plain_text(failure.sentence).startswith("All 3 devices wait forever")
+    assert failure.devices == (0, 1, 2)
+    assert failure.waits == ((0, 1), (0, 2), (1, 0), (2, 1))
+
+
+def test_failure_names_the_delay_and_the_network_without_an_option():
+    config = RunConfig(4, "Bully", "async", 4, seed=1, exercises=SOLUTIONS)
+    failure = describe_end(act(config, 9, "delay 9", "timeout 2")).failure
+    assert "after a delayed message and an early timeout" in to_plain_text(failure.sentence)
+    assert failure.beyond.startswith("The checks of this exercise assume a synchronous network")
+
+
+def test_end_names_the_property_that_had_nothing_to_check():
+    config = RunConfig(19, "TwoPhaseCommit", "async", 3, seed=1, exercises=SOLUTIONS)
+    assert "” had nothing to check (" in describe_end(act(config, 10, "lose 6")).detail
+
+
+def test_menu_says_which_request_is_not_possible():
+    config = RunConfig(19, "TwoPhaseCommit", "async", 3, seed=1, exercises=SOLUTIONS)
+    note = explain_missing_request(tell(config).steps[10], 1)
+    assert note.startswith("“Close the account” is not possible: it is too late")
