@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
+from emulators.events.wording import WORDINGS
 from emulators.visualization.columns import position_to_column
 from emulators.visualization.description import NO_ROW
 from emulators.visualization.drawing import measure_text
@@ -273,12 +274,13 @@ def find_answer(history: EventIndex, span: Span, count: int) -> str | None:
 def format_operation(history: EventIndex, span: Span, count: int) -> str:
     """Return the text of an operation with its result, if the first `count` events include that.
 
-    An arrow separates the result from an argument: ``read 7``, but ``get x → 7``.
+    A word separates the result from an argument: ``read 7``, but ``get x returns 7``. An arrow
+    would read as a change from one to the other.
     """
     answer = find_answer(history, span, count)
     if not answer:
         return span.text
     has_argument = " " in span.text
-    if has_argument:
-        return f"{span.text} → {answer}"
+    if has_argument and answer != WORDINGS["refuse"].label:
+        return f"{span.text} returns {answer}"
     return f"{span.text} {answer}"

@@ -84,6 +84,7 @@ export class EventIndex {
     const result = this.findResult(operation, rowCount);
     if (!result) return operation.text;
     const hasArgument = operation.text.includes(" ");
-    return hasArgument ? `${operation.text} → ${result}` : `${operation.text} ${result}`;
+    const separator = hasArgument && result !== "refused" ? " returns " : " ";
+    return operation.text + separator + result;
   }
 }
