@@ -20,6 +20,7 @@ from emulators.course.declaration import Assumptions
 from emulators.events.model import Observer, Trace, is_step_event
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel, build_failure_model
+from emulators.runs.untolerated_faults import NO_OVERTAKING
 from emulators.scenarios.actions import LINK_BASE, Action, partition_sides
 from emulators.simulation.simulation import Simulation
 
@@ -83,7 +84,7 @@ def _broken_message_assumptions(
     has_delaying_action = any(action.kind in _DELAYING_ACTIONS for action in config.actions)
     if has_delaying_action or config.becomes_untimed:  # a search may delay any message
         if config.declared_algorithm.in_rounds or max_delay == 0:
-            yield "no message is held back for another"
+            yield NO_OVERTAKING
         elif max_delay is not None and _longest_delay(trace) > ticks(max_delay):
             yield f"no message takes longer than {max_delay:g} s"
 

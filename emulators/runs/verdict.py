@@ -52,7 +52,7 @@ from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
 from emulators.runs.floods import describe_possible_flood, find_flood
 from emulators.runs.missed_faults import MissedFault, describe_missed_faults, find_missed_faults
-from emulators.runs.untolerated_faults import NEEDS_ROUNDS, list_untolerated_faults
+from emulators.runs.untolerated_faults import NEEDS_ROUNDS, NO_OVERTAKING, list_untolerated_faults
 
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
@@ -87,7 +87,7 @@ class RunVerdict:
     excuse: str = ""
     """The note on what the checks assume, if the run has failed and has gone beyond that."""
     shown_excuse: str = ""
-    """What the `excuse` says, without naming an option."""
+    """What the `excuse` says, in the words of a window or a page."""
     caveat: str = ""
     """Why a `GOOD` verdict is not shown in green, such as a device that was not checked."""
     flood: Violation | None = None
@@ -450,10 +450,13 @@ def _word_excuse(phrases: Sequence[str]) -> str:
 
 
 def _word_for_screen(phrases: Sequence[str]) -> str:
-    if NEEDS_ROUNDS not in phrases:
-        return _word_excuse(phrases)
-    other_phrases = [phrase for phrase in phrases if phrase != NEEDS_ROUNDS]
-    return _word_excuse(["a synchronous network", *other_phrases])
+    shown_phrases = ["a synchronous network"] if NEEDS_ROUNDS in phrases else []
+    for phrase in phrases:
+        if phrase == f"that {NO_OVERTAKING}":  # Deliver next and Pause break it, without any hold.
+            shown_phrases.append("that no message arrives late or out of turn")
+        elif phrase != NEEDS_ROUNDS:
+            shown_phrases.append(phrase)
+    return _word_excuse(shown_phrases)
 
 
 def _list_excuses(
