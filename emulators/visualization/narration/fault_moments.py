@@ -16,6 +16,7 @@ that is lost in the very step of a crash or a partition is only a note there, an
 
 from __future__ import annotations
 
+from bisect import insort
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -85,7 +86,7 @@ class _FollowedFault:
 
 
 def _is_lasting(fault: FaultKind) -> bool:
-    return len(fault.events) > 1 or fault.name in ("crash", "restart")
+    return len(fault.events) > 1 or fault.name == "crash"
 
 
 class FaultTracker:
@@ -162,8 +163,7 @@ class FaultTracker:
     def _add(self, step: int, moment: FaultMoment) -> None:
         rival = self.moments.get(step)
         if rival is None:
-            self.steps.append(step)
-            self.steps.sort()  # The user can act at a step after a timer has begun the next one.
+            insort(self.steps, step)  # The user can act at a step after a timer has begun the next.
         elif rival.rank == moment.rank == Rank.LASTING_FAULT:
             earlier = [*rival.earlier, rival._replace(earlier=())]
             if moment.splits is not None:  # Its sentence covers all changes of the network.
@@ -194,7 +194,7 @@ class FaultTracker:
         case = "corrupt:forged" if isinstance(envelope, ForgedEnvelope) else kind
         if kind != "lose":
             self._follow_message(envelope[SERIAL], row, _FollowedFault(case, step))
-        elif row is not None:
+        elif row is not None and not row.copy_of:  # Nobody misses a copy.
             self._losses.append(row)
         if row is not None:
             self._add(step, FaultMoment(event, row, Rank.ACTION if by_user else Rank.BRIEF_FAULT))
@@ -233,7 +233,10 @@ class FaultTracker:
 
         rank = Rank.LASTING_FAULT
         if kind in REPAIR_EVENTS:
-            fault = self._by_destination.pop(device, None)
+            if kind == "resume" and device in self._down_devices:
+                fault = None  # Its crash goes on.
+            else:
+                fault = self._by_destination.pop(device, None)
             if fault is None or fault.kind != "pause:slow":  # A slow device has missed nothing.
                 self._by_receiver[device] = _FollowedFault(kind, step)
         elif _is_lasting(FAULT_BY_EVENT[kind]):

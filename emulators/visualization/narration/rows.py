@@ -209,7 +209,7 @@ class EventRowBuilder:
         wording = ""
         if kind == "corrupt" and isinstance(envelope, ForgedEnvelope):
             wording = WORDINGS["corrupt:forged"].sentence
-        elif old_content and old_content != text.removesuffix(COPY_SUFFIX):
+        elif old_content and old_content != text and not copy_of:
             template = WORDINGS["corrupt:from"].sentence
             wording = template.replace("{text}", escape_braces(old_content))
         row = EventRow(
