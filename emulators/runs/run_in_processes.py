@@ -146,6 +146,7 @@ class _NotReplayed:
 
     properties: list[PropertyGuard] = field(default_factory=list)
     warnings: list[Failure] = field(default_factory=list)
+    in_steps: bool = False
     standstill: bool = False
     standing: dict[int, SourceLocation | None] = field(default_factory=dict)
     liars: set[int] = field(default_factory=set)

@@ -130,6 +130,14 @@ def test_a_part_can_be_recorded_again_under_the_same_name(tmp_path):
 
 
 @pytest.mark.slow
+def test_a_device_that_waits_in_vain_for_the_others_gets_a_verdict(tmp_path):
+    with everybody(hosts_file(tmp_path), [0], *PING[:4], "--max-time", "0.5") as [run]:
+        _, out, err = run.rest()
+    assert err == ""
+    assert out.splitlines()[-1].startswith("Not finished")
+
+
+@pytest.mark.slow
 def test_parts_that_do_not_fit_together_give_no_recording(tmp_path, keys, monkeypatch):
     parts = [tmp_path / f"part-{index}" for index in range(2)]
     with everybody(keys[0], [1, 0], *PING, parts=parts) as runs:
