@@ -77,6 +77,9 @@ def test_a_run_or_a_search_has_one_verdict(program, name):
     for outcome in (do(" ".join(words)), ask(kind="options", command=name, options=options)):
         assert outcome["verdict"]["tone"] == result.tone
         assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.shown_summary))
+    # A page counts the properties that the terminal names, and otherwise says the same.
+    for clause in re.split(r"[:;.] ", result.shown_summary.removeprefix("Broken: ")):
+        assert "propert" in clause or clause in result.summary
 
 
 @pytest.mark.slow
