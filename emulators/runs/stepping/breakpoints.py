@@ -22,7 +22,7 @@ from emulators.events.model import Event
 from emulators.inspection.attributes import variables_of
 from emulators.MessageStub import MessageStub
 from emulators.runs.stepping.action_syntax import is_rule, parse_rule
-from emulators.runs.stepping.condition_expressions import ConditionExpression, Evaluation
+from emulators.runs.stepping.condition_expressions import FUNCTIONS, ConditionExpression, Evaluation
 from emulators.runs.stepping.condition_values import MISSING
 
 if TYPE_CHECKING:
@@ -87,6 +87,7 @@ Examples are ``round 5`` and ``device 2`` (it sends or receives).
 _CLASS_NAME = re.compile(r"[A-Z]\w*")
 _BARE_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+| #?\d+)*:?")
 """Words such as ``gave up``, ``promised #4`` or ``to 0:``."""
+_COMPARISON = re.compile(r"[=!]=|<|(?<!-)>")
 _TYPO_SIMILARITY = 0.75
 """How similar an unknown attribute must be to a known one to count as a typo."""
 
@@ -105,6 +106,20 @@ def parse_annotation_name(text: str) -> str:
     if _CLASS_NAME.fullmatch(text) or any(pattern.fullmatch(text) for pattern, _ in _SHORTHANDS):
         return ""
     return text.lower() if _BARE_WORDS.fullmatch(text) else ""
+
+
+def may_be_label(text: str) -> bool:
+    """Return whether a text is meant as a message's label, such as ``Put 'x' (key 4)``.
+
+    It is not if it begins as an expression or a shorthand does, or if it compares something.
+    """
+    first_word = re.match(r"[^\W\d_]\w*+(?![.\[])", text)
+    if first_word is None or _COMPARISON.search(text):
+        return False
+    if any(pattern.fullmatch(text) for pattern, _ in _SHORTHANDS):
+        return False
+    word = first_word[0]
+    return not (word in CONDITION_NAMES or word in FUNCTIONS or keyword.iskeyword(word))
 
 
 def _resolve_name(name: str, emulator: SteppingEmulator, event: Event | None) -> Any:

@@ -33,7 +33,7 @@ _MAX_EVALUATION_STEPS = 100_000
 _MAX_OPERAND = 1e15
 """Arithmetic is limited to numbers below this, so that a single step cannot take long."""
 
-_FUNCTIONS: dict[str, Callable[..., Any]] = {
+FUNCTIONS: dict[str, Callable[..., Any]] = {
     "abs": abs,
     "all": all,
     "any": any,
@@ -179,13 +179,13 @@ class ConditionExpression:
         name = node.id
         if name in loop_variables:
             return lambda evaluation: evaluation.values[name]
-        if name in _FUNCTIONS:
+        if name in FUNCTIONS:
             raise self._error_at(node, f"{name} is a function: write {name}(…)")
         if name not in self._allowed_names:
             candidates = [
                 *self._allowed_names,
                 *loop_variables,
-                *_FUNCTIONS,
+                *FUNCTIONS,
                 "True",
                 "False",
                 "None",
@@ -315,15 +315,15 @@ class ConditionExpression:
     def _compile_call(self, node: ast.Call, loop_variables: frozenset[str]) -> Evaluator:
         """Compile a call of one of the allowed functions, with positional arguments only."""
         name = node.func.id if isinstance(node.func, ast.Name) else ""
-        if name not in _FUNCTIONS:
-            suggestion = closest_match(name, _FUNCTIONS) if name else ""
-            choices = ", ".join(_FUNCTIONS)
+        if name not in FUNCTIONS:
+            suggestion = closest_match(name, FUNCTIONS) if name else ""
+            choices = ", ".join(FUNCTIONS)
             raise self._error_at(node, f"only these can be called: {choices}", suggestion)
         has_starred = any(isinstance(argument, ast.Starred) for argument in node.args)
         if node.keywords or has_starred or not node.args:
             raise self._error_at(node, f"{name} takes arguments, as in {name}(…)")
         arguments = [self._compile_argument(argument, loop_variables) for argument in node.args]
-        function = _FUNCTIONS[name]
+        function = FUNCTIONS[name]
 
         def evaluate_call(evaluation: Evaluation) -> Any:
             values = [evaluate_argument(evaluation) for evaluate_argument in arguments]
@@ -360,7 +360,7 @@ class ConditionExpression:
         if not is_single_loop or not isinstance(loop.target, ast.Name):
             raise self._error_at(node, "only one `for` with one name is allowed")
         name = loop.target.id
-        if name in self._allowed_names or name in _FUNCTIONS:
+        if name in self._allowed_names or name in FUNCTIONS:
             raise self._error_at(loop.target, f"{name!r} is already defined: choose another name")
         evaluate_items = self._compile(loop.iter, loop_variables)
         inner_variables = loop_variables | {name}

@@ -32,6 +32,7 @@ from emulators.runs.stepping.action_syntax import describe_action, parse_rule
 from emulators.runs.stepping.breakpoints import (
     BreakCondition,
     find_message_classes,
+    may_be_label,
     parse_annotation_name,
     parse_condition,
 )
@@ -47,7 +48,6 @@ _COMMANDS_ON_DEVICES = (
 )
 _COMMANDS_ON_ONE_MESSAGE = ("pick", "drop", "delay", "duplicate", "release")
 _DURATION = re.compile(r"\s+for\s+\S+$")
-_CAPITALIZED_WORDS = re.compile(r"(?!(True|False|None)\b)[A-Z][\w #,?:()-]*")
 _QUOTED = re.compile(r"""(["'])((?:(?!\1).)+)\1""")
 _VALUE = r"""'[^']*'|"[^"]*"|\S+"""
 _TYPO_SIMILARITY = 0.85
@@ -258,17 +258,17 @@ class ShownNames:
         """Return a validated condition, or else the words to look for in the coming steps."""
         text = text.strip()
         name, route = self._split_rule(text)
+        annotation = None if text[:1].isupper() else parse_annotation_name(text)
+        is_rule = bool(route) or text == "all" or _QUOTED.fullmatch(text) is not None
         if not text.isdecimal() and re.fullmatch(self.devices.pattern, text):
             expression = f"device {self.devices.find_index(text)}"
-        elif (
-            route or text == "all" or _QUOTED.fullmatch(text) or _CAPITALIZED_WORDS.fullmatch(text)
-        ):
+        elif annotation and not is_rule:
+            return SoughtWords(annotation, MessageRule(_quote(annotation)))
+        elif is_rule or may_be_label(text):
             if words := self._find_sought_words(text, name, route):
                 return words
             expression = self._translate_rule(text)
             parse_rule(expression)  # only to refuse what `lose` refuses
-        elif annotation := parse_annotation_name(text):
-            return SoughtWords(annotation, MessageRule(_quote(annotation)))
         else:
             expression = re.sub(r"\b([a-z]+)\[(\d+)\]", self._translate_subscript, text)
             expression = re.sub(

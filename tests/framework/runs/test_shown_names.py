@@ -126,6 +126,20 @@ def test_until_stops_at_the_first_message_that_lose_would_lose(typed, rule):
     assert stop.envelope.serial == next(losses).envelope.serial
 
 
+@pytest.mark.parametrize("label", ["Prepare (#0)", "Prepare {0}", "prepare('0')", "Prepare → 0"])
+def test_until_ignores_the_punctuation_of_a_label_as_lose_does(typed, label):
+    request = "request 0 propose 7"
+    losses = typed(PAXOS, f"lose {label}", request, "goto 9").stepper.trace.of("lose")
+    stop = typed(PAXOS, request, f"until {label}").stepper.last
+    assert stop.envelope.serial == next(losses).envelope.serial
+
+
+@pytest.mark.parametrize("condition", ["devcie[2].leader", "rond >= 5", "mesage.term"])
+def test_until_does_not_take_a_misspelled_expression_for_a_label(typed, condition):
+    with pytest.raises(UsageError, match="there is no name"):
+        typed(BULLY, f"until {condition}")
+
+
 @pytest.mark.parametrize("rule", ["Prepare to 9", "PrepareMesage to 1", "Prepare to 1 to 2"])
 def test_until_refuses_a_rule_in_the_words_of_lose(typed, rule):
     with pytest.raises(UsageError) as refusal_of_lose:
