@@ -381,13 +381,19 @@ class Interventions:
         port = self._run.port_at(action.subject)
         if port.ended or self._is_paused_by_user(port):
             raise UsageError(f"device {port.index} is not running")
-        self._schedule_end(action, lambda: self._injector.resume_device(port.index))
+        self._schedule_end(action, partial(self._end_timed_pause, action))
         assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
         port.pause_injector = self._injector  # from now on, the port checks for pauses
         if action.after_step:
             port.task_ending_batch = find_interrupted_task(port)
         self._pauses[port.index] = action
         self._injector.pause_device(port.index)
+
+    def _end_timed_pause(self, action: Action) -> None:
+        """Resume a device, unless the user has ended that pause early and has begun another."""
+        is_latest = self._pauses[action.subject] is action
+        if is_latest or self._run.old_rules.paused_device_may_go_on:
+            self._injector.resume_device(action.subject)
 
     def resume(self, action: Action) -> None:
         """Let a device continue that the user has paused."""
@@ -516,7 +522,10 @@ class Interventions:
         time = run.scheduler.now + ticks(action.seconds)
         self._injector.schedule_at(time, end)
         rounds = run.limits.rounds if run.in_rounds else None
-        if time < min(run.scheduler.deadline, rounds * ROUND if rounds else NEVER):
+        limit = min(run.scheduler.deadline, rounds * ROUND if rounds else NEVER)
+        # Another fault has lifted the limit only for as long as it lasts.
+        is_limit_lifted = run.lifecycle.stays_open and not run.is_live
+        if time < limit and not is_limit_lifted:
             self._self_ending_faults.append(action)
         return time
 

@@ -67,6 +67,20 @@ def test_finish_ends_the_fault_after_its_effect(play, network, fault):
     assert stepper.emulator.time > 0
 
 
+@BOTH_NETWORKS
+def test_pause_does_not_end_with_the_time_of_an_earlier_one(play, network):
+    scene = (2, "pause 1 for 3", "resume 1", "pause 1", "wait")
+    _, stepper = play(7, "Bully", 4, *scene, network=network)
+    assert stepper.emulator.missing_repairs == [("resume", 1)]
+
+
+@BOTH_NETWORKS
+def test_long_pause_keeps_the_run_open_when_another_fault_ends(play, network):
+    scene = (2, "pause 2", "pause 1 for 1e5", "resume 2", "wait")
+    _, stepper = play(7, "Bully", 4, *scene, network=network)
+    assert not stepper.ended
+
+
 def test_limit_does_not_count_the_time_of_a_fault(play):
     _, stepper = play(19, "TwoPhaseCommit", 4)
     limit = stepper.emulator.limits.rounds
