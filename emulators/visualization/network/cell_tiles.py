@@ -7,6 +7,7 @@ for those at the end.
 
 from __future__ import annotations
 
+import math
 import re
 import zlib
 from collections.abc import Sequence
@@ -14,6 +15,7 @@ from functools import cache, lru_cache
 
 from msgspec.structs import replace
 
+from emulators.visualization.abbreviation import ELLIPSIS
 from emulators.visualization.annotations import NO_VALUE, count_cells, count_final_cells, is_log
 from emulators.visualization.description import Cell, Mark
 from emulators.visualization.drawing import Shape, get_device_color, make_box, make_centered_text
@@ -202,15 +204,21 @@ def _can_omit_caption(annotation: Mark, index: int, width: float) -> bool:
 
 
 def draw_folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:
-    """Draw the cell that stands for the first `count` cells, with a text such as ``1–40``.
+    """Draw the cell that stands for the first `count` cells, with a text such as ``+40``.
 
+    That of a log, whose cells have numbers, is ``1–40``. An ellipsis replaces a text without space.
     A `width` of 0 makes it as wide as its text needs. `lines` is its height in lines of text.
     """
-    text = f"1–{count}" if count > 1 else "…"  # A lone "1" would read as the cell's content.
-    if mark.is_set:
+    if not is_log(mark):
         text = f"+{count}"
+    elif count > 1:
+        text = f"1–{count}"
+    else:
+        text = ELLIPSIS  # A lone "1" would read as the cell's content.
     if not width:
         width = measure_rounded(text) + _CELL_PADDING
+    elif measure_rounded(text) + _MIN_CELL_PADDING > width:
+        text = ELLIPSIS
     color = _LOG_COLOR if is_log(mark) else "muted"
     final_count = count_final_cells(mark)
     # The text is passed as a caption, so that it is not bold.
@@ -220,10 +228,13 @@ def draw_folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) 
     return _add_commit_marker(tile) if count == final_count else tile
 
 
-def draw_folded_end(mark: Mark, shown: int) -> Tile:
+def draw_folded_end(mark: Mark, shown: int, max_width: float = math.inf) -> Tile:
     """Draw the count of the cells that are left out at the end, from the index `shown` on."""
     hides_new_cell = any(mark.skipped + index >= shown for index in mark.new)
-    return highlight(draw_hidden_count(count_cells(mark) - shown), hides_new_cell)
+    tile = draw_hidden_count(count_cells(mark) - shown)
+    if tile.width > max_width:
+        tile = draw_text(ELLIPSIS, "muted")
+    return highlight(tile, hides_new_cell)
 
 
 @lru_cache(maxsize=1024)

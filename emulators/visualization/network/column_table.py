@@ -186,7 +186,7 @@ def _align_logs(
     if not logs:
         return None
     conflict_index = find_first_conflict(logs) if is_focused and is_log(logs[0]) else None
-    return _AlignedLogs(logs, lay_out_cells(logs, column.width, lines), conflict_index)
+    return _AlignedLogs(logs, lay_out_cells(logs, column.width, lines, is_focused), conflict_index)
 
 
 def _find_conflict_band(columns: dict[PlannedColumn, _AlignedLogs | None]) -> tuple[float, ...]:
@@ -278,6 +278,6 @@ def _draw_cells(
 ) -> Tile:
     """Draw the cells of one device, aligned with those of the others unless they are a set."""
     if shared_layout is None or annotation.is_set:
-        layout = lay_out_cells((annotation,), width, lines)
+        layout = lay_out_cells((annotation,), width, lines, is_focused=False)
         return draw_aligned_cells(annotation, layout, width, is_focused=False)
     return draw_aligned_cells(annotation, shared_layout, width, is_focused)

@@ -40,8 +40,8 @@ class LaneBoard(Struct, frozen=True):
     score: Tile | None = None
     least_width: float = 0.0
     """The width of the widest score so far, or 0 if the run has none."""
-    is_focused: bool = False
-    """Whether the step focuses on a failure. Its diagram then has a strip below the lanes."""
+    down: tuple[int, ...] = ()
+    """The devices that have crashed or are switched off."""
 
     @property
     def reserves_score(self) -> bool:
@@ -127,7 +127,7 @@ class LaneBoardBuilder:
             legend=self._legend,
             score=draw_score(step.score) if step.score else None,
             least_width=self._max_score_width,
-            is_focused=step.is_focused,
+            down=tuple(view.index for view in step.devices if view.is_down),
         )
 
     def _update_footer(self, step: Step) -> None:

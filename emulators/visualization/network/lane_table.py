@@ -44,13 +44,12 @@ _HEAL_BUTTON_PADDING = 0.8
 _LEGEND_HEIGHT = 1.7
 _LEGEND_PADDING = 1
 _SCORE_PADDING = 4 * _MARGIN
-_FAILURE_STRIP_HEIGHT = 2.6
 
 MAX_WIDTH_SHARE = 0.52
 """The share of the card's width that a table may take."""
 _MAX_ENLARGED_WIDTH_SHARE = 0.44
 """The share that it may take if its font is larger than the preferred one."""
-_MAX_FONT_SIZE = 26
+MAX_FONT_SIZE = 26
 _MIN_CARD_WIDTH = 61
 _MIN_CARD_HEIGHT = 23
 """The font is enlarged only as far as the card keeps this size, in em."""
@@ -62,18 +61,23 @@ _COST_OF_TIGHT_ROWS = 0.5
 
 
 def fit_table(
-    board: LaneBoard, width: float, height: float, preferred_size: int, min_size: int
+    board: LaneBoard,
+    width: float,
+    height: float,
+    preferred_size: int,
+    min_size: int,
+    max_size: int = MAX_FONT_SIZE,
 ) -> tuple[int, Table] | None:
     """Choose the font size and the table for a card, or return None if no table fits.
 
     All sizes are in pixels. The font is the largest that hides no more than `min_size` would. It
-    exceeds `preferred_size` only if that leaves plenty of space for the diagram.
+    exceeds `preferred_size`, up to `max_size`, only if that leaves plenty of space for the diagram.
     """
     affordable_size = math.floor(min(width / _MIN_CARD_WIDTH, height / _MIN_CARD_HEIGHT))
-    max_size = max(preferred_size, min(_MAX_FONT_SIZE, affordable_size))
+    largest_size = max(preferred_size, min(max_size, affordable_size))
     best_choice = None
     best_cost = math.inf
-    for font_size in range(max_size, min_size - 1, -1):
+    for font_size in range(largest_size, min_size - 1, -1):
         share = _MAX_ENLARGED_WIDTH_SHARE if font_size > preferred_size else MAX_WIDTH_SHARE
         for table in board.tables:
             cost = _rate_table(board, table, width / font_size * share, height / font_size)
@@ -146,13 +150,15 @@ class LaneTable(DevicePicture):
         can_heal: bool = False,
         min_width: float = math.inf,
     ) -> None:
+        content_width = _measure_disc_column(board) + table.legend.width
         used_width = max(
             min_width,
-            _measure_disc_column(board) + table.legend.width + _GAP_BEFORE_LANE,
+            content_width + _GAP_BEFORE_LANE,
             board.least_width + _SCORE_PADDING,
             board.legend.width + _LEGEND_PADDING if board.legend else 0,
         )
-        self.width = min(used_width, _measure_width(board, table))
+        # Statuses that stand on the lanes reach beyond the size of the table.
+        self.width = min(used_width, max(content_width, _measure_width(board, table)))
         self.size = (self.width, height)
         super().__init__(Sheet(Box(0, 0, self.width, height)), board.radius, timers)
         self.folded = table.folded
@@ -199,10 +205,6 @@ class LaneTable(DevicePicture):
         ):
             bottom -= _LEGEND_HEIGHT
             self._sheet.put(legend, _DISC_MARGIN, bottom + _MARGIN)
-        # The lanes are level with the rows, and the diagram of a failure has a strip below them.
-        fits_strip = spare_height >= _FAILURE_STRIP_HEIGHT + _measure_comfortable_gaps(board)
-        if board.is_focused and fits_strip:
-            bottom = min(bottom, height - _MARGIN - _FAILURE_STRIP_HEIGHT)
         return bottom
 
     def _place_rows(self, bottom: float) -> float:
@@ -257,9 +259,9 @@ class LaneTable(DevicePicture):
         """Put the disc and the annotations of a device, and the beginning of its lane."""
         sheet = self._sheet
         center = self.centers[device]
-        # The lane begins where the table has nothing to show yet.
+        # The lane begins where the table has nothing to show yet. A solid line says "running".
         lane_start = self._table_left + self._table.legend.width + _GAP_BEFORE_LANE
-        if lane_start < self.width - _MIN_LANE_LENGTH:
+        if lane_start < self.width - _MIN_LANE_LENGTH and device not in self._board.down:
             ends = (lane_start, center.y, self.width, center.y)
             sheet.back.append(Piece([Shape("line", ends, ink="lane", width=0.12)]))
         if is_selected:

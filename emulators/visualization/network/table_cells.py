@@ -9,6 +9,7 @@ import itertools
 from functools import lru_cache
 from typing import NamedTuple
 
+from emulators.visualization.abbreviation import ELLIPSIS
 from emulators.visualization.annotations import NO_VALUE, count_cells
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import Shape
@@ -37,6 +38,9 @@ from emulators.visualization.tiles import (
 
 _MARGIN = 0.2
 _FOLDED_START_PADDING = 0.3
+_SHORT_START_WIDTH = measure_rounded(ELLIPSIS) + _FOLDED_START_PADDING + CELL_GAP
+MIN_FOLDED_WIDTH = _SHORT_START_WIDTH + measure_rounded(ELLIPSIS)
+"""The width of the two ellipses that stand for other cells where their counts have no space."""
 _MIN_SQUEEZED_WIDTH = 1.0
 _MAX_REPLACED_WIDTH = 6.0
 _CELL_HEIGHT = 1.6
@@ -82,9 +86,12 @@ def measure_folded_end(count: int) -> float:
 
 
 @lru_cache(maxsize=512)
-def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellLayout:
+def lay_out_cells(
+    logs: tuple[Mark, ...], max_width: float, lines: int, is_focused: bool
+) -> CellLayout:
     """Choose as many cells as fit into a width, around the logs' first conflict or at their end.
 
+    A cell that the step has added is always among them, unless the step `is_focused` on a failure.
     `lines` is the number of lines in a row of the table. Before a cell is given up, the captions
     that only repeat the previous one lose their space.
     """
@@ -92,8 +99,11 @@ def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellL
     first_index = max(log.skipped for log in logs)
     length = max(count_cells(log) for log in logs)
     focus_index = find_focus_index(logs)
+    new_indices = [log.skipped + index for log in logs for index in log.new]
     for cell_count in range(MAX_VISIBLE_CELLS, 0, -1):
         indices = choose_visible_range(focus_index, cell_count, first_index, length)
+        if new_indices and not is_focused and not any(index in indices for index in new_indices):
+            indices = choose_visible_range(new_indices[0], cell_count, first_index, length)
         start_width = measure_folded_start(indices.start) if indices.start > 0 else 0
         end_width = measure_folded_end(length - indices.stop) if indices.stop < length else 0
         for repeats_captions in (True, False):
@@ -102,9 +112,13 @@ def lay_out_cells(logs: tuple[Mark, ...], max_width: float, lines: int) -> CellL
             excess = layout.left_edges[-1] + end_width - max_width
             if excess <= CELL_GAP / 2:
                 return layout
-    # Not even the last layout fits, which has a single cell. That cell has to shrink.
-    squeezed_widths = tuple(max(_MIN_SQUEEZED_WIDTH, width - excess) for width in layout.widths)
-    return layout._replace(widths=squeezed_widths)
+
+    # Not even the last layout fits, which has a single cell. The counts beside it become ellipses,
+    # and if that is not enough, the cell shrinks.
+    start = _MARGIN + min(start_width, _SHORT_START_WIDTH)
+    space = max_width - start - CELL_GAP / 2 - min(end_width, measure_rounded(ELLIPSIS))
+    widths = tuple(max(_MIN_SQUEEZED_WIDTH, min(width, space)) for width in layout.widths)
+    return layout._replace(start=start, widths=widths)
 
 
 def _measure_aligned_cells(
@@ -137,7 +151,7 @@ def draw_aligned_cells(
 
     The replaced cells are red if the step `is_focused` on a failure.
     """
-    parts = _place_cells(annotation, layout)
+    parts = _place_cells(annotation, layout, max_width)
     length = count_cells(annotation)
     is_end_visible = layout.indices.start < length <= layout.indices.stop
     if annotation.replaced and is_end_visible:
@@ -155,7 +169,7 @@ def draw_aligned_cells(
     return make_clickable(Tile(width, height, tuple(shapes)), annotation)
 
 
-def _place_cells(annotation: Mark, layout: CellLayout) -> list[_PlacedTile]:
+def _place_cells(annotation: Mark, layout: CellLayout, max_width: float) -> list[_PlacedTile]:
     """Draw the visible cells, and the tiles that stand for the cells before and after them."""
     length = count_cells(annotation)
     if length == 0:
@@ -177,7 +191,8 @@ def _place_cells(annotation: Mark, layout: CellLayout) -> list[_PlacedTile]:
             cell = draw_cell(annotation, index, width, layout.has_caption_line)
             parts.append(_PlacedTile(x, cell))
     if length > indices.stop:
-        parts.append(_PlacedTile(left_edges[-1], draw_folded_end(annotation, indices.stop)))
+        space = max_width + CELL_GAP / 2 - left_edges[-1]
+        parts.append(_PlacedTile(left_edges[-1], draw_folded_end(annotation, indices.stop, space)))
     return parts
 
 

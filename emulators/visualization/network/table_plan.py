@@ -68,6 +68,7 @@ class TablePlan(Struct, frozen=True, cache_hash=True):
     """The columns of a table, and the number of `lines` in each row.
 
     `folded` is the cost of the compromises that the plan makes, and is 0 if it shows everything.
+    The `width` does not include statuses that stand on the lanes (see `TableSurvey`).
     """
 
     lines: int
@@ -131,8 +132,7 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
         # The annotations beyond `column_count` become notes. Those beyond `max_columns` are notes
         # in every plan, so they add no cost.
         note_cost = sum(
-            _COST_OF_CELLS_AS_A_NOTE if key.kind == "cells" else _COST_OF_A_NOTE
-            for key in ranked_keys[column_count:max_columns]
+            _rate_note(survey, key, space.lines) for key in ranked_keys[column_count:max_columns]
         )
         if best_plan is not None and note_cost >= best_plan.folded:
             break  # Even fewer columns can only cost more.
@@ -143,6 +143,18 @@ def _find_best_plan(survey: TableSurvey, device_count: int, space: _TableSpace) 
         if best_plan is None or total_cost < best_plan.folded:
             best_plan = replace(plan, folded=total_cost)
     return best_plan
+
+
+def _rate_note(survey: TableSurvey, key: AnnotationKey, lines: int) -> int:
+    """Return the cost of making an annotation a note. For cells, any column is cheaper."""
+    if key.kind != "cells":
+        return _COST_OF_A_NOTE
+    demand = survey.columns[key].get_demand(lines)
+    return _COST_OF_CELLS_AS_A_NOTE + _rate_shortening(demand, demand.minimum)
+
+
+def _rate_shortening(demand: WidthDemand, width: float) -> int:
+    return math.ceil(_COST_PER_MISSING_WIDTH * (demand.preferred - width))
 
 
 def _limit_column_count(survey: TableSurvey, device_count: int) -> int:
@@ -198,8 +210,12 @@ def _make_plan(
             lost_count = max(_count_lost_notes(row, width, lines) for row in note_widths)
             cost += _COST_OF_A_LOST_NOTE * lost_count
         else:
-            cost += math.ceil(_COST_PER_MISSING_WIDTH * (demand.preferred - width))
-    return TablePlan(lines, tuple(columns), width=round(left, 2), folded=cost)
+            cost += _rate_shortening(demand, width)
+    width = round(left, 2)
+    if survey.has_status_on_lane:
+        status_width = survey.columns[STATUS_COLUMN].in_one_line.preferred
+        columns.append(PlannedColumn(STATUS_COLUMN, width, status_width))
+    return TablePlan(lines, tuple(columns), width, folded=cost)
 
 
 def _collect_demands(
@@ -209,7 +225,9 @@ def _collect_demands(
     name_demand = demand_exactly(survey.name_width)
     demands = {}
     for key, column in survey.columns.items():
-        demand = column.in_one_line if lines == 1 else column.in_two_lines
+        demand = column.get_demand(lines)
+        if key == STATUS_COLUMN and survey.has_status_on_lane:
+            continue
         if key == STATUS_COLUMN and has_name_column:
             demands[NAME_COLUMN] = name_demand
             demands[key] = demand

@@ -60,6 +60,7 @@ class DeviceStatus(NamedTuple):
     fill: str = ""
     bold: bool = False
     mark: Mark | None = None
+    is_fault: bool = False
 
     @property
     def width(self) -> float:
@@ -139,10 +140,11 @@ def _has_ended_normally(view: DeviceView) -> bool:
 def _list_statuses(view: DeviceView, link_problem: str) -> tuple[DeviceStatus, ...]:
     """Return a device's alarms, link problem, role, condition and held items, in that order."""
     statuses = [
-        DeviceStatus(flag, fill=ALARM_COLORS[flag], bold=True) for flag in list_alarms(view.flags)
+        DeviceStatus(flag, fill=ALARM_COLORS[flag], bold=True, is_fault=True)
+        for flag in list_alarms(view.flags)
     ]
     if link_problem:
-        statuses.append(DeviceStatus(link_problem, ink="bad", bold=True))
+        statuses.append(DeviceStatus(link_problem, ink="bad", bold=True, is_fault=True))
     if not view.is_down:  # A crashed leader must not look like a leader.
         statuses += [
             DeviceStatus(mark.text, fill=choose_role_fill(mark), bold=mark.bold, mark=mark)

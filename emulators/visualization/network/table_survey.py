@@ -24,7 +24,11 @@ from emulators.visualization.network.cell_tiles import (
     measure_cell,
     measure_one_line_cell,
 )
-from emulators.visualization.network.table_cells import measure_folded_end, measure_folded_start
+from emulators.visualization.network.table_cells import (
+    MIN_FOLDED_WIDTH,
+    measure_folded_end,
+    measure_folded_start,
+)
 from emulators.visualization.network.table_rows import (
     DeviceRow,
     draw_column_value,
@@ -97,6 +101,10 @@ class ColumnSurvey:
     in_two_lines: WidthDemand = field(default_factory=WidthDemand)
     note_widths: dict[int, float] = field(default_factory=dict)
 
+    def get_demand(self, lines: int) -> WidthDemand:
+        """Return the demand in rows with some number of lines."""
+        return self.in_one_line if lines == 1 else self.in_two_lines
+
 
 def find_used_columns(rows: Sequence[DeviceRow]) -> set[AnnotationKey]:
     """Return the columns in which at least one of the rows has an entry."""
@@ -113,12 +121,16 @@ class TableSurvey:
 
     `text_widths` has the width of each device's own text, and `name_width` is that of the widest
     name. If `expects_growth` is true, columns get spare width for values that are yet to come.
+
+    If only a fault brings the first status, the table `has_status_on_lane`: that column stands
+    after all others and takes its width from the diagram, so that no value moves.
     """
 
     def __init__(self, expects_growth: bool) -> None:
         self.columns: dict[AnnotationKey, ColumnSurvey] = {}
         self.text_widths: dict[int, float] = {}
         self.name_width = 0.0
+        self.has_status_on_lane = False
         self._expects_growth = expects_growth
         self._latest_rows: Sequence[DeviceRow] = ()
 
@@ -167,6 +179,9 @@ class TableSurvey:
             widths.append(_SPARE_STATUS_WIDTH)
         width = max(widths, default=0)
         demand = WidthDemand(minimum=min(width, _WRAP_WIDTH), preferred=width)
+        is_late = self._expects_growth and bool(self.columns) and STATUS_COLUMN not in self.columns
+        if is_late and any(status.is_fault for status in row.statuses):
+            self.has_status_on_lane = True
         column = self._ensure_column(STATUS_COLUMN, step_number)
         if self._expects_growth and any(key.kind == "cells" for key in self.columns):
             # Behind the cells, it would claim all the width that they have only reserved.
@@ -284,9 +299,9 @@ def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthD
     if annotation.replaced and not expects_growth:
         preferred += _REPLACED_NOTE_WIDTH
 
-    # At the minimum, one cell stands between the counts of the others, unless showing all cells is
-    # narrower.
-    folded_width = pitch + measure_folded_start(length) + measure_folded_end(length)
+    # At the minimum, one cell stands between two ellipses, unless showing all cells is narrower. So
+    # a log never outgrows its column.
+    folded_width = pitch + MIN_FOLDED_WIDTH
     unfolded_width = max(1, length) * pitch
     return WidthDemand(min(folded_width, unfolded_width), preferred)
 

@@ -21,7 +21,7 @@ from emulators.visualization.network.board import Board, BoardBuilder
 from emulators.visualization.network.device_picture import DevicePicture
 from emulators.visualization.network.font_size import FontSizeChooser
 from emulators.visualization.network.lane_board import LaneBoard, LaneBoardBuilder
-from emulators.visualization.network.lane_table import LaneTable, fit_table
+from emulators.visualization.network.lane_table import MAX_FONT_SIZE, LaneTable, fit_table
 from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, compute_positions
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.link_layout import Flight
@@ -71,6 +71,7 @@ class NetworkCanvas(QWidget):
         self._lane_board_builder = LaneBoardBuilder(session.story.steps if session.story else ())
         self._font_size_chooser = FontSizeChooser(MIN_LEGIBLE_SIZE)
         self._widest_table = 0.0
+        self._table_height = 0
         self._table_card_width: int | None = None
         self._dragged_positions: dict[int, Point] = {}
         """Where the user has dragged devices to, as fractions of the width and the height."""
@@ -136,6 +137,7 @@ class NetworkCanvas(QWidget):
         self._board_builder = BoardBuilder()
         self._lane_board_builder = LaneBoardBuilder()
         self._widest_table = 0.0
+        self._table_height = 0
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self.motion.stop()
@@ -183,8 +185,17 @@ class NetworkCanvas(QWidget):
         if self.lane_board is None or self._table_card_width is None:
             return False
         font_size = round(self._preferred_font_size)
+        max_size = MAX_FONT_SIZE
+        if step.is_focused and self.height() == self._table_height:
+            # The side pane makes way for a failure, but a larger font would move the rows.
+            max_size = round(self.em)
         fit = fit_table(
-            self.lane_board, self._table_card_width, self.height(), font_size, MIN_LEGIBLE_SIZE
+            self.lane_board,
+            self._table_card_width,
+            self.height(),
+            font_size,
+            MIN_LEGIBLE_SIZE,
+            max_size,
         )
         if fit is None:
             return False
@@ -203,6 +214,7 @@ class NetworkCanvas(QWidget):
             min_width=self._widest_table if self._session.story is None else math.inf,
         )
         self._widest_table = self.picture.width
+        self._table_height = self.height()
         return True
 
     def _lay_out_network(self, snapshot: Snapshot) -> None:

@@ -116,7 +116,8 @@ export interface LaneBoard {
   score: Tile | null;
   /** The width to reserve for the score of a game, or 0. */
   least_width: number;
-  is_focused: boolean;
+  /** The devices that have crashed or are switched off. */
+  down: number[];
 }
 
 /** The network at a step. */

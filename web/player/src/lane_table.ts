@@ -23,8 +23,6 @@ const MAX_OUTER_SPACE = 3.2;
 const MAX_PITCH = 12;
 const LEGEND_HEIGHT = 1.7;
 const SCORE_HEIGHT = 3.2;
-/** The height of the banner that the diagram of a failure has below its lanes. */
-const BANNER_HEIGHT = 2.6;
 
 /** Font sizes in pixels. The font grows only as far as the card stays `MIN_CARD_WIDTH` by `MIN_CARD_HEIGHT` em. */
 const USUAL_FONT_SIZE = 16;
@@ -146,8 +144,6 @@ export class LaneTable implements DeviceDiscs {
       bottom -= LEGEND_HEIGHT;
       sheet.putTile(board.legend, DISC_PADDING, bottom + MARGIN);
     }
-    const hasSpaceForBanner = spareHeight >= BANNER_HEIGHT + board.discs.length * COMFORTABLE_ROW_GAP;
-    if (board.is_focused && hasSpaceForBanner) bottom = Math.min(bottom, height - MARGIN - BANNER_HEIGHT);
     return bottom;
   }
 
@@ -174,10 +170,10 @@ export class LaneTable implements DeviceDiscs {
     }
   }
 
-  /** Extend a device's lane into the part of the table that is not in use yet. */
+  /** Extend a device's lane into the part of the table that is not in use yet. A solid line says "running". */
   private drawLaneStart(device: number): void {
     const left = this.stripLeft + this.table.legend.width + 0.7;
-    if (left >= this.width - 1) return;
+    if (left >= this.width - 1 || this.board.down.includes(device)) return;
     const y = this.getRowY(device);
     this.sheet.addToBackground({ kind: "line", at: [left, y, this.width, y], ink: "lane", width: 0.12 });
   }
