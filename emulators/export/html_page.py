@@ -12,6 +12,7 @@ from emulators.events.wording import wording_of
 from emulators.explanation.answer import Why
 from emulators.scenarios.fault_kinds import NETWORK_FAULT_EVENTS
 from emulators.visualization.causes import DEVICE_ACTION_KINDS
+from emulators.visualization.description import STRUCTURAL_FAULT_KINDS
 from emulators.visualization.diagram.events import ERROR_KINDS, KINDS_WITHOUT_MARKER
 from emulators.visualization.failure.chain_focus import HIGHLIGHTED_FAULTS
 from emulators.visualization.history import ON_ARROW_KINDS
@@ -28,6 +29,7 @@ PLAYER_EVENT_KINDS = {
     "errors": sorted(ERROR_KINDS),
     "device_actions": sorted(DEVICE_ACTION_KINDS),
     "highlighted_faults": sorted(HIGHLIGHTED_FAULTS),
+    "structural_faults": sorted(STRUCTURAL_FAULT_KINDS),
     "action_labels": {kind: wording_of(kind).label for kind in sorted(LABELED_ACTIONS)},
 }
 """The `EventKinds` of web/player/src/description.ts, so that the page keeps no list of faults."""

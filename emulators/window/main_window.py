@@ -152,6 +152,7 @@ class MainWindow(QMainWindow):
         layout.addWidget(self.footer)
         self.setCentralWidget(center)
         self.headline.add_editor(self.editor)
+        self.failure.space_changed.connect(self.headline.make_room_for_strip)
 
         self.banner = FloatingBanner(center, self.footer.hint, self.header.title)
         # With this stretch, the spacer gets its height unless the pictures are at their minimum.

@@ -108,7 +108,7 @@ def lay_out_arrows(visible: VisibleEvents) -> list[ArrowLine]:
     lines = []
     for start in sorted(arrow_by_start):
         arrow = arrow_by_start[start]
-        if arrow.origin != start:
+        if arrow.origin != start:  # An original comes before its copies.
             copy_counts[arrow.origin] += 1
         weight = weights.get(arrow.message, ORDINARY)
         line = _lay_out_arrow(visible, arrow, weight, copy_number=copy_counts[arrow.origin])
@@ -121,7 +121,8 @@ def _assign_weights(visible: VisibleEvents) -> dict[int, int]:
     """Return the weight of each message that stands out, by the number of the message."""
     grid = visible.grid
     choices = visible.choices
-    current_rows = () if grid.is_fitted else visible.step.get_current_rows(choices.together)
+    events = visible.history.rows
+    current_rows = () if grid.is_fitted else visible.step.get_current_rows(events, choices.together)
     # The weights ascend, so a message ends up with the highest one that applies.
     rows_by_weight = {
         OFFENDING: (*visible.focus.guilty, *visible.causes),
@@ -132,7 +133,7 @@ def _assign_weights(visible: VisibleEvents) -> dict[int, int]:
     for weight, rows in rows_by_weight.items():
         for row in rows:
             if 0 <= row < grid.axis.row_count:
-                weights[visible.history.rows[row].message] = weight
+                weights[events[row].message] = weight
     weights[choices.message] = max(CURRENT, weights.get(choices.message, ORDINARY))
     return weights
 
@@ -281,8 +282,8 @@ def _find_loose_tip(
 
     `target` is a point on the receiver's lane, or None if it has none. A message in transit heads
     for the next column and stops short of that lane, whether it will arrive there, later or never.
-    One that was sent before the left edge still reaches into view, and one that a fault keeps on
-    its way reaches beyond the present.
+    It never ends to the left of what has already happened. One that was sent before the left edge
+    still reaches into view, and one that a fault keeps on its way reaches beyond the present.
     """
     grid = visible.grid
     gap = _compute_lane_gap(grid.spacing)
@@ -304,6 +305,8 @@ def _find_loose_tip(
     next_column_x = grid.axis.position_to_x(column + 1)
     # The tip lies on the straight line to where that column meets the receiver's lane.
     x = tail.x + (next_column_x - tail.x) * (y - tail.y) / height
+    if not grid.is_fitted:
+        x = max(x, visible.latest_x)
     if is_held_up:
         x = max(x, grid.axis.position_to_x(column + _HELD_UP_REACH))
     if tail.x < grid.left:
@@ -315,6 +318,8 @@ def _is_held_up(visible: VisibleEvents, arrow: Arrow) -> bool:
     """Return whether a fault has struck a message in transit, or has paused its receiver."""
     axis = visible.grid.axis
     if arrow.fault is not None and arrow.fault < axis.row_count:
+        return True
+    if arrow.message in visible.step.held:  # An adversary's hold has no event.
         return True
     return any(
         pause.device == arrow.destination and axis.find_end_row(pause) > arrow.start

@@ -176,13 +176,17 @@ def _format_clock(visible: VisibleEvents) -> str | None:
 def _find_round(visible: VisibleEvents, column: int) -> str | None:
     """Return a text such as ``round 7`` for a column, or None if it is not that of a round."""
     history = visible.history
-    # Only events of the network, such as a partition, can precede a round in its column.
+    # Only events of the network, such as a partition, can precede a round in its column. A swap of
+    # the network before the first step takes the first round back.
+    text = None
     for row in history.columns.rows_by_column[column]:
         if row >= visible.grid.axis.row_count or history.rows[row].device is not None:
             break
         if history.rows[row].kind == "round":
-            return history.times[row]
-    return None
+            text = history.times[row]
+        elif history.rows[row].kind == "swap" and column == 0:
+            text = None
+    return text
 
 
 def _find_heading_x(visible: VisibleEvents, column: int) -> float:

@@ -230,14 +230,17 @@ class EventLabeler:
         is_healed = grid.axis.find_end_row(span) < grid.axis.row_count
         begins_in_view = left > grid.left
         is_wide = right - left >= _MIN_LABELED_SPAN_WIDTH
-        has_long_border = is_wide and bool(grid.find_borders(span.partition))
+        has_border = bool(grid.find_borders(span.partition))
+        has_long_border = is_wide and has_border
         if is_healed and not begins_in_view and not has_long_border:
             return
 
         y = grid.find_partition_name_y(span.partition)
         on_border = place_between(left + 0.5, right - 0.3, y, _LEFT_TO_RIGHT)
         near_start = place_near(Point(left, y), clearance=0.3)
-        places = combine_places(on_border, near_start)
+        # A cut link is marked only where it begins, so its name has to stay there.
+        is_cut_in_view = begins_in_view and not has_border
+        places = near_start if is_cut_in_view else combine_places(on_border, near_start)
         name = span.partition.format_name([view.label for view in self._visible.step.devices])
         cost_limit = ARROW_COST if is_healed and not grid.is_fitted else MARKER_COST
         self._labels.add(LabelRequest(name, _PARTITION_STYLE, places, cost_limit))

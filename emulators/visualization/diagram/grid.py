@@ -32,7 +32,7 @@ HEADING_HEIGHT = 1.7
 _MAX_LANE_MARGIN = 2.0
 """The space for labels above the first lane and below the last one."""
 _MIN_LANE_SPACING = 0.1
-_MAX_LANE_SPACING = 7.0
+_MAX_LANE_SPACING = 12.0
 _BOTTOM_MARGIN = 0.2
 
 _NAME_MARGIN = 1.3

@@ -90,7 +90,7 @@ class MessageLabeler:
         self._bundles = sorted(self._bundle_arrows(lines, texts), key=self._rank)
 
     def _format_message(self, line: ArrowLine) -> str:
-        """Return the text of a message, with both versions if it has been changed by now."""
+        """Return the text of a message, with both versions if it has been changed, and any hold."""
         events = self._visible.history.rows
         arrow = line.arrow
         latest_row = arrow.start
@@ -99,7 +99,9 @@ class MessageLabeler:
                 latest_row = row
         sent_text = events[arrow.start].text
         text = events[latest_row].text
-        return text if text == sent_text else f"{text} instead of {sent_text}"
+        if text != sent_text:
+            text = f"{text} instead of {sent_text}"
+        return f"{text} (held back)" if arrow.message in self._visible.step.held else text
 
     def _bundle_arrows(self, lines: Sequence[ArrowLine], texts: Sequence[str]) -> list[_Bundle]:
         """Return the bundles that may get a label. Concurrent messages get none."""
@@ -127,6 +129,7 @@ class MessageLabeler:
         is_pending_cause = line.weight != ORDINARY and line.fate == IN_TRANSIT
         return (
             -line.weight,
+            line.arrow.message not in visible.step.held,
             not is_current,
             is_pending_cause,
             not bundle.is_broadcast,
@@ -135,12 +138,12 @@ class MessageLabeler:
         )
 
     def label_prominent_messages(self) -> None:
-        """Label the current and the selected message, and those that have a part in a failure."""
+        """Label the messages that are current, selected, held back or part of a failure."""
         for bundle in self._bundles:
             weight = bundle.lines[0].weight
             if weight >= CURRENT and len(self.placed_labels) < _MAX_ESSENTIAL_LABELS:
                 self._label(bundle, ESSENTIAL)
-            elif weight != ORDINARY:
+            elif weight != ORDINARY or bundle.lines[0].arrow.message in self._visible.step.held:
                 self._label(bundle, BOLD_ARROW_COST)
 
     def label_other_messages(self) -> None:

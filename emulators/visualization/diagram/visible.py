@@ -49,7 +49,7 @@ class VisibleEvents:
 
     `current_row` is the event that is highlighted. `focus` says which events belong to the
     step's failure, and is empty if there is no failure. `causes` are its rows, at the steps that
-    concentrate on the failure.
+    concentrate on the failure. `latest_x` is that of the rightmost event so far.
     """
 
     def __init__(
@@ -66,7 +66,9 @@ class VisibleEvents:
         if step.failure is not None and step.failure.focus is not None:
             self.focus = step.failure.focus
         self.causes = self.focus.rows if step.is_focused else ()
-        self.current_row = self.focus.decisive if grid.is_fitted else step.event
+        self.current_row = (
+            self.focus.decisive if grid.is_fitted else step.find_current_row(history.rows)
+        )
 
         axis = grid.axis
         self.newest_column = axis.columns[-1] if axis.columns else 0
@@ -81,6 +83,7 @@ class VisibleEvents:
         self._operations_by_device: dict[int | None, list[Span]] = {}
         self._select_spans()
         self.pauses = [span for span in self.spans if span.kind == "paused"]
+        self.latest_x = axis.position_to_x(axis.find_latest_position())
 
     def _select_detailed_rows(self) -> Sequence[int]:
         """Return the few rows that a dense diagram draws: what the acting device has just done."""

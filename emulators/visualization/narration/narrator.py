@@ -127,6 +127,7 @@ class Narrator(Observer, ProgramRewriter):
         """The last step that was closed. The user may still act at it."""
         self._send_series = SendSeries()
         self._last_row_by_device: dict[int, EventRow] = {}
+        self._held_messages: set[int] = set()
 
     def rewrite(self, original: ProgramCode | None) -> ProgramCode:
         """Return the program with the hooks of the tracer."""
@@ -280,12 +281,23 @@ class Narrator(Observer, ProgramRewriter):
         assert self._run is not None
         _, _, _, (kind, envelope) = notice
         serial = 0 if envelope is None else envelope[SERIAL]
+        step = self.step_count if self._run.is_user_acting else self._get_current_step()
+        if kind == "hold":
+            self._held_messages.add(serial)
+        elif kind == "release":
+            self._held_messages.discard(serial)
+        if step in self.steps:  # The user acts at a step that has been described already.
+            self.steps[step] = self._add_held_messages(self.steps[step])
+
         last_row = self.rows[-1] if self.rows else None
         if kind == "hold" and last_row and (last_row.kind, last_row.message) == ("delay", serial):
             self._row_builder.reword_as_hold()  # Unlike an adversary's, the user's has an event.
             return
-        step = self.step_count if self._run.is_user_acting else self._get_current_step()
         self.key_moments.note_notice(notice, self._row_builder.find_message_row(serial), step)
+
+    def _add_held_messages(self, step: Step) -> Step:
+        held = tuple(sorted(self._held_messages))
+        return step if held == step.held else replace(step, held=held)
 
     def on_output(self, text: str, writer: FrameType) -> None:
         """Add what a device prints to the current step. This is an `OutputListener`."""
@@ -327,7 +339,7 @@ class Narrator(Observer, ProgramRewriter):
 
     def _process_event(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         """Pass an event on to the trackers, and give it a row if it is to have one."""
-        kind, _, device, _ = event
+        kind, _, device, subject = event
         if begins_step:
             is_same_device = self._open_step is not None and self._open_step.event.device == device
             self._close_step(is_followed_by_send=kind == "send" and is_same_device)
@@ -336,6 +348,8 @@ class Narrator(Observer, ProgramRewriter):
             self._handling.begin_step(event, is_traced=self._needs_tracing(self.step_count))
 
         self._controls.note_event(kind)
+        if kind == "lose":
+            self._held_messages.discard(subject[SERIAL])
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note_event(classify_for_flags(event), device)
         elif kind == "live":  # It may bring back the devices that have finished.
@@ -506,6 +520,7 @@ class Narrator(Observer, ProgramRewriter):
         send_series = SendSeries() if open_step is None else self._send_series
         draft = self._step_builder.draft_step(number, open_step, events, send_series, detail)
         step = self._step_builder.build_step(number, open_step, draft, detail)
+        step = self._add_held_messages(step)
         if number == 0:  # The result compares the end with it, even after a jump.
             self._first_step = step
         if is_wanted:

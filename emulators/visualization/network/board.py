@@ -133,7 +133,7 @@ class BoardBuilder:
             acting=acting_disc,
             messages=build_message_links(step, rows, together=False),
             together=build_message_links(step, rows, together=True) if step.broadcast else (),
-            notes=_draw_transit_notes(flying),
+            notes=_draw_transit_notes(flying, len(step.held)),
             score=draw_score(step.score) if step.score else None,
             lane_board=self._lane_boards.build(step) if self._lane_boards else None,
         )
@@ -251,10 +251,15 @@ def _draw_partition_name(step: Step, labels: Sequence[str]) -> Tile | None:
 
 
 @lru_cache(maxsize=256)
-def _draw_transit_notes(message_count: int) -> tuple[Tile, ...]:
+def _draw_transit_notes(message_count: int, held_count: int) -> tuple[Tile, ...]:
     if message_count == 0:
         return ()
-    text = draw_text(f"{message_count} in transit", "muted")
+    label = f"{message_count} in transit"
+    if held_count >= message_count:
+        label = f"{message_count} held back"
+    elif held_count:
+        label += f", {held_count} held back"
+    text = draw_text(label, "muted")
     if message_count > MAX_FLIGHTS:
         return (text,)
     return (join_horizontally([_TRANSIT_SIGN, text]),)

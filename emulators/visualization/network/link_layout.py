@@ -223,7 +223,13 @@ class LinkLayout:
         Flights from or to the `main_device` come first, so that they survive `MAX_FLIGHTS`.
         """
         if len(flights) > MAX_FLIGHTS:
-            flights = [flight for flight in flights if self._get_pill(flight.row).holds]
+            newest_by_channel = {(flight.source, flight.destination): flight for flight in flights}
+            samples = newest_by_channel.values() if len(newest_by_channel) <= MAX_FLIGHTS else ()
+            flights = [
+                flight
+                for flight in flights
+                if self._get_pill(flight.row).holds or flight in samples
+            ]
         current_rows = {message.row for message in messages}
         devices = range(self._device_count)
         selection = []

@@ -14,14 +14,14 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.visualization.annotations import has_held_item
-from emulators.visualization.description import NOBODY, EventRow, Mark, Network, Step
+from emulators.visualization.description import NO_ROW, NOBODY, EventRow, Mark, Network, Step
 from emulators.visualization.drawing import Shape, get_device_color
 from emulators.visualization.network.cards import MAX_MEDIUM_NETWORK
 from emulators.visualization.partitions import Partition, are_in_different_groups, combine_splits
 from emulators.visualization.tiles import Tile, draw_text, fade, fit_text, highlight
 
 MAX_FLIGHTS = 20
-"""More messages in transit than this are only counted, except for those that carry a token."""
+"""More messages in transit than this share one sign per channel, if that leaves few enough."""
 MAX_POINTERS = 8
 """With more pointers than this, only the route from one device is drawn at a time."""
 LOSS_REACH = 0.6
@@ -227,8 +227,8 @@ def build_message_links(step: Step, rows: Sequence[EventRow], together: bool) ->
 
     `rows` are the events of the run. With `together`, all messages of a broadcast are included.
     """
-    step_indices = _select_per_channel(step.get_current_rows(together), rows)
-    indices = list(reversed(step_indices))
+    step_indices = _select_per_channel(step.get_current_rows(rows, together), rows)
+    indices = [_find_arrow_row(index, rows) for index in reversed(step_indices)]
     decisive_index = None
     if step.is_focused and step.failure and step.failure.focus:
         decisive_index = step.failure.focus.decisive
@@ -259,6 +259,17 @@ def _select_per_channel(indices: Sequence[int], rows: Sequence[EventRow]) -> lis
         for index in valid_indices
         if index in last_indices or has_held_item(rows[index].marks)
     ]
+
+
+def _find_arrow_row(index: int, rows: Sequence[EventRow]) -> int:
+    """Return the row that an event's arrow shows. A delay or a change has that of its send."""
+    event = rows[index]
+    if event.kind not in ("delay", "corrupt"):
+        return index
+    for earlier in reversed(range(index)):
+        if rows[earlier].message == event.message and rows[earlier].kind in ("send", "duplicate"):
+            return earlier
+    return NO_ROW
 
 
 def _find_losses_and_copies(step: Step, rows: Sequence[EventRow]) -> list[int]:

@@ -15,7 +15,7 @@ from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.banner import paint_strip
 from emulators.window.widgets.labels import to_tooltip_html
 from emulators.window.widgets.paint_tools import blend, make_color
-from emulators.window.widgets.qt_helpers import affects_text_layout
+from emulators.window.widgets.qt_helpers import affects_text_layout, signal
 from emulators.window.widgets.text_block import Span, TextBlock, fit_text_block, style_parts
 from emulators.window.widgets.theme import MARGIN, Theme
 
@@ -34,6 +34,9 @@ _FAILURE_TINT = 0.13
 
 class FailureStrip(QWidget):
     """A red strip about a failure, which is hidden without one. A click goes to its step."""
+
+    space_changed = signal(int)
+    """Gives the height that the strip takes, which is 0 while it is hidden."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -62,6 +65,7 @@ class FailureStrip(QWidget):
                 self._fit_text(snapshot, font_size)
         self.setAccessibleDescription(self.text)
         self.setVisible(bool(self._spans))
+        self.space_changed.emit(self.height() if self._spans else 0)
 
     def build_spans(self, snapshot: Snapshot, theme: Theme, size: float) -> list[Span]:
         """Return the sentence of the failure, unless the headline has it."""

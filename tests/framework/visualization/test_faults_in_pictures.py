@@ -12,7 +12,8 @@ from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
 from emulators.runs.run import in_steps
 from emulators.visualization.description import Network
-from emulators.visualization.diagram.grid import HEADING_HEIGHT, build_grid
+from emulators.visualization.diagram.arrows import ORDINARY
+from emulators.visualization.diagram.grid import HEADING_HEIGHT, Viewport, build_grid
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
 from emulators.visualization.history import EventIndex
 from emulators.visualization.lookahead import Lookahead
@@ -144,6 +145,56 @@ def test_a_changed_message_says_so_while_it_is_in_transit():
     send, fault = told.rows
     told = replace(told, rows=(send, replace(fault, kind="corrupt", text="no")))
     assert "no instead of yes" in [shape.text for shape in drawn(told).shapes]
+
+
+def test_no_message_in_transit_ends_left_of_the_past():
+    diagram = drawn(story(3, ("send", 1, 0, 2, "a"), *relay(3)))
+    assert diagram.lines[0].tip.x >= max(point.x for point in diagram.points.values())
+
+
+# -- the step of a fault
+
+
+@pytest.mark.parametrize("fault", [("partition", None, "0 | 1"), ("crash", 1), ("pause", 1)])
+def test_the_earlier_message_is_not_current_at_the_step_of_a_fault(fault):
+    told = story(2, ("send", 1, 0, 1, "vote"), ("receive", 1), fault)
+    step = replace(told.steps[-1], event=1)
+    (line,) = drawn(replace(told, steps=(step,))).lines
+    assert line.weight == ORDINARY
+    assert BoardBuilder().build(step, told.rows, 0).messages == ()
+
+
+def test_a_message_that_the_user_delays_has_not_arrived_in_the_network():
+    told = story(2, ("send", 1, 0, 1, "a"), ("send", 2, 1, 0, "b"), ("delay", 1))
+    rows = (*told.rows[:2], replace(told.rows[2], by_person=True))
+    (link,) = BoardBuilder().build(replace(told.steps[-1], event=1), rows, 2).messages
+    assert (link.source, link.destination) == (0, 1)
+    assert link.reach < 1
+
+
+def test_a_held_message_says_so_in_both_pictures():
+    told = story(3, ("send", 1, 0, 2, "a"), *relay(3))
+    step = replace(told.steps[-1], held=(1,))
+    assert "a (held back)" in [shape.text for shape in drawn(replace(told, steps=(step,))).shapes]
+    (note,) = BoardBuilder().build(step, told.rows, 1).notes
+    assert "1 held back" in [shape.text for shape in note.shapes]
+
+
+def test_a_restart_stands_to_the_right_of_a_message_that_was_lost_before():
+    told = story(2, ("crash", 0), ("send", 1, 1, 0, "a"), ("lose", 1), ("restart", 0))
+    assert told.positions[3] > told.positions[2]
+
+
+def test_a_round_that_is_swapped_away_before_the_first_step_has_no_column():
+    told = story(2, ("round", None, "Round 1"), ("swap", None, "async"), ("send", 1, 0, 1, "a"))
+    assert told.positions[2] == 0
+    assert "round 1" not in [shape.text for shape in drawn(told).shapes]
+
+
+def test_the_name_of_a_cut_link_stays_at_its_mark():
+    diagram = drawn(story(3, ("partition", None, "0 | 1"), *relay(8)), viewport=Viewport(90, 24))
+    (name,) = (shape for shape in diagram.shapes if shape.text.startswith("cut link"))
+    assert abs(name.at[0] - diagram.grid.row_to_x(0)) < 5
 
 
 # -- copies

@@ -117,3 +117,56 @@ def test_a_late_status_stands_before_a_log_that_has_space_to_grow():
     late.build(step_of([log] * 3))
     step = step_of([{**log, "role": "leader"}, log, log])
     assert late.build(step).tables[0].legend.width == early.build(step).tables[0].legend.width
+
+
+def with_logs(length):
+    """Return a step in which the logs differ from their beginning, and a queue is long too."""
+    appearances = []
+    for sender in range(3):
+        entries = [f"{sender}#{number}" for number in range(length)]
+        cells = {"delivered": (entries, length), "waiting": entries}
+        appearances.append({"cells": cells, "values": {"V": "[41,41,37]"}})
+    return step_of(appearances)
+
+
+@pytest.mark.parametrize("length", [5, 120, 5000])
+def test_long_logs_keep_their_columns(length):
+    table = lane_table_of(LaneBoardBuilder().build(with_logs(length)), (920, 500))
+    assert {"delivered", "waiting", "V", "[41,41,37]"} <= set(texts(table))
+    assert defects_of(table, table.size) == []
+
+
+def test_a_new_entry_is_shown_although_the_logs_differ_earlier():
+    step = with_logs(18)
+    first, *others = step.devices
+    marks = flag_changes(with_logs(17).devices[0].marks, first.marks)
+    marks = tuple(mark for mark in marks if mark.name == "delivered")
+    step = replace(step, devices=(replace(first, marks=marks), *others))
+    assert "0#17" in texts(lane_table_of(LaneBoardBuilder().build(step), CARDS[0]))
+
+
+def test_the_first_fault_moves_no_value():
+    step = with_logs(3)
+    first, *others = step.devices
+    paused = replace(step, devices=(replace(first, flags=("paused",)), *others))
+    boards = LaneBoardBuilder()
+    before, after = (lane_table_of(boards.build(shown), (920, 500)) for shown in (step, paused))
+    assert set(shapes(before, kind="text")) < set(shapes(after, kind="text"))
+    assert defects_of(after, after.size) == []
+
+
+def test_a_failure_moves_no_row():
+    step = step_of([SERVER] * 3)
+    failed = replace(step, failure=Failure("wrong", (), 1), is_focused=True)
+    boards = LaneBoardBuilder()
+    before, after = (lane_table_of(boards.build(shown), CARDS[0]) for shown in (step, failed))
+    assert before.centers == after.centers
+
+
+def test_a_crashed_device_has_no_solid_piece_of_lane():
+    step = step_of([SERVER] * 2)
+    first, second = step.devices
+    step = replace(step, devices=(replace(first, flags=("crashed",)), second))
+    table = lane_table_of(LaneBoardBuilder().build(step), CARDS[0])
+    (piece,) = shapes(table, kind="line", ink="lane")
+    assert piece.at[1] == pytest.approx(table.centers[1].y, abs=0.01)

@@ -134,7 +134,7 @@ def test_of_many_pointers_only_the_route_of_the_selected_device_is_drawn():
 
 
 def test_a_single_folded_cell_does_not_read_as_an_entry():
-    said = texts(picture_of(step_of([{"cells": {"log": "XABCDEF"}}] * 2, "column")))
+    said = texts(picture_of(step_of([{"cells": {"log": (list("XABCDEF"), 7)}}] * 2, "column")))
     assert (said.count("…"), said.count("1")) == (2, 1)  # The "1" is a device.
 
 
@@ -142,7 +142,7 @@ def test_long_logs_are_aligned_around_their_first_difference():
     logs = ["a" * 42 + "B" + "c" * 15, "a" * 42 + "X"]
     picture = picture_of(step_of([{"cells": {"log": log}} for log in logs], "column"))
     said = texts(picture)
-    assert (said.count("1–40"), said.count("+12"), said.count("c")) == (2, 1, 3)
+    assert (said.count("+40"), said.count("+12"), said.count("c")) == (2, 1, 3)
     assert len({round(shapes(picture, text=text)[0].at[0], 1) for text in ("43", "B", "X")}) == 1
 
 

@@ -92,10 +92,11 @@ def test_a_crowd_is_summarized_in_a_frame_of_any_shape(size):
     assert defects_of(picture, size) == []
 
 
-@pytest.mark.parametrize(("count", "has_triangles"), [(20, True), (21, False)])
-def test_many_messages_in_transit_are_only_counted(count, has_triangles):
-    picture = picture_of(deciding(7, 7, 7), [SEND], [Flight(0, 1, 0)] * count)
-    assert bool(shapes(picture, kind="polygon")) == has_triangles
+@pytest.mark.parametrize(("count", "sign_count"), [(20, 20), (21, 1)])
+def test_many_messages_in_transit_share_a_sign_per_channel(count, sign_count):
+    flights = [Flight(0, 1, row) for row in range(count)]
+    picture = picture_of(deciding(7, 7, 7), [SEND] * count, flights)
+    assert len(shapes(picture, kind="polygon", fill="device 0")) == sign_count
     assert f"{count} in transit" in texts(picture)
 
 

@@ -72,3 +72,13 @@ def test_a_client_keeps_its_row_when_the_run_goes_live():
         ]
     before, live, requested = (LaneTable(board, board.tables[0], 30).centers for board in boards)
     assert before == live == requested
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("ending", ["release", "drop 3"])
+def test_a_step_lists_a_held_message_until_the_hold_ends(ending):
+    with begun(5, "COMulticast", 3, synchronous=False) as session:
+        assert step_after(session, 3, "hold 3").held == (3,)
+        assert step_after(session, 30).held == (3,)
+        assert step_after(session, ending).held == ()
+        assert step_after(session, 20).held == (3,)

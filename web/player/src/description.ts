@@ -258,6 +258,8 @@ export interface Step {
   /** Whether the run waits for the user's requests. */
   is_live?: boolean;
   clients?: number[];
+  /** The serial numbers of the messages that are held back. */
+  held?: number[];
   /** The latest key moment up to this step. */
   key_moment?: KeyMoment | null;
 }
@@ -330,6 +332,8 @@ export interface EventKinds {
   highlighted_faults: string[];
   /** What the user's actions are called. A request has its own text. */
   action_labels: Record<string, string>;
+  /** The kinds of events that begin or end a fault of a device or of the links. */
+  structural_faults: string[];
 }
 
 /** Return whether a device has ended, crashed or raised an exception. */

@@ -126,8 +126,9 @@ function assignEmphases(visible: VisibleEvents): Map<number, Emphasis> {
   return emphases;
 }
 
-/** Return the rows that the current step is about: its broadcast, its batch, or its single event. */
-function listCurrentRows({ step, options }: VisibleEvents): number[] {
+/** Return the rows that the current step is about: a fault, its broadcast, its batch, or its single event. */
+function listCurrentRows({ step, options, currentRow }: VisibleEvents): number[] {
+  if (currentRow !== step.event) return [currentRow];
   if (options.mergesBroadcasts && step.broadcast) return step.broadcast.rows;
   return step.batch?.length ? step.batch : [step.event];
 }
@@ -234,8 +235,8 @@ function getLaneGap({ grid }: VisibleEvents): number {
  * Return the tip of an arrow that does not reach its `target`, which is null if the receiver is hidden.
  *
  * A message in transit heads for the next column and stops short of its receiver's lane. It looks the same whether it
- * will arrive there, later or never, so the diagram gives nothing away. One that a fault keeps on its way reaches
- * beyond the present.
+ * will arrive there, later or never, so the diagram gives nothing away. It never ends to the left of what has already
+ * happened, and one that a fault keeps on its way reaches beyond the present.
  */
 function computeUnreceivedTip(
   visible: VisibleEvents,
@@ -261,13 +262,15 @@ function computeUnreceivedTip(
   const isLate = isHeldUp(visible, arrow);
   const column = isLate ? grid.axis.visibleColumns.at(-1) ?? 0 : eventIndex.getColumn(arrow.start);
   let tipX = tailX + (grid.axis.positionToX(column + 1) - tailX) * (tipY - tailY) / dy;
+  if (!grid.isFitted) tipX = Math.max(tipX, visible.latestX);
   if (isLate) tipX = Math.max(tipX, grid.axis.positionToX(column + HELD_UP_REACH));
   return [tailX >= grid.left ? tipX : Math.max(tipX, stubX), tipY];
 }
 
 /** Return whether a fault has struck a message in transit, or has paused its receiver. */
-function isHeldUp({ grid: { axis }, spans }: VisibleEvents, { fault, destination, start }: Arrow): boolean {
-  if ((fault ?? Infinity) < axis.rowCount) return true;
+function isHeldUp({ grid: { axis }, spans, step }: VisibleEvents, arrow: Arrow): boolean {
+  const { message, fault, destination, start } = arrow;
+  if ((fault ?? Infinity) < axis.rowCount || step.held?.includes(message)) return true;
   return spans.some((span) => span.kind === "paused" && span.device === destination && axis.getEndRow(span) > start);
 }
 

@@ -101,9 +101,16 @@ function formatClock({ step, eventIndex, grid }: VisibleEvents): string | null {
 
 /** Return a text such as `round 7` for a column, or undefined if it is not that of a round. */
 function findRound({ eventIndex, grid }: VisibleEvents, column: number): string | undefined {
-  // What precedes the first round, such as a partition, shares its column.
-  const beginsRound = (row: number) => row < grid.axis.rowCount && eventIndex.getEvent(row).kind === "round";
-  return eventIndex.story.times[eventIndex.rowsByColumn[column]!.find(beginsRound) ?? -1];
+  // Only events of the network, such as a partition, can precede a round in its column. A swap of the network before
+  // the first step takes the first round back.
+  let text: string | undefined;
+  for (const row of eventIndex.rowsByColumn[column]!) {
+    const { kind, device } = eventIndex.getEvent(row);
+    if (row >= grid.axis.rowCount || device !== null) break;
+    if (kind === "round") text = eventIndex.story.times[row];
+    else if (kind === "swap" && column === 0) text = undefined;
+  }
+  return text;
 }
 
 /**

@@ -215,7 +215,9 @@ export class EventLabeler {
 
       const y = grid.getPartitionLabelY(span.partition);
       const onBorder = proposeBetween(left + 0.5, right - 0.3, y, LEFT_TO_RIGHT_ALIGNMENTS);
-      const positions = combinePositions(onBorder, proposeAroundPoint([left, y], 0.3));
+      const nearStart = proposeAroundPoint([left, y], 0.3);
+      // A cut link is marked only where it begins, so its name has to stay there.
+      const positions = startsInView && !hasBorder ? nearStart : combinePositions(onBorder, nearStart);
       const costLimit = isHealed && !grid.isFitted ? ARROW_COST : MARKER_COST;
       this.labelPlacer.placeLabel({ text: span.text, style: PARTITION_STYLE, positions, costLimit });
     }

@@ -20,7 +20,7 @@ const TICK_KINDS = ["ask", "enter", "leave", "end"];
 const OPERATION_KINDS = ["invoke", "respond"];
 
 /** The y of events that belong to no lane. */
-const LANELESS_EVENT_Y = HEADING_HEIGHT + 0.3;
+const LANELESS_EVENT_Y = HEADING_HEIGHT + 1;
 const RED_CROSS_STYLE = { ink: "bad", width: CROSS_STROKE_WIDTH };
 
 /** The events that are drawn at one point. */

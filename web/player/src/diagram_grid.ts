@@ -18,7 +18,7 @@ export const SHARED_LANE = NOBODY;
 export const HEADING_HEIGHT = 1.7;
 /** The space for a label above the first lane and below the last one. */
 const LANE_MARGIN = 2;
-const MAX_LANE_SPACING = 7;
+const MAX_LANE_SPACING = 12;
 const BOTTOM_MARGIN = 0.2;
 const MAX_BANNER_LINES = 3;
 /** Names of at most about two characters are enlarged by this factor, if the lanes are far enough apart. */

@@ -52,13 +52,19 @@ export class MessageLabeler {
     this.bundles = this.bundleArrows(arrows).sort((a, b) => this.compareBundles(a, b));
   }
 
-  /** Return the content of a message. If it was changed in transit, return both versions. */
-  private formatMessage({ arrow: { start, fault, end } }: PlacedArrow): string {
+  /** Return the content of a message. If it was changed in transit, return both versions. Mention a hold. */
+  private formatMessage(placedArrow: PlacedArrow): string {
+    const { start, fault, end } = placedArrow.arrow;
     const { eventIndex, grid } = this.visible;
     const latestRow = [end, fault].find((row) => (row ?? Infinity) < grid.axis.rowCount) ?? start;
     const sentText = eventIndex.getEvent(start).text;
     const { text } = eventIndex.getEvent(latestRow);
-    return text === sentText ? text : `${text} instead of ${sentText}`;
+    const content = text === sentText ? text : `${text} instead of ${sentText}`;
+    return this.isHeld(placedArrow) ? `${content} (held back)` : content;
+  }
+
+  private isHeld({ arrow }: PlacedArrow): boolean {
+    return this.visible.step.held?.includes(arrow.message) ?? false;
   }
 
   /** Tell the label placer about the straight pieces of an arrow. A concurrent one is faint, and may be covered. */
@@ -100,6 +106,7 @@ export class MessageLabeler {
       arrows.some(({ arrow }) => arrow.source === selectedDevice || arrow.destination === selectedDevice);
     return (
       b.first.emphasis - a.first.emphasis ||
+      compareTrueFirst(this.isHeld(a.first), this.isHeld(b.first)) ||
       compareTrueFirst(isCurrent(a), isCurrent(b)) ||
       compareTrueFirst(!isPendingCause(a), !isPendingCause(b)) ||
       compareTrueFirst(a.isBroadcast, b.isBroadcast) ||
@@ -108,13 +115,13 @@ export class MessageLabeler {
     );
   }
 
-  /** Label the current message, and those that have a part in a failure. */
+  /** Label the messages that are current, held back or part of a failure. */
   labelEmphasizedMessages(): void {
     for (const bundle of this.bundles) {
       const { emphasis } = bundle.first;
       if (emphasis >= Emphasis.Current && this.labeledColumnsAndTexts.size < MAX_ESSENTIAL_LABELS) {
         this.label(bundle, ESSENTIAL);
-      } else if (emphasis !== Emphasis.None) {
+      } else if (emphasis !== Emphasis.None || this.isHeld(bundle.first)) {
         this.label(bundle, BOLD_ARROW_COST);
       }
     }

@@ -36,6 +36,8 @@ export class VisibleEvents {
   readonly causes: number[];
   /** The row that is highlighted, or -1. */
   readonly currentRow: number;
+  /** The x of the rightmost event so far. */
+  readonly latestX: number;
   /** The radius of an event's marker. */
   readonly markerRadius: number;
   /** The rows that are drawn individually. */
@@ -50,7 +52,8 @@ export class VisibleEvents {
     this.kinds = eventIndex.story.kinds;
     this.focus = step.failure?.focus ?? NO_FOCUS;
     this.causes = step.is_focused ? this.focus.rows : [];
-    this.currentRow = grid.isFitted ? this.focus.decisive : step.event;
+    this.currentRow = grid.isFitted ? this.focus.decisive : this.findCurrentRow();
+    this.latestX = axis.positionToX(axis.getLatestPosition());
     const fittingRadius = Math.min(0.1 * axis.columnWidth, 0.2 * grid.laneSpacing);
     this.markerRadius = clamp(fittingRadius, MIN_MARKER_RADIUS, MAX_MARKER_RADIUS);
     this.rows = axis.isDense ? this.selectRowsOfDenseDiagram() : axis.visibleRows;
@@ -59,6 +62,17 @@ export class VisibleEvents {
     this.spans = eventIndex.findSpansBetween(firstRow, lastRow).filter((span) => this.showsSpan(span));
     this.partitions = eventIndex.story.partitions.filter((span) => span.start <= lastRow && this.showsSpan(span));
     this.operations = axis.isDense ? [] : this.spans.filter((span) => span.kind === "operation");
+  }
+
+  /** Return the step's event, or a fault that has followed it. That of a message counts only if the user caused it. */
+  private findCurrentRow(): number {
+    const { step, kinds } = this;
+    if (step.event < 0) return step.event;
+    for (let row = step.rows - 1; row > step.event; row--) {
+      const { kind, by_person } = this.eventIndex.getEvent(row);
+      if (kinds.structural_faults.includes(kind) || (by_person && kind in kinds.action_labels)) return row;
+    }
+    return step.event;
   }
 
   /** Return the few rows that a dense diagram still draws: what the acting device has just done. */

@@ -19,7 +19,7 @@ import type { Piece, Sheet } from "./sheet";
 const MAX_PILLS = 4;
 /** Up to this many arrows or messages get careful treatment: they make detours, and labels keep off them. */
 const FEW_ARROWS = 12;
-/** More messages in transit than this are only counted, except for those that carry a token. */
+/** More messages in transit than this share one sign per channel, if that leaves few enough. */
 export const MAX_MESSAGES_IN_TRANSIT = 20;
 /** Messages that are lost closer to each other than this share a cross. */
 const MIN_CROSS_DISTANCE = 1.2;
@@ -201,7 +201,11 @@ export class LinkLayout {
       router.hasDevice(source) && router.hasDevice(destination);
     let messages = messagesInTransit.filter((message) => canBeDrawn(message) && !currentRows.has(message.row));
     if (messagesInTransit.length > MAX_MESSAGES_IN_TRANSIT) {
-      messages = messages.filter(({ row }) => this.getPill(row).holds);
+      const newestByChannel = new Map(
+        messagesInTransit.map((message) => [`${message.source} ${message.destination}`, message]),
+      );
+      const samples = newestByChannel.size <= MAX_MESSAGES_IN_TRANSIT ? [...newestByChannel.values()] : [];
+      messages = messages.filter((message) => this.getPill(message.row).holds || samples.includes(message));
     }
     messages.sort((a, b) => compareTrueFirst(involves(a, mainDevice), involves(b, mainDevice)));
     return messages.slice(0, MAX_MESSAGES_IN_TRANSIT);
