@@ -32,7 +32,9 @@ HEADING_HEIGHT = 1.7
 _MAX_LANE_MARGIN = 2.0
 """The space for labels above the first lane and below the last one."""
 _MIN_LANE_SPACING = 0.1
-_MAX_LANE_SPACING = 12.0
+_MAX_LANE_SPACING = 7.0
+_MAX_SPACING_OF_TWO_LANES = 12.0
+"""All labels of a run with two devices have to share one gap."""
 _BOTTOM_MARGIN = 0.2
 
 _NAME_MARGIN = 1.3
@@ -151,7 +153,8 @@ class Grid:
         gap_count = len(self.lanes) - 1
         # Neither of the two margins is larger than a gap between lanes.
         margin = min(_MAX_LANE_MARGIN, height / (gap_count + 2))
-        spacing = min(_MAX_LANE_SPACING, (height - 2 * margin) / max(1, gap_count))
+        max_spacing = _MAX_SPACING_OF_TWO_LANES if gap_count == 1 else _MAX_LANE_SPACING
+        spacing = min(max_spacing, (height - 2 * margin) / max(1, gap_count))
         top = HEADING_HEIGHT + (height - spacing * gap_count) / 2
         return {device: top + index * spacing for index, device in enumerate(self.lanes)}
 

@@ -299,9 +299,9 @@ def _measure_cells(annotation: Mark, lines: int, expects_growth: bool) -> WidthD
     if annotation.replaced and not expects_growth:
         preferred += _REPLACED_NOTE_WIDTH
 
-    # At the minimum, one cell stands between two ellipses, unless showing all cells is narrower. So
-    # a log never outgrows its column.
-    folded_width = pitch + MIN_FOLDED_WIDTH
+    # At the minimum, one cell stands between two ellipses, unless showing all cells is narrower. A
+    # wide cell is cut short. So a log never outgrows its column.
+    folded_width = min(pitch, _TYPICAL_LOG_CELL_WIDTH + CELL_GAP) + MIN_FOLDED_WIDTH
     unfolded_width = max(1, length) * pitch
     return WidthDemand(min(folded_width, unfolded_width), preferred)
 

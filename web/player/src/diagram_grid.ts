@@ -18,7 +18,9 @@ export const SHARED_LANE = NOBODY;
 export const HEADING_HEIGHT = 1.7;
 /** The space for a label above the first lane and below the last one. */
 const LANE_MARGIN = 2;
-const MAX_LANE_SPACING = 12;
+const MAX_LANE_SPACING = 7;
+/** All labels of a run with two devices have to share one gap. */
+const MAX_SPACING_OF_TWO_LANES = 12;
 const BOTTOM_MARGIN = 0.2;
 const MAX_BANNER_LINES = 3;
 /** Names of at most about two characters are enlarged by this factor, if the lanes are far enough apart. */
@@ -251,7 +253,8 @@ function spreadLanes(lanes: number[], bottom: number): Map<number, number> {
   const height = Math.max(0.1, bottom - HEADING_HEIGHT);
   const gapCount = lanes.length - 1;
   const margin = Math.min(LANE_MARGIN, height / (gapCount + 2));
-  const spacing = Math.min(MAX_LANE_SPACING, (height - 2 * margin) / Math.max(1, gapCount));
+  const maxSpacing = gapCount === 1 ? MAX_SPACING_OF_TWO_LANES : MAX_LANE_SPACING;
+  const spacing = Math.min(maxSpacing, (height - 2 * margin) / Math.max(1, gapCount));
   const top = HEADING_HEIGHT + (height - spacing * gapCount) / 2;
   return new Map(lanes.map((device, index) => [device, top + index * spacing]));
 }
