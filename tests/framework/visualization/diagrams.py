@@ -163,11 +163,17 @@ DISTURBED = story(
     *(("round", None, "Round 3"), ("lose", 6), ("swap", None), ("send", 7, 0, 1, "late")),
     *(("pause", 3, "2 times slower"), ("receive", 7), ("resume", 2), ("receive", 3)),
 )
+# Each event follows the one that its step is about, as an action of the user does.
+INTERRUPTED = replace(
+    DISTURBED,
+    rows=tuple(replace(row, by_person=row.kind in ("delay", "lose")) for row in DISTURBED.rows),
+    steps=tuple(replace(step, event=step.event - 1, held=(4,)) for step in DISTURBED.steps),
+)
 
 
 def cases(told):
     """Return some ways to look at a story, each with the shapes that are seen."""
-    stride = 1 if told is DISTURBED else 13
+    stride = 1 if told is DISTURBED or told is INTERRUPTED else 13
     for number in range(len(told.steps) - 1, 0, -stride):
         scrolled = HALL._replace(first=number / 20, is_unfolded=True)
         for viewport, device, causes in (
@@ -184,7 +190,7 @@ def cases(told):
 if __name__ == "__main__":
     lectures = [load_captioned_run(current_course()[number]) for number in range(22)]
     stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED
-    stories += STORM, DISTANT, NEARBY, DISTURBED, *lectures
+    stories += STORM, DISTANT, NEARBY, DISTURBED, INTERRUPTED, *lectures
     found = [
         ({**msgspec.to_builtins(told), "kinds": PLAYER_EVENT_KINDS}, list(cases(told)))
         for told in stories
