@@ -94,8 +94,8 @@ def test_a_crash_has_its_losses_and_the_earlier_event_below_it():
         assert read(play(run, "z", "z", "crash 3")) == (
             "Device 3 crashes",
             (
-                "2 messages are lost   ·   Before that: device 2 sends Answer to device 1: "
-                "its own number is larger than 1"
+                "2 messages are lost: 2 × Election   ·   Before that: "
+                "device 2 sends Answer to device 1: its own number is larger than 1"
             ),
         )
         assert read(play(run, "z", "restart 3")) == ("Device 3 restarts", "")
@@ -106,7 +106,10 @@ def test_an_action_at_a_key_moment_moves_it_into_the_note_and_takes_its_place():
         step = play(run, "z", "cut 0 1")
         assert read(step) == (
             "The link between devices 0 and 1 is cut",
-            "Before that: device 0 rejects Prepare #1: it has promised #4",
+            (
+                "Prepare #0 from device 0 to device 1 is lost   ·   "
+                "Before that: device 0 rejects Prepare #1: it has promised #4"
+            ),
         )
         assert play(run, step.number + 1).key_moment.sentence == step.sentence
 

@@ -118,7 +118,7 @@ def test_a_live_election_says_that_run_is_a_coroutine(play, tmp_path):
 @pytest.mark.slow
 def test_why_gives_the_old_value_that_was_shown(play):
     updates = ("request 0 increment 1", "request 1 increment 5", "request 2 decrement 1")
-    run = play(solved(20, "SharedCounter", "sync", 3), "isolate 0", *updates, 25, "heal", "Z")
+    run = play(solved(20, "SharedCounter", "sync", 3), "isolate 0", *updates, 25, "heal", "Z", "Z")
     with closing(Lookahead()) as lookahead:
         inquiry = Inquiry(*run, lookahead)
         assert "from 1 to 5" in inquiry.answer(inquiry.parse_question("0 mark value")).fact
