@@ -47,6 +47,8 @@ def find_message_refusal(snapshot: Snapshot, kind: str, serial: int) -> str:
         return "" if is_held else "it is not held back"
     if is_held and kind in ("hold", "duplicate"):
         return "it is held back"
+    if kind == "delay" and serial in snapshot.step.held:
+        return "it is held back"
     if is_held and kind == "pick" and not snapshot.has_clock:
         return "it is held back"
     return ""

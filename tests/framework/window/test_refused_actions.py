@@ -35,7 +35,7 @@ def test_a_request_that_would_be_refused_is_not_in_the_menu(paxos):
 def test_a_menu_without_its_requests_says_why(paxos):
     go_to(paxos, 20)
     menu = build_device_menu(paxos.session, paxos.session.get_device(0), paxos)
-    assert any("has already proposed" in action.text() for action in menu.actions())
+    assert "has already proposed" in " ".join(action.text() for action in menu.actions())
 
 
 @pytest.mark.slow
@@ -84,6 +84,7 @@ def test_the_menu_bar_follows_the_selected_message(opened):
     do(shown.session, "hold 1")
     shown.session.select_message(1)
     assert shown.actions_table.get_refusal("duplicate") == "It is held back"
+    assert shown.actions_table.get_refusal("delay") == "It is held back"
 
 
 @pytest.mark.slow

@@ -94,9 +94,7 @@ export class StepChoices {
       { label: this.titleByKind.get(kind) ?? kind, action: { kind, subjects: [arrow.message] } }
     );
     const refusal = this.explainUndeliverable(arrow);
-    const isHeldBack = this.run.story.rows.some(
-      ({ kind, message, step }) => kind === "delay" && message === arrow.message && step <= this.step.number,
-    );
+    const isHeldBack = this.step.held?.includes(arrow.message);
     const options = [
       { ...createOption("pick"), refusal },
       createOption("drop"),
