@@ -10,6 +10,8 @@ import io
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from pathlib import Path
+from types import CodeType
 
 import msgspec
 
@@ -30,8 +32,10 @@ from emulators.website.messages import (
     Act,
     Ask,
     Check,
+    Command,
     Imports,
     Locate,
+    Options,
     Outcome,
     Request,
     Tainted,
@@ -55,7 +59,6 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     try:
         student_files = msgspec.json.decode(files, type=dict[str, str])
         install_files(student_files)
-        _report_imports(request, send_update)
         return encode_message(_run_watched(request, student_files, send_update))
     except MemoryError:
         text = "The browser does not have enough memory for this"
@@ -68,15 +71,6 @@ def work(request: str, files: str, tell: Callable[[str], object]) -> str:
     return encode_message(Outcome(verdict))
 
 
-def _report_imports(asked: str, send_update: Callable[[object], object]) -> None:
-    """Tell the page which programs a check uses, so that its results outlast edits of others."""
-    request = msgspec.json.decode(asked, type=Request)
-    course = current_course()
-    if isinstance(request, Check) and request.lecture in course:
-        program = course.exercise_file(course[request.lecture], course.exercises_folder)
-        send_update(Imports([file.name for file in ProgramVersion.read(program).contents]))
-
-
 def _run_watched(
     request: str, student_paths: Iterable[str], send_update: Callable[[object], object]
 ) -> Outcome:
@@ -84,9 +78,20 @@ def _run_watched(
     import_tracker = ImportTracker()
     line_tracker = LineTracker(student_paths, send_update)
     breakpoint_hook = BreakpointHook()
+    loaded_files: set[Path] = set()
+
+    def on_load(code: CodeType) -> None:
+        line_tracker.add(code)
+        loaded_files.add(Path(code.co_filename))
+
     loader.on_import = import_tracker.add
-    loader.on_load = line_tracker.add
+    loader.on_load = on_load
     sys.breakpointhook = breakpoint_hook
+    decoded_request = msgspec.json.decode(request, type=Request)
+    course = current_course()
+    if isinstance(decoded_request, Check) and decoded_request.lecture in course:
+        program = course.exercise_file(course[decoded_request.lecture], course.exercises_folder)
+        _report_imports([program], send_update)
     try:
         with _replace_standard_streams(), line_tracker.watching():
             heartbeat = Heartbeat(send_update, line_tracker.renew)  # It keeps the new `sys.stdout`.
@@ -96,9 +101,19 @@ def _run_watched(
     finally:
         if import_tracker.may_have_changed:
             send_update(Tainted())
+    if isinstance(decoded_request, Command | Options):  # It may run the programs of any lecture.
+        programs = [file for file in loaded_files if file.is_relative_to(course.exercises_folder)]
+        _report_imports(programs, send_update)
     if breakpoint_hook.note and outcome.verdict is not None:
         outcome.verdict.hint = to_sentences(outcome.verdict.hint, breakpoint_hook.note)
     return outcome
+
+
+def _report_imports(programs: Iterable[Path], send_update: Callable[[object], object]) -> None:
+    """Tell the page which files a job uses, so that its results outlast edits of others."""
+    names = {file.name for program in programs for file in ProgramVersion.read(program).contents}
+    if names:  # A job that has loaded nothing may have failed because of any file.
+        send_update(Imports(sorted(names)))
 
 
 @contextmanager

@@ -87,9 +87,10 @@ class CommandUpdate(Struct, tag_field="kind", tag="command"):
 
 
 class Imports(Struct, tag_field="kind", tag="imports"):
-    """Reports the files on which the results of a check depend: its program, and what that imports.
+    """Reports the files on which the results of a job depend: its programs, and what they import.
 
-    The page knows the student's programs by these `names`.
+    The page knows the student's programs by these `names`. A check sends them before its first
+    result, and a command at its end.
     """
 
     names: list[str]

@@ -110,6 +110,17 @@ def test_a_pulse_tells_how_far_a_run_is():
     assert "progress" in news
 
 
+def test_a_command_names_the_programs_that_it_has_used():
+    others = {"exercises/exercise1.py": "def broken(", "exercises/exercise2.py": ""}
+    _, updates = run("import exercises.exercise1", others=others)
+    assert set(updates["imports"]["names"]) - {"__init__.py"} == {"demo.py", "exercise1.py"}
+
+
+def test_a_command_that_loads_no_program_rules_out_none():
+    _, updates = run("def broken(")
+    assert "imports" not in updates
+
+
 def test_a_check_names_the_programs_that_it_imports():
     files = {
         "exercises/exercise1.py": "import exercises.exercise2",

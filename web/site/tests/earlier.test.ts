@@ -218,6 +218,7 @@ describe("results on the screen", () => {
     await page.click("#show-log");
     const readNotes = () =>
       Promise.all(["#earlier-table", "#earlier-output"].map((id) => page.isVisible(id)));
+    await editElsewhere(4); // the sweep has not used that program
     assert.deepEqual(await readNotes(), [false, false]);
     await typeInEditor(page, "#");
     assert.deepEqual(await readNotes(), [true, true]);

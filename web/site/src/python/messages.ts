@@ -122,7 +122,7 @@ export type JobUpdate =
   | { kind: "command"; words: string[] }
   /** `share` is the fraction of the job that is done, if that is known. */
   | { kind: "progress"; text: string; share: number | null }
-  /** The names of the files that a check's results depend on. This comes before those results. */
+  /** The names of the files that a job's results depend on. This comes before those results. */
   | { kind: "imports"; names: string[] }
   /** A case has started, if `result` is null, or else it has finished. */
   | { kind: "case"; name: string; result: CaseResult | null };
