@@ -292,19 +292,20 @@ def identify_program(source: str) -> str:
 def compute_lecture_version(number: int, handout: Mapping[str, bytes]) -> str:
     """Return a hash of the course's code and data that decide a program's results in a lecture.
 
-    Texts, templates, other lectures and the framework are left out, so that publishing those does
-    not make the students grade everything again.
+    That is the lecture's package, its suite and its data, and what these and its template import.
+    Its text, the template itself and the framework are left out, so that publishing those does not
+    make the students grade everything again.
     """
     lecture = current_course()[number]
     template_path = f"exercises/{lecture.file}.py"
-    paths = {template_path, f"tests/lectures/test_lecture{number}.py"}
+    code_paths = [template_path, f"tests/lectures/test_lecture{number}.py"]
     for path in handout:
         folder, _, rest = path.partition("/")
         name, _, _ = rest.partition("/")
-        if folder == LECTURES_FOLDER and declaration_lecture_number(name) == number:
-            paths.add(path)
-    code_paths = [path for path in paths if path.endswith(".py")]
-    paths = {*_find_imported_files(code_paths, handout)} - {template_path}
+        is_in_package = folder == LECTURES_FOLDER and declaration_lecture_number(name) == number
+        if is_in_package and path.endswith(".py"):
+            code_paths.append(path)
+    paths = set(_find_imported_files(code_paths, handout)) - {template_path}
     for pattern in lecture.data:
         paths.update(path for path in handout if PurePosixPath(path).full_match(pattern))
     contents = [(path, handout[path]) for path in sorted(paths)]
