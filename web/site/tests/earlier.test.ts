@@ -11,7 +11,7 @@ import { identifyProgram } from "../src/work/program_snapshot.js";
 import { findBarriers } from "./accessibility.js";
 import { launch, serve, SITE } from "./browser.js";
 import { findClipped } from "./clipping.js";
-import { buildSolution, ENLARGED, LAPTOP, readProjectFile, Student } from "./student.js";
+import { buildSolution, ENLARGED, LAPTOP, PHONE, readProjectFile, Student } from "./student.js";
 
 const [browser, server] = await Promise.all([launch(), serve({ course: SITE })]);
 after(() => browser.close().finally(server.close));
@@ -106,6 +106,24 @@ describe("stored results", () => {
     await student.goTo(1);
     await student.write(PROGRAM);
     assert.equal(await readTone(page, "#points"), "good");
+  });
+
+  test("of the template count although the first release has stored an empty program", async (t) => {
+    const student = await visit(t, { ...ORIGIN, program: course.lectures[1]!.template }, "");
+    await student.page.evaluate(() => localStorage.setItem("program:exercise1.py", ""));
+    await student.goTo(1);
+    assert.equal(await readTone(student.page, "#points"), "good");
+  });
+
+  test("become earlier ones on a phone without changing the header's height", async (t) => {
+    const student = await visit(t, ORIGIN);
+    await student.page.setViewportSize(PHONE);
+    await student.goTo(1);
+    const readHeight = () => student.page.$eval("#panes", (panes) => panes.clientHeight);
+    const height = await readHeight();
+    await typeInEditor(student.page, "!");
+    assert.match(await student.text("#points"), /11 earlier/);
+    assert.equal(await readHeight(), height);
   });
 
   test("do not count for the program of a shared link", async (t) => {

@@ -80,6 +80,16 @@ test("a laptop opens the lecture's text where a button has been pressed", async 
   assert.ok(await isInSight(button));
 });
 
+test("a wide screen opens the lecture's text where it was closed, not at an old button", async (t) => {
+  const { page } = await visit(t, { width: 1920, height: 1080 }, "#lecture=1");
+  const button = page.locator("#text .command button").last();
+  await button.click();
+  await page.$eval("#text", (text) => text.scrollTo(0, 0));
+  await page.click("#read");
+  await page.click("#read");
+  assert.ok(!(await isInSight(button)));
+});
+
 test("a table with two columns fits on a phone, in all lectures", async (t) => {
   const student = await visit(t, PHONE);
   const cutTables = [];

@@ -21,6 +21,7 @@ export function setLectureTextVisible(isVisible: boolean): void {
 export function toggleLectureText(): void {
   if (document.body.classList.contains("reading")) {
     setLectureTextVisible(false);
+    setReadingPlace(null); // the reader may have gone on since
   } else if (getElement("text").contains(readingPlace)) {
     returnToReadingPlace();
   } else {

@@ -83,7 +83,7 @@ function updatePointsButton(progress: LectureProgress): void {
   if (earlierPoints) button.title += ". Points from an earlier program do not count until you do";
   button.replaceChildren(
     createElement("b", {}, describePoints(regular, bonus, handPoints)),
-    earlierPoints,
+    createElement("span", {}, earlierPoints),
     " ",
     createElement("small", {}, COMMANDS.grade_all),
   );

@@ -321,7 +321,7 @@ export function readStoredProgram(
   file: string,
 ): string | null {
   const state = parseState(stores.courseStorage.get(getProgramKey(file)));
-  if (!state) return stores.legacyStorage.get(file);
+  if (!state) return stores.legacyStorage.get(file) || null; // an empty one is never imported
   return isUnchangedTemplate(state) ? null : state.text;
 }
 
