@@ -1,7 +1,7 @@
 /** The card "Play the network". It lists the messages in transit, the devices and the links, each with its actions. */
 
 import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
-import { findStepWithDeliverableMessage } from "./choices";
+import { findStepWithDeliverableMessage, isRepair } from "./choices";
 import { NOBODY } from "./description";
 import { createButton, createElement, getElement, getSiblingIndex, hasFocusWithin } from "./elements";
 import type { ActionTarget } from "./network";
@@ -9,8 +9,10 @@ import type { Player } from "./player";
 import { BACKWARD, FORWARD } from "./run";
 import { formatDeviceName } from "./sentences";
 
-const SECTION_HEADINGS = ["Messages in transit", "Devices", "Links"];
-const MESSAGE_SECTION = 0;
+const SECTION_HEADINGS = ["Paused or held back", "Messages in transit", "Devices", "Links"];
+/** A run may be waiting for these actions, so they come first. The section is hidden while there are none. */
+const REPAIR_SECTION = 0;
+const MESSAGE_SECTION = 1;
 const EXAMPLE_COMMANDS = [
   "lose from 0 to 1",
   "hold all for 0.5",
@@ -31,9 +33,6 @@ export interface ListFocus {
   /** The kind of action of the focused button, or empty. */
   kind: string;
 }
-
-/** The button that delivers the first message. */
-export const FIRST_DELIVER_BUTTON: ListFocus = { section: MESSAGE_SECTION, row: 0, kind: "pick" };
 
 export class ChoiceList {
   /** The device by which the list is filtered, or `NOBODY`. */
@@ -86,6 +85,7 @@ export class ChoiceList {
       this.sections.replaceChildren(this.renderEndNotice());
     } else {
       const targetLists = [
+        choices.listRepairable(filterDevice),
         choices.listMessages(filterDevice),
         choices.listDevices(filterDevice),
         choices.listLinks(filterDevice),
@@ -96,9 +96,10 @@ export class ChoiceList {
   }
 
   private renderSection(section: number, targets: ActionTarget[]): HTMLElement {
-    const rows = targets.slice(0, this.rowLimits[section]).map((target) => this.renderRow(target));
+    const rows = targets.slice(0, this.rowLimits[section]).map((target) => this.renderRow(section, target));
     const heading = createElement("h2", "", SECTION_HEADINGS[section]!);
     const element = createElement("div", "", heading);
+    element.hidden = section === REPAIR_SECTION && rows.length === 0;
     if (rows.length > 0) element.append(createElement("ul", "", ...rows));
     else element.append(createElement("p", "soft", "None at this step."));
     const hiddenCount = targets.length - rows.length;
@@ -111,10 +112,11 @@ export class ChoiceList {
     return element;
   }
 
-  private renderRow(target: ActionTarget): HTMLElement {
+  private renderRow(section: number, target: ActionTarget): HTMLElement {
     const choice = this.player.choices.getChoice(target);
     // The menu of each device offers to heal the network. The list would repeat that in every row.
     if (target.kind === "device") choice.options = choice.options.filter(({ action }) => action.kind !== "heal");
+    if (section === REPAIR_SECTION) choice.options = choice.options.filter(isRepair);
     const title = createElement("span", "", ...renderChoiceTitle(choice));
     return createElement("li", "", title, ...renderChoiceButtons(choice, this.player));
   }
@@ -160,9 +162,18 @@ export class ChoiceList {
     };
   }
 
+  /** Focus the first Resume or Release, or else the button that delivers the first message. */
+  focusFirstChoice(): void {
+    this.restoreFocus({ section: REPAIR_SECTION, row: 0, kind: "" });
+  }
+
   /** Focus the button at a position, or the nearest suitable one that exists now. */
   restoreFocus(focus: ListFocus): void {
     const section = this.sections.children[focus.section] ?? this.sections;
+    if (section.matches("[hidden]")) {
+      this.restoreFocus({ section: MESSAGE_SECTION, row: 0, kind: "pick" });
+      return;
+    }
     const fallbackButton = section.querySelector<HTMLElement>(".onward") ?? getElement("#more");
     const button = findNearestButton(section, focus) ?? fallbackButton;
     button.focus();

@@ -71,6 +71,12 @@ export class StepChoices {
     return matchingLinks.map((link) => ({ kind: "link", link }));
   }
 
+  /** Return those devices and messages that can be resumed or released. */
+  listRepairable(device: number): ActionTarget[] {
+    const targets = [...this.listDevices(device), ...this.listMessages(device)];
+    return targets.filter((target) => this.getChoice(target).options.some(isRepair));
+  }
+
   getChoice(target: ActionTarget): Choice {
     // Python has already decided which items of a device's menu are possible at the end.
     if (target.kind === "device") return this.getDeviceChoice(target.device);
@@ -122,6 +128,7 @@ export class StepChoices {
   private explainUndeliverable({ source, destination, start }: Arrow): string {
     const receiver = this.step.devices[destination]!;
     if (hasStopped(receiver)) return `${formatDeviceName(receiver)} has ${receiver.condition}`;
+    if (receiver.flags.includes("paused")) return `${formatDeviceName(receiver)} is paused`;
     // A message that was sent before its link was cut still gets through.
     const sendStep = this.run.findStep(this.run.getEvent(start).step);
     const isCutAt = (step: Step) => findPartitionsBetween(step, source, destination).length > 0;
@@ -143,6 +150,11 @@ export class StepChoices {
     if (isCutOnItsOwn) return { name, status: "cut", options: [{ label: "Restore", action: toggleCut }] };
     return { name, status: "cut by a partition", options: [{ label: "Heal", action: { kind: "heal", subjects: [] } }] };
   }
+}
+
+/** Return whether an option ends a pause or a hold. */
+export function isRepair({ action }: ActionOption): boolean {
+  return action.kind === "resume" || action.kind === "release";
 }
 
 /**

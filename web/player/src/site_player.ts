@@ -8,7 +8,7 @@
 
 import { ActionButtons } from "./action_buttons";
 import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
-import { ChoiceList, FIRST_DELIVER_BUTTON, type ListFocus } from "./choice_list";
+import { ChoiceList, type ListFocus } from "./choice_list";
 import { StepChoices } from "./choices";
 import { type IndicatorLabel, NOBODY, type RequestView, type Step, type Story } from "./description";
 import type { StateLineHandler } from "./details";
@@ -495,7 +495,7 @@ export class SitePlayer extends Player implements ActionHandler, InquiryHost {
     this.whyCard.isOpen = false;
     if (this.step.is_end) this.choiceList.goBackFromEnd();
     else this.show();
-    this.choiceList.restoreFocus(FIRST_DELIVER_BUTTON);
+    this.choiceList.focusFirstChoice();
   }
 
   private closeChoiceList(): void {

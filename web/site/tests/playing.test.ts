@@ -73,3 +73,36 @@ test("a paused device and a held message get no verdict until they are let go", 
   }
   assert.deepEqual(student.errors, []);
 });
+
+test("the list of actions opens on Resume and Release, however many messages it has", async (context) => {
+  const [browser, server] = [await launch(), await serve({ course: SITE })];
+  context.after(() => browser.close().finally(server.close));
+  const student = await Student.visit(
+    await browser.newContext({ viewport: LAPTOP, reducedMotion: "reduce" }),
+    `${server.address}course/#lecture=0`,
+  );
+  const { player } = student;
+  await student.waitForPython();
+  await student.type("--lecture 0 --algorithm PingPong --type async --devices 40 --seed 1");
+  await (await student.playerFrame()).locator("#position").fill("39");
+  await student.chooseInPlayer("#act");
+
+  async function actAndReopenList(label: string, focusedKind: string): Promise<void> {
+    const oldFrame = await student.playerFrame();
+    await player.locator(`#choices [aria-label^="${label}"]`).last().click();
+    while (!oldFrame.isDetached()) await student.page.waitForEvent("framedetached");
+    await student.playerFrame();
+    await student.chooseInPlayer("#act");
+    await student.chooseInPlayer("#act");
+    assert.equal(await player.locator("#choices :focus").getAttribute("data-kind"), focusedKind);
+  }
+
+  await actAndReopenList("Hold back", "release");
+  await actAndReopenList("Pause: device 9", "resume");
+  const refusal = player.locator("#choices [data-kind=pick].refused");
+  assert.match((await refusal.textContent()) ?? "", /device 9 is paused/);
+  await actAndReopenList("Resume", "release");
+  await actAndReopenList("Release", "pick");
+  assert.doesNotMatch(await player.locator("#choices").innerText(), /held back/);
+  assert.deepEqual(student.errors, []);
+});
