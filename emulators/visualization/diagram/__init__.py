@@ -7,16 +7,17 @@ which `axis` and `grid` turn into coordinates. `visible` selects what is in view
 
 Each event takes the first position that keeps the picture true:
 
-- No event changes places with a user's action, a crash, a restart or a partition, because the class
-  has seen that happen between two steps.
+- In an asynchronous run, no event of a device stands left of an earlier one. Within a round, this
+  holds only for a user's action, a crash, a restart or a partition, because the class has seen that
+  happen between two steps.
 - Operations and critical sections overlap only if they did in time, because linearizability and
   mutual exclusion are about real time.
 - In an asynchronous run, a message arrives a column after the one that has just overtaken it, so
   that the crossing of their arrows is visible.
 - Events share a point only if it can be read as "all arrows in, then all arrows out".
 
-So outside of rounds, columns are in causal order and not in that of time. They have no headings,
-and only the current event is highlighted.
+Outside of rounds, events that are level with each other may still be far apart in time. So those
+columns have no headings, and only the current event is highlighted.
 
 From the back row, a label beside several arrows belongs to none of them. So a message's label lies
 on its arrow or where its broadcast starts, or is left out. There are no leader lines.

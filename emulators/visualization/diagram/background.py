@@ -119,8 +119,8 @@ class _Heading(NamedTuple):
 def draw_headings(visible: VisibleEvents) -> Iterator[Shape]:
     """Yield the round above each column that has room for it, and an asynchronous run's clock.
 
-    Asynchronous columns show only what has led to what, so no time would be true of all their
-    events. The current round comes first, so it always has room.
+    Asynchronous columns show only an order, so no time would be true of all their events.
+    The current round comes first, so it always has room.
     """
     grid = visible.grid
     if grid.strip and grid.strip_box.y < HEADING_HEIGHT:

@@ -47,6 +47,8 @@ _MAX_ESSENTIAL_LABELS = 3
 _MAX_ATTEMPTS = 14
 _MAX_ATTEMPTS_IF_CROWDED = 8
 _GAP_TO_TIP = 0.36
+_FAR_GAP_TO_TIP = 1.3
+"""At this distance, a label clears the heads of messages that are on their way to the lane."""
 _GAP_TO_OTHER_TAIL = 0.6
 _GAP_TO_FAILURE_MARKER = 0.76
 
@@ -209,5 +211,5 @@ def _propose_places_beside(line: ArrowLine) -> PlaceFinder:
     """Propose places at the middle and the ends of an arrow that is too short to carry a label."""
     at_middle = place_around(Box.around(line.middle, 0, 0), 0)
     gap = _GAP_TO_FAILURE_MARKER if line.weight == DECISIVE else _GAP_TO_TIP
-    at_tip = place_around(Box.around(line.tip, 0, 0), gap)
+    at_tip = place_around(Box.around(line.tip, 0, 0), gap, _FAR_GAP_TO_TIP)
     return combine_places(at_middle, place_at_send_point([line]), at_tip)

@@ -77,6 +77,11 @@ def test_a_message_that_was_held_back_arrives_after_all_that_is_long_past():
     assert positions(*events, times=(0, 0, 0.02, 0.02, 0.04, 1))[-1] == 3
 
 
+def test_an_asynchronous_event_is_never_left_of_an_earlier_one():
+    found = positions(("send", 3, 2, 3, "c"), *PING_PONG, ("receive", 3), ("send", 4, 3, 2, "d"))
+    assert found == sorted(found)
+
+
 @pytest.mark.parametrize(
     "action", [("crash", 2), ("timeout", 2), ("request", 2, "go"), ("partition", None, "0 | 1")]
 )

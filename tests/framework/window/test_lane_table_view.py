@@ -194,3 +194,23 @@ def test_slides_have_the_table_and_keep_an_answer_for_its_own_page(app):
         pages = ["The answer" in words for words in slide.show_each()]
         assert pages == [False, True, False, False]
         assert_lanes_continue_rows(slide.network, slide.spacetime, slide)
+
+
+@pytest.mark.slow
+def test_the_rows_stay_at_a_failure_and_below_its_strip(app):
+    config = RunConfig(4, "Bully", "stepping", 4, 1, exercises=SOLUTIONS, synchronous=False)
+    with closing(window(config)) as shown:
+        laid_out(shown, (1280, 720))
+        shown.session.request("act_as_typed", "partition 0 1")
+        settled(shown.session)
+        view = shown.network
+        row_ys = set()
+        has_shown_strip = False
+        while not shown.session.snapshot.step.is_end:
+            go_to(shown, shown.session.snapshot.position + 1)
+            laid_out(shown)
+            top = view.mapTo(shown, QPoint()).y()
+            row_ys.add(tuple(top + view.em * center.y for center in view.picture.centers))
+            has_shown_strip |= shown.failure.isVisible()
+        assert has_shown_strip
+        assert len(row_ys) == 1

@@ -67,7 +67,7 @@ export function drawHighlight(visible: VisibleEvents, eventPoints: Map<number, P
 
 /**
  * Write the round above each column, as far as there is space, and the clock of an asynchronous run. Its columns show
- * only what has led to what, so no time would be true of all their events.
+ * only an order, so no time would be true of all their events.
  */
 export function drawHeadings(visible: VisibleEvents): Shape[] {
   const { grid } = visible;

@@ -23,6 +23,8 @@ const MAX_ATTEMPTS = 14;
 const MAX_ATTEMPTS_IF_CROWDED = 8;
 const GAP_TO_OTHER_TAIL = 0.6;
 const GAP_TO_TIP = 0.36;
+/** At this distance, a label clears the heads of messages that are on their way to the lane. */
+const FAR_GAP_TO_TIP = 1.3;
 const GAP_TO_FAILURE_MARKER = 0.76;
 
 /** The arrows of equal messages that leave the same point and stand out equally. */
@@ -179,6 +181,6 @@ function proposeForBundle({ arrows, isBroadcast }: Bundle, tails: Point[]): Posi
 function proposeBesideArrow(arrow: PlacedArrow): PositionSource {
   const atMiddle = proposeAroundBox([...getMidpoint(arrow), 0, 0], [0]);
   const gap = arrow.emphasis === Emphasis.Decisive ? GAP_TO_FAILURE_MARKER : GAP_TO_TIP;
-  const atTip = proposeAroundBox([...arrow.tip, 0, 0], [gap]);
+  const atTip = proposeAroundBox([...arrow.tip, 0, 0], [gap, FAR_GAP_TO_TIP]);
   return combinePositions(atMiddle, proposeAtTail([arrow]), atTip);
 }
