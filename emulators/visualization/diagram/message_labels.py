@@ -179,6 +179,10 @@ class MessageLabeler:
         box = self._labels.add(LabelRequest(text, style, places, min(cost_limit, MARKER_COST)))
         if box is None and cost_limit == ESSENTIAL:
             places = combine_places(places, _propose_places_beside(line))
+            box = self._labels.add(LabelRequest(text, style, places, MARKER_COST))
+        if box is None and cost_limit == ESSENTIAL:  # Even a gap is better than covering a marker.
+            far_places = place_around(Box.around(line.tip, 0, 0), _FAR_GAP_TO_TIP)
+            places = combine_places(places, far_places)
             box = self._labels.add(LabelRequest(text, style, places, ESSENTIAL))
         if box is not None:
             self.placed_labels.append(PlacedMessageLabel(box, line.arrow.message))
@@ -211,5 +215,5 @@ def _propose_places_beside(line: ArrowLine) -> PlaceFinder:
     """Propose places at the middle and the ends of an arrow that is too short to carry a label."""
     at_middle = place_around(Box.around(line.middle, 0, 0), 0)
     gap = _GAP_TO_FAILURE_MARKER if line.weight == DECISIVE else _GAP_TO_TIP
-    at_tip = place_around(Box.around(line.tip, 0, 0), gap, _FAR_GAP_TO_TIP)
+    at_tip = place_around(Box.around(line.tip, 0, 0), gap)
     return combine_places(at_middle, place_at_send_point([line]), at_tip)

@@ -197,20 +197,25 @@ def test_slides_have_the_table_and_keep_an_answer_for_its_own_page(app):
 
 
 @pytest.mark.slow
-def test_the_rows_stay_at_a_failure_and_below_its_strip(app):
-    config = RunConfig(4, "Bully", "stepping", 4, 1, exercises=SOLUTIONS, synchronous=False)
+def test_the_rows_stay_at_a_failure_after_a_fault(app):
+    config = RunConfig(4, "Bully", "stepping", 4, 1, exercises=SOLUTIONS)
     with closing(window(config)) as shown:
-        laid_out(shown, (1280, 720))
         shown.session.request("act_as_typed", "partition 0 1")
         settled(shown.session)
-        view = shown.network
-        row_ys = set()
-        has_shown_strip = False
-        while not shown.session.snapshot.step.is_end:
-            go_to(shown, shown.session.snapshot.position + 1)
-            laid_out(shown)
-            top = view.mapTo(shown, QPoint()).y()
-            row_ys.add(tuple(top + view.em * center.y for center in view.picture.centers))
-            has_shown_strip |= shown.failure.isVisible()
-        assert has_shown_strip
-        assert len(row_ys) == 1
+        view = laid_out(shown, (1280, 720)).network
+        before = view.em, view.picture.centers
+        go_to(shown, 100)
+        assert laid_out(shown).session.snapshot.step.is_focused
+        assert (view.em, view.picture.centers) == before
+
+
+@pytest.mark.slow
+def test_the_strip_of_a_failure_takes_its_height_from_the_headline(app, tmp_path):
+    file = tmp_path / "calm.py"
+    file.write_text("def calm(devices):\n    return devices[3]._leader is None\n", encoding="utf-8")
+    config = RunConfig(4, "Bully", "stepping", 4, 1, exercises=SOLUTIONS, checks=(f"{file}:calm",))
+    with closing(window(config)) as shown:
+        before = laid_out(shown, (1280, 720)).area.geometry()
+        go_to(shown, 10)
+        assert laid_out(shown).failure.isVisible()
+        assert shown.area.geometry() == before

@@ -155,6 +155,11 @@ export class MessageLabeler {
     let isPlaced = labelPlacer.placeLabel({ text, style, positions, costLimit: Math.min(costLimit, MARKER_COST) });
     if (!isPlaced && costLimit === ESSENTIAL) {
       positions = combinePositions(positions, proposeBesideArrow(first));
+      isPlaced = labelPlacer.placeLabel({ text, style, positions, costLimit: MARKER_COST });
+    }
+    if (!isPlaced && costLimit === ESSENTIAL) {
+      // Even a gap is better than covering a marker.
+      positions = combinePositions(positions, proposeAroundBox([...first.tip, 0, 0], [FAR_GAP_TO_TIP]));
       isPlaced = labelPlacer.placeLabel({ text, style, positions, costLimit });
     }
     if (isPlaced) this.labeledColumnsAndTexts.add(columnAndText);
@@ -181,6 +186,6 @@ function proposeForBundle({ arrows, isBroadcast }: Bundle, tails: Point[]): Posi
 function proposeBesideArrow(arrow: PlacedArrow): PositionSource {
   const atMiddle = proposeAroundBox([...getMidpoint(arrow), 0, 0], [0]);
   const gap = arrow.emphasis === Emphasis.Decisive ? GAP_TO_FAILURE_MARKER : GAP_TO_TIP;
-  const atTip = proposeAroundBox([...arrow.tip, 0, 0], [gap, FAR_GAP_TO_TIP]);
+  const atTip = proposeAroundBox([...arrow.tip, 0, 0], [gap]);
   return combinePositions(atMiddle, proposeAtTail([arrow]), atTip);
 }
