@@ -125,14 +125,11 @@ export class StepChoices {
   }
 
   /** Return why a message cannot be delivered now, or an empty string if it can. */
-  private explainUndeliverable({ source, destination, start }: Arrow): string {
+  private explainUndeliverable({ source, destination }: Arrow): string {
     const receiver = this.step.devices[destination]!;
     if (hasStopped(receiver)) return `${formatDeviceName(receiver)} has ${receiver.condition}`;
     if (receiver.flags.includes("paused")) return `${formatDeviceName(receiver)} is paused`;
-    // A message that was sent before its link was cut still gets through.
-    const sendStep = this.run.findStep(this.run.getEvent(start).step);
-    const isCutAt = (step: Step) => findPartitionsBetween(step, source, destination).length > 0;
-    return isCutAt(sendStep) && isCutAt(this.step) ? "its link is cut" : "";
+    return findPartitionsBetween(this.step, source, destination).length > 0 ? "its link is cut" : "";
   }
 
   /**
