@@ -242,7 +242,8 @@ class EventLabeler:
         is_cut_in_view = begins_in_view and not has_border
         places = near_start if is_cut_in_view else combine_places(on_border, near_start)
         name = span.partition.format_name([view.label for view in self._visible.step.devices])
-        cost_limit = ARROW_COST if is_healed and not grid.is_fitted else MARKER_COST
+        is_optional = is_healed and not grid.is_fitted and not is_cut_in_view
+        cost_limit = ARROW_COST if is_optional else MARKER_COST
         self._labels.add(LabelRequest(name, _PARTITION_STYLE, places, cost_limit))
 
     def _label_user_actions(self) -> None:

@@ -221,12 +221,12 @@ def _draw_headings(
 def _draw_heading(column: PlannedColumn, aligned: _AlignedLogs | None) -> Tile:
     """Draw the name of a column: centered above values, and at the left above cells.
 
-    The cells of logs are numbered, and so are those of queues whose start is folded.
+    The cells of logs are numbered. After the name of a queue, a number would read as its length.
     """
     kind, name = column.key
     if not name:
         return Tile()
-    if aligned and (is_log(aligned.logs[0]) or aligned.layout.indices.start > 0):
+    if aligned and is_log(aligned.logs[0]):
         return draw_cells_heading(name, aligned.layout, column.width, aligned.conflict_index)
     text = fit_text(name, column.width)
     if kind == "cells":

@@ -140,9 +140,9 @@ def test_a_single_folded_cell_does_not_read_as_an_entry():
 
 def test_long_logs_are_aligned_around_their_first_difference():
     logs = ["a" * 42 + "B" + "c" * 15, "a" * 42 + "X"]
-    picture = picture_of(step_of([{"cells": {"log": log}} for log in logs], "column"))
+    picture = picture_of(step_of([{"cells": {"log": (list(log), 0)}} for log in logs], "column"))
     said = texts(picture)
-    assert (said.count("+40"), said.count("+12"), said.count("c")) == (2, 1, 3)
+    assert (said.count("1–40"), said.count("+12"), said.count("c")) == (2, 1, 3)
     assert len({round(shapes(picture, text=text)[0].at[0], 1) for text in ("43", "B", "X")}) == 1
 
 

@@ -217,8 +217,9 @@ export class EventLabeler {
       const onBorder = proposeBetween(left + 0.5, right - 0.3, y, LEFT_TO_RIGHT_ALIGNMENTS);
       const nearStart = proposeAroundPoint([left, y], 0.3);
       // A cut link is marked only where it begins, so its name has to stay there.
-      const positions = startsInView && !hasBorder ? nearStart : combinePositions(onBorder, nearStart);
-      const costLimit = isHealed && !grid.isFitted ? ARROW_COST : MARKER_COST;
+      const isCutInView = startsInView && !hasBorder;
+      const positions = isCutInView ? nearStart : combinePositions(onBorder, nearStart);
+      const costLimit = isHealed && !grid.isFitted && !isCutInView ? ARROW_COST : MARKER_COST;
       this.labelPlacer.placeLabel({ text: span.text, style: PARTITION_STYLE, positions, costLimit });
     }
   }
