@@ -187,7 +187,7 @@ def test_a_property_holds_only_so_far_before_the_end_and_a_deadlock_is_the_headl
         assert shown.header.indicator.text() == "✓ no violation so far"
         press(shown, Key.Key_Return)
         assert shown.header.indicator.text() == "✗ deadlock"
-        assert shown.headline.text.startswith("✗ deadlock: Devices 0 and 1")
+        assert shown.headline.text.startswith("✗ Devices 0 and 1")
         assert shown.footer.hint.text() == "Press W to find a run without the deadlock"
     finally:
         assert shown.session.close()
