@@ -139,7 +139,7 @@ ACTION_WORDINGS = {
     "duplicate": ActionWording("duplicate {}", "duplicated {}"),
     "delay": ActionWording("delay {}", "delayed {}"),
     "hold": ActionWording("hold back {}", "held back {}"),
-    "release": ActionWording("release {}", "released {}"),
+    "release": ActionWording("release {}"),
     "change": ActionWording("change {}"),
     "crash": ActionWording("crash {}", "crashed {}"),
     "restart": ActionWording("restart {}", "restarted {}"),

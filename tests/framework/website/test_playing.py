@@ -146,6 +146,12 @@ def test_a_partition_heals_and_a_held_message_is_released():
     assert [said(outcome)[0] for outcome in outcomes] == ["bad", "good", "open", "good"]
 
 
+@pytest.mark.slow
+def test_a_release_names_the_message_and_not_a_device():
+    held = act(do(f"{PING_PONG} --seed 1"), 1, "hold", 1)
+    assert said(act(held, 3, "release", 1))[1].startswith("You chose “release message 1”")
+
+
 def test_a_rule_to_hold_messages_keeps_the_verdict_back():
     outcome = act(do(f"{PING_PONG} --seed 1"), 0, "hold to 1")
     assert said(outcome)[0] == "open"
