@@ -348,7 +348,7 @@ class Narrator(Observer, ProgramRewriter):
             self._handling.begin_step(event, is_traced=self._needs_tracing(self.step_count))
 
         self._controls.note_event(kind)
-        if kind == "lose":
+        if kind in ("lose", "pick"):  # These end a hold without a release.
             self._held_messages.discard(subject[SERIAL])
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note_event(classify_for_flags(event), device)

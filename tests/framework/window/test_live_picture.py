@@ -75,7 +75,7 @@ def test_a_client_keeps_its_row_when_the_run_goes_live():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("ending", ["release", "drop 3"])
+@pytest.mark.parametrize("ending", ["release", "drop 3", "pick 3"])
 def test_a_step_lists_a_held_message_until_the_hold_ends(ending):
     with begun(5, "COMulticast", 3, synchronous=False) as session:
         assert step_after(session, 3, "hold 3").held == (3,)
