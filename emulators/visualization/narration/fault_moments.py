@@ -122,6 +122,8 @@ class FaultTracker:
         self._by_sender: dict[int, _FollowedFault] = {}
         self._by_receiver: dict[int, _FollowedFault] = {}
         self._losses: list[EventRow] = []
+        self._received_as_copy: set[int] = set()
+        """The serial numbers of the messages of which a copy has arrived."""
         self._prompt_times: dict[int, int] = {}
         """When each device has last received a message or a request, or has restarted."""
         self._healed_splits: list[Groups] = []
@@ -194,8 +196,8 @@ class FaultTracker:
         case = "corrupt:forged" if isinstance(envelope, ForgedEnvelope) else kind
         if kind != "lose":
             self._follow_message(envelope[SERIAL], row, _FollowedFault(case, step))
-        elif row is not None and not row.copy_of:  # Nobody misses a copy.
-            self._losses.append(row)
+        elif row is not None and not row.copy_of and row.message not in self._received_as_copy:
+            self._losses.append(row)  # Nobody misses a copy, or what a copy has brought.
         if row is not None:
             self._add(step, FaultMoment(event, row, Rank.ACTION if by_user else Rank.BRIEF_FAULT))
 
@@ -360,6 +362,8 @@ class FaultTracker:
 
     def _note_receipt(self, event: RawEvent, row: EventRow | None, step: int) -> None:
         _, _, device, envelope = event
+        if row is not None and row.copy_of:
+            self._received_as_copy.add(row.copy_of)
         if self._losses and row is not None:  # An equal message makes up for a lost one.
             self._losses = [loss for loss in self._losses if not _is_equal_message(loss, row)]
         if self._healed_splits and _find_split(self._healed_splits, event) is not None:

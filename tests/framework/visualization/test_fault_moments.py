@@ -170,6 +170,11 @@ def test_loss_has_a_first_effect(config, algorithm, effect):
     assert to_plain_text(story.steps[-1].key_moment.sentence) == effect
 
 
+def test_loss_has_no_effect_if_a_copy_has_arrived(config):
+    story = tell(act(config, 1, "duplicate 1", "pick 2", 1, "lose 1"))
+    assert to_plain_text(story.steps[-1].key_moment.sentence).endswith("is lost")
+
+
 @pytest.mark.parametrize(("fault", "repair"), [("pause", "resume"), ("crash", "restart")])
 def test_repaired_device_loses_its_flag_at_once(config, fault, repair):
     story = tell(act(config, 1, f"{fault} 0", 1, f"{repair} 0"))
