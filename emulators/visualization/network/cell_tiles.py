@@ -203,13 +203,16 @@ def _can_omit_caption(annotation: Mark, index: int, width: float) -> bool:
     return cell.caption == _get_cell(annotation, index - 1).caption and measure_cell(cell) > width
 
 
-def draw_folded_start(mark: Mark, count: int, width: float = 0, lines: int = 1) -> Tile:
+def draw_folded_start(
+    mark: Mark, count: int, width: float = 0, lines: int = 1, as_count: bool = False
+) -> Tile:
     """Draw the cell that stands for the first `count` cells, with a text such as ``+40``.
 
-    That of a log, whose cells have numbers, is ``1–40``. An ellipsis replaces a text without space.
+    That of a log, whose cells have numbers, is ``1–40``. This suggests that all logs begin alike,
+    so those that do not are drawn `as_count` too. An ellipsis replaces a text without space.
     A `width` of 0 makes it as wide as its text needs. `lines` is its height in lines of text.
     """
-    if not is_log(mark):
+    if as_count or not is_log(mark):
         text = f"+{count}"
     elif count > 1:
         text = f"1–{count}"

@@ -21,6 +21,7 @@ from emulators.visualization.network.cell_tiles import (
     draw_cell,
     draw_folded_end,
     draw_folded_start,
+    find_first_conflict,
     find_focus_index,
     measure_cell,
     measure_one_line_cell,
@@ -57,6 +58,8 @@ class CellLayout(NamedTuple):
     start: float
     widths: tuple[float, ...]
     has_caption_line: bool
+    hides_conflict: bool = False
+    """Whether the logs differ in the cells before the `indices`."""
 
     @property
     def left_edges(self) -> list[float]:
@@ -99,6 +102,10 @@ def lay_out_cells(
     first_index = max(log.skipped for log in logs)
     length = max(count_cells(log) for log in logs)
     focus_index = find_focus_index(logs)
+    conflict = find_first_conflict(logs)
+    min_length = min(count_cells(log) for log in logs)
+    if conflict is not None and min_length - conflict > MAX_VISIBLE_CELLS and not is_focused:
+        focus_index = length  # All logs have long gone on, so their ends say more.
     new_indices = [log.skipped + index for log in logs for index in log.new]
     for cell_count in range(MAX_VISIBLE_CELLS, 0, -1):
         indices = choose_visible_range(focus_index, cell_count, first_index, length)
@@ -108,7 +115,10 @@ def lay_out_cells(
         end_width = measure_folded_end(length - indices.stop) if indices.stop < length else 0
         for repeats_captions in (True, False):
             widths = _measure_aligned_cells(logs, indices, has_caption_line, repeats_captions)
-            layout = CellLayout(indices, _MARGIN + start_width, widths, has_caption_line)
+            hides_conflict = conflict is not None and conflict < indices.start
+            layout = CellLayout(
+                indices, _MARGIN + start_width, widths, has_caption_line, hides_conflict
+            )
             excess = layout.left_edges[-1] + end_width - max_width
             if excess <= CELL_GAP / 2:
                 return layout
@@ -184,6 +194,7 @@ def _place_cells(annotation: Mark, layout: CellLayout, max_width: float) -> list
             count=min(length, indices.start),
             width=layout.start - _MARGIN - CELL_GAP,
             lines=2 if layout.has_caption_line else 1,
+            as_count=layout.hides_conflict,
         )
         parts.append(_PlacedTile(_MARGIN, folded_start))
     for index, x, width in zip(indices, left_edges, layout.widths, strict=False):
@@ -211,7 +222,8 @@ def draw_cells_heading(
     for index, left, width in zip(layout.indices, layout.left_edges, layout.widths, strict=False):
         is_conflict = index == conflict_index
         # Directly after the name, a bare number would read like a count.
-        text = str(index + 1) if layout.indices.start > 0 else f"[{index + 1}]"
+        is_beside_name = layout.indices.start == 0 or layout.start < min_x
+        text = f"[{index + 1}]" if is_beside_name else str(index + 1)
         ink = "bad" if is_conflict else "muted"
         number = draw_text(text, ink, bold=is_conflict, anchor="middle")
         x = max(min_x, left + (width - number.width) / 2)

@@ -10,8 +10,9 @@ from msgspec.structs import replace
 
 from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
+from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import in_steps
-from emulators.visualization.description import Network
+from emulators.visualization.description import NO_ROW, Network
 from emulators.visualization.diagram.arrows import ORDINARY
 from emulators.visualization.diagram.grid import HEADING_HEIGHT, Viewport, build_grid
 from emulators.visualization.diagram.layout import Diagram, DiagramChoices
@@ -22,6 +23,7 @@ from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.table_cells import lay_out_cells
 from tests.exercises.test_key_moments import solved
 from tests.framework.visualization.diagrams import DISTURBED, HALL, drawn, relay, story
 from tests.framework.visualization.networks import picture_of, step_of
@@ -302,3 +304,30 @@ def test_a_partition_moves_no_device(split):
         board = BoardBuilder().build(replace(step, network=network), (), 0)
         centers.append(NetworkPicture(board, (32, 27), [], pills=None).centers)
     assert centers[0] == centers[1]
+
+
+def test_failure_blames_none_of_several_messages_that_arrive_together():
+    config, stepper = in_steps(with_default_checks(solved(6, "FResilientConsensus", "sync", 4)))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.go_to(2)
+        stepper.do("change 2 value.0 0")
+        stepper.do("crash 0", as_shown=True)
+        stepper.finish()
+        focus = lookahead.describe_step(config, stepper, stepper.position).failure.focus
+    assert focus.guilty
+    assert focus.decisive == NO_ROW
+
+
+def lay_out_logs(*logs):
+    appearances = [{"cells": {"log": (list(log), len(log))}} for log in logs]
+    marks = tuple(view.marks[0] for view in step_of(appearances).devices)
+    return lay_out_cells(marks, max_width=12, lines=1, is_focused=False)
+
+
+def test_logs_that_differed_long_ago_show_their_ends():
+    layout = lay_out_logs("A" + "c" * 30, "B" + "c" * 30)
+    assert (layout.indices.stop, layout.hides_conflict) == (31, True)
+
+
+def test_logs_that_agree_hide_no_conflict():
+    assert not lay_out_logs("c" * 30, "c" * 30).hides_conflict
