@@ -10,7 +10,7 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.abbreviation import ELLIPSIS
-from emulators.visualization.annotations import NO_VALUE, count_cells
+from emulators.visualization.annotations import NO_VALUE, count_cells, is_log
 from emulators.visualization.description import Mark
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.annotation_tiles import make_clickable
@@ -59,7 +59,7 @@ class CellLayout(NamedTuple):
     widths: tuple[float, ...]
     has_caption_line: bool
     hides_conflict: bool = False
-    """Whether the logs differ in the cells before the `indices`."""
+    """Whether the logs may differ in the cells before the `indices`."""
 
     @property
     def left_edges(self) -> list[float]:
@@ -92,7 +92,7 @@ def measure_folded_end(count: int) -> float:
 def lay_out_cells(
     logs: tuple[Mark, ...], max_width: float, lines: int, is_focused: bool
 ) -> CellLayout:
-    """Choose as many cells as fit into a width, around the logs' first conflict or at their end.
+    """Choose as many cells as fit into a width, around a recent conflict or at the logs' end.
 
     A cell that the step has added is always among them, unless the step `is_focused` on a failure.
     `lines` is the number of lines in a row of the table. Before a cell is given up, the captions
@@ -104,7 +104,8 @@ def lay_out_cells(
     focus_index = find_focus_index(logs)
     conflict = find_first_conflict(logs)
     min_length = min(count_cells(log) for log in logs)
-    if conflict is not None and min_length - conflict > MAX_VISIBLE_CELLS and not is_focused:
+    is_old_conflict = conflict is not None and min_length - conflict > MAX_VISIBLE_CELLS
+    if is_old_conflict and is_log(logs[0]) and not is_focused:
         focus_index = length  # All logs have long gone on, so their ends say more.
     new_indices = [log.skipped + index for log in logs for index in log.new]
     for cell_count in range(MAX_VISIBLE_CELLS, 0, -1):
@@ -113,9 +114,10 @@ def lay_out_cells(
             indices = choose_visible_range(new_indices[0], cell_count, first_index, length)
         start_width = measure_folded_start(indices.start) if indices.start > 0 else 0
         end_width = measure_folded_end(length - indices.stop) if indices.stop < length else 0
+        has_unknown_start = first_index > 0 and len(logs) > 1
+        hides_conflict = has_unknown_start or (conflict is not None and conflict < indices.start)
         for repeats_captions in (True, False):
             widths = _measure_aligned_cells(logs, indices, has_caption_line, repeats_captions)
-            hides_conflict = conflict is not None and conflict < indices.start
             layout = CellLayout(
                 indices, _MARGIN + start_width, widths, has_caption_line, hides_conflict
             )

@@ -23,7 +23,7 @@ from emulators.visualization.network.board import BoardBuilder
 from emulators.visualization.network.lane_board import LaneBoardBuilder
 from emulators.visualization.network.layout import NetworkPicture
 from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.network.table_cells import lay_out_cells
+from emulators.visualization.network.table_cells import draw_aligned_cells, lay_out_cells
 from tests.exercises.test_key_moments import solved
 from tests.framework.visualization.diagrams import DISTURBED, HALL, drawn, relay, story
 from tests.framework.visualization.networks import picture_of, step_of
@@ -318,16 +318,19 @@ def test_failure_blames_none_of_several_messages_that_arrive_together():
     assert focus.decisive == NO_ROW
 
 
-def lay_out_logs(*logs):
+def draw_first_log(*logs):
     appearances = [{"cells": {"log": (list(log), len(log))}} for log in logs]
     marks = tuple(view.marks[0] for view in step_of(appearances).devices)
-    return lay_out_cells(marks, max_width=12, lines=1, is_focused=False)
+    layout = lay_out_cells(marks, max_width=8, lines=1, is_focused=False)
+    tile = draw_aligned_cells(marks[0], layout, max_width=8, is_focused=False)
+    return [shape.text for shape in tile.shapes if shape.text]
 
 
-def test_logs_that_differed_long_ago_show_their_ends():
-    layout = lay_out_logs("A" + "c" * 30, "B" + "c" * 30)
-    assert (layout.indices.stop, layout.hides_conflict) == (31, True)
+@pytest.mark.parametrize("length", [30, 250])
+def test_logs_that_differed_long_ago_show_a_count_and_their_ends(length):
+    count, *cells = draw_first_log("A" + "c" * length + "Z", "B" + "c" * length + "Z")
+    assert (count, cells[-1]) == (f"+{length + 2 - len(cells)}", "Z")
 
 
-def test_logs_that_agree_hide_no_conflict():
-    assert not lay_out_logs("c" * 30, "c" * 30).hides_conflict
+def test_logs_that_agree_begin_with_a_range():
+    assert draw_first_log("c" * 30, "c" * 30)[0].startswith("1–")
