@@ -407,6 +407,13 @@ class SteppingEmulator(Simulation):
 
         return sorted(pending, key=ready_first)
 
+    def explain_obstacle(self, message: PendingMessage) -> str | None:
+        """Return why a message cannot be picked, or None if it can."""
+        if self.fault_injector is None:
+            return None
+        is_held = message.is_held or message.serial in self.fault_injector.held_by_serial
+        return self._interventions.explain_obstacle(message.envelope, is_held)
+
     # -- actions
 
     def act(self, kind: str, subject: int = 0, **details: Any) -> Action:

@@ -29,10 +29,10 @@ def resolve_message_choice(stepper: Stepper, choice: QueuePosition | int | None)
 
 
 def find_first_message(stepper: Stepper) -> int:
-    """Return the number of the first message in transit whose destination has not ended."""
-    ports = stepper.emulator.ports
+    """Return the number of the first message in transit that its destination can receive."""
+    run = stepper.emulator
     for message in stepper.waiting():
-        if not ports[message.envelope.destination].ended:
+        if not run.ports[message.envelope.destination].ended and not run.explain_obstacle(message):
             return message.serial
     raise UsageError(NO_MESSAGE_IN_TRANSIT)
 

@@ -74,17 +74,25 @@ class Interventions:
 
     def check_can_arrive(self, serial: int) -> None:
         """Raise `UsageError` if a fault keeps a message from being received next."""
+        for envelope in self._run.in_transit():
+            if envelope.serial != serial:
+                continue
+            if obstacle := self.explain_obstacle(envelope, self._is_held(serial)):
+                raise UsageError(obstacle)
+
+    def explain_obstacle(self, envelope: Envelope, is_held: bool) -> str | None:
+        """Return why a message in transit cannot be received next, or None if it can."""
         run = self._run
         injector = run.fault_injector
-        envelope = next((each for each in run.in_transit() if each.serial == serial), None)
-        if injector is None or envelope is None:
-            return
+        if injector is None:
+            return None
         device = int(envelope.destination)
         if device in injector.paused_until and not run.old_rules.paused_device_may_go_on:
-            raise UsageError(f"device {device} is paused, and receives nothing")
-        is_blocked = self._is_held(serial) and injector.blocks(envelope.sender, device)
+            return f"device {device} is paused, and receives nothing"
+        is_blocked = is_held and injector.blocks(envelope.sender, device)
         if is_blocked and not run.old_rules.partition_spares_inboxes:
-            raise UsageError(f"device {device} is down, or cut off from device {envelope.sender}")
+            return f"device {device} is down, or cut off from device {envelope.sender}"
+        return None
 
     def drop(self, action: Action) -> None:
         """Lose a message that is in transit."""

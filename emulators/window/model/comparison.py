@@ -164,6 +164,9 @@ def _find_message_to_delay(
     receipts = _list_delayable_receipts(stepper, failure_step)
     for position, envelope in reversed(receipts[-_MAX_DELAYS_TRIED:]):
         controller.move_to(branch, position)
+        held_serials = [message.serial for message in stepper.waiting() if message.is_held]
+        if envelope.serial in held_serials:  # It is released only on the way to the next step.
+            continue
         with controller.output.capture():
             stepper.act("delay", envelope.serial)
             stepper.go_to(target)

@@ -45,10 +45,10 @@ def find_message_refusal(snapshot: Snapshot, kind: str, serial: int) -> str:
     is_held = message.arrives == NEVER
     if kind == "release":
         return "" if is_held else "it is not held back"
-    if is_held and kind in ("hold", "duplicate"):
+    if is_held and kind in ("hold", "duplicate", "delay"):
         return "it is held back"
-    if kind == "delay" and serial in snapshot.step.held:
-        return "it is held back"
+    if kind == "pick" and message.obstacle:
+        return message.obstacle
     if is_held and kind == "pick" and not snapshot.has_clock:
         return "it is held back"
     return ""

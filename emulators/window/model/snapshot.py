@@ -33,6 +33,8 @@ class MessageInTransit:
     """The simulated time at which it was sent, in ticks."""
     arrives: int = 0
     """The simulated time at which it arrives, in ticks, or `NEVER` if it is held back."""
+    obstacle: str | None = None
+    """Why it cannot be delivered next."""
 
     @property
     def description(self) -> str:

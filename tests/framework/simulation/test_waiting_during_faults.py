@@ -8,6 +8,7 @@ import pytest
 from emulators.api.scripts import RunConfig
 from emulators.base.errors import UsageError
 from emulators.runs.run import in_steps, open_recording, prepared, save_recording
+from emulators.runs.stepping.message_choice import find_first_message
 from emulators.runs.verdict import verdict_of
 from emulators.scenarios.actions import Action
 from emulators.scenarios.schedule_options import ScheduleOptions
@@ -154,6 +155,11 @@ def test_paused_device_cannot_be_given_a_message(play):
     _, stepper = play(1, "Gossip", 3, "pause 1", "wait")
     with pytest.raises(UsageError, match="device 1 is paused"):
         stepper.do(f"pick {stepper.waiting()[0].serial}")
+
+
+def test_pick_without_a_number_passes_over_a_paused_device(play):
+    _, stepper = play(1, "Gossip", 3, 2, "pause 1")
+    assert find_first_message(stepper) == 2
 
 
 PROGRAM = """

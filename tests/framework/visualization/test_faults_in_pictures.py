@@ -323,7 +323,7 @@ def draw_first_log(*logs):
     marks = tuple(view.marks[0] for view in step_of(appearances).devices)
     layout = lay_out_cells(marks, max_width=8, lines=1, is_focused=False)
     tile = draw_aligned_cells(marks[0], layout, max_width=8, is_focused=False)
-    return [shape.text for shape in tile.shapes if shape.text]
+    return [shape.text for shape in tile.shapes if shape.kind == "text"]
 
 
 @pytest.mark.parametrize("length", [30, 250])

@@ -162,6 +162,14 @@ def test_a_partition_is_made_with_the_buttons_of_a_form(shown):
 
 
 @pytest.mark.slow
+def test_deliver_next_is_disabled_for_a_paused_receiver(shown):
+    go_to(shown, 1)
+    message = shown.session.snapshot.waiting[0]
+    shown.session.request("act", "pause", message.destination)
+    settled(shown.session)
+    assert "is paused" in shown.session.find_refusal("pick", message.serial)
+
+
 def test_undo_returns_to_the_step_without_the_action(shown):
     undo = shown.footer.buttons["undo"]
     go_to(shown, 3)
