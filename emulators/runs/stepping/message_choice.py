@@ -31,10 +31,16 @@ def resolve_message_choice(stepper: Stepper, choice: QueuePosition | int | None)
 def find_first_message(stepper: Stepper) -> int:
     """Return the number of the first message in transit that its destination can receive."""
     run = stepper.emulator
-    for message in stepper.waiting():
-        if not run.ports[message.envelope.destination].ended and not run.explain_obstacle(message):
+    messages = [
+        message
+        for message in stepper.waiting()
+        if not run.ports[message.envelope.destination].ended
+    ]
+    for message in messages:
+        if run.explain_obstacle(message) is None:
             return message.serial
-    raise UsageError(NO_MESSAGE_IN_TRANSIT)
+    obstacle = run.explain_obstacle(messages[0]) if messages else None
+    raise UsageError(obstacle or NO_MESSAGE_IN_TRANSIT)
 
 
 def list_messages_to(stepper: Stepper, device: int) -> list[PendingMessage]:

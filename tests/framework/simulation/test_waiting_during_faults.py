@@ -155,6 +155,8 @@ def test_paused_device_cannot_be_given_a_message(play):
     _, stepper = play(1, "Gossip", 3, "pause 1", "wait")
     with pytest.raises(UsageError, match="device 1 is paused"):
         stepper.do(f"pick {stepper.waiting()[0].serial}")
+    with pytest.raises(UsageError, match="device 1 is paused"):
+        find_first_message(stepper)
 
 
 def test_pick_without_a_number_passes_over_a_paused_device(play):

@@ -170,6 +170,7 @@ def test_deliver_next_is_disabled_for_a_paused_receiver(shown):
     assert "is paused" in shown.session.find_refusal("pick", message.serial)
 
 
+@pytest.mark.slow
 def test_undo_returns_to_the_step_without_the_action(shown):
     undo = shown.footer.buttons["undo"]
     go_to(shown, 3)
