@@ -307,7 +307,8 @@ class KeyMomentTracker:
             return self._describe(step.number, step), step.above
 
         names = collect_device_names(step.devices)
-        sentence, above = step.sentence, step.above  # An action with an event leads them already.
+        sentence = step.sentence  # An action with an event leads it already.
+        above = step.above
         if self._action_by_step[step.number].kind == FAULT_NOTICE:
             sentence = self._describe(step.number, step)
             above = () if self._is_idle(step) else mark_as_earlier(step.sentence, names)
