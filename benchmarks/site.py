@@ -6,6 +6,9 @@ is the median of several visits.
 
 The visit is to lecture 1, with an empty cache and no compression. The slow link is simulated, with
 10 Mbit/s and 20 ms of latency. Python's start is bound by the processor.
+
+Without a folder, this also measures the CPU time of `site`, once each: for all lectures but the
+last, and then for all of them in the same folder.
 """
 
 from __future__ import annotations
@@ -21,12 +24,24 @@ from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.paths import ROOT
 from benchmarks.support.tables import print_result, print_table
 from emulators.base.files import temporary_folder
+from emulators.course.catalog import BUILTIN_COURSE
 
 SLOW_NETWORK = "10 Mbit/s, 20 ms"
 """The name of a network in support/site.mjs."""
 
 Visit = Mapping[str, float]
 """The seconds until each part of the page was ready, and the megabytes that were downloaded."""
+
+
+def report_publishing(folder: Path) -> None:
+    """Publish the course in two steps, and print the CPU time of each."""
+    CURRENT.write_bytecode()
+    last_number = max(lecture.number for lecture in BUILTIN_COURSE.valid_lectures())
+    rows = []
+    for lectures in (f"0-{last_number - 1}", f"0-{last_number}"):
+        seconds = CURRENT.measure_seconds(RUNNER, "site", folder, "--lectures", lectures)
+        rows.append([lectures, f"{seconds:.1f} s"])
+    print_table("Publishing, and publishing again", ["lectures", "CPU time"], rows)
 
 
 def visit_site(folder: Path, visits: int) -> dict[str, Visit]:
@@ -71,7 +86,7 @@ def main(arguments: Sequence[str] = ()) -> None:
         folder = options.folder
         if folder is None:
             folder = scratch / "site"
-            CURRENT.read_output(RUNNER, "site", folder)
+            report_publishing(folder)
         report_visits(visit_site(folder, options.visits))
 
 

@@ -88,7 +88,7 @@ class FileSelection:
         self._numbers = numbers
         self._with_hidden = with_hidden
         self._total_bytes = 0
-        self._secret_paths = [path.resolve() for path in _list_secret_paths(course)]
+        self._secret_paths = {path.resolve() for path in _list_secret_paths(course)}
         self._withheld_files = {
             name: lecture.number
             for lecture in course.valid_lectures()
@@ -161,7 +161,7 @@ class FileSelection:
 
     def _is_secret(self, file: Path) -> bool:
         real_path = file.resolve()
-        return any(real_path.is_relative_to(secret) for secret in self._secret_paths)
+        return not self._secret_paths.isdisjoint([real_path, *real_path.parents])
 
     # -- the files of a lecture
 

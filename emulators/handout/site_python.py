@@ -2,10 +2,14 @@
 
 The large files are compressed with xz and unpacked by the page, so the web server needs no setup.
 The browser's side is web/site/src/python/loading.ts.
+
+Compressing takes most of the time of a build. But an xz file may be a series of independent
+streams, so a build copies each stream of the earlier site whose content has not changed.
 """
 
 from __future__ import annotations
 
+import contextlib
 import io
 import json
 import lzma
@@ -13,7 +17,8 @@ import shutil
 import subprocess
 import tarfile
 import zipfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from itertools import pairwise
 from pathlib import Path
 
 from emulators.base.clutter import find_paths
@@ -53,15 +58,22 @@ _OMITTED_LIBRARY_PREFIXES = (
     "xmlrpc/",
 )
 """Rarely used parts of the standard library, which are left out to speed up the first visit."""
+_LARGE_FILE_BYTES = 500_000
+"""A larger file of the course gets a stream of its own."""
+_XZ_HEADER_BYTES = 24
+"""The length of the headers of a stream and its first block, which state the settings."""
 
 
-def build_python_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the site's files that run Python, with what it needs of the `given` handout files."""
+def build_python_files(given: Mapping[str, bytes], site: Path) -> dict[str, bytes]:
+    """Return the site's files that run Python, with what it needs of the `given` handout files.
+
+    An earlier edition in the folder `site` saves time, but does not change the result.
+    """
     with temporary_folder() as folder:
         with Progress("Fetching Python for browsers"):
             pyodide_folder = _fetch_python(folder)
         with Progress("Compressing Python and the course"):
-            return _pack_python(given, pyodide_folder)
+            return _pack_python(given, pyodide_folder, site)
 
 
 def _fetch_python(folder: Path) -> Path:
@@ -101,24 +113,28 @@ def _download_pyodide(folder: Path) -> Path:
     return archive
 
 
-def _pack_python(handout: Mapping[str, bytes], folder: Path) -> dict[str, bytes]:
+def _pack_python(handout: Mapping[str, bytes], folder: Path, site: Path) -> dict[str, bytes]:
     """Compress Pyodide, its standard library and the course into the files that a browser loads."""
     lock = json.loads((folder / "pyodide-lock.json").read_text("utf-8"))
     lock["packages"] = {}  # so that Pyodide never tries to fetch one
     full_library = (folder / "python_stdlib.zip").read_bytes()
     library = _repack_uncompressed(full_library, _OMITTED_LIBRARY_PREFIXES)
-    return {
-        "pyodide.js.xz": _compress((folder / "pyodide.mjs").read_bytes()),
-        "pyodide.asm.js.xz": _compress((folder / "pyodide.asm.mjs").read_bytes()),
-        "pyodide-lock.json": json.dumps(lock).encode(),
-        "pyodide.asm.wasm.xz": _compress((folder / "pyodide.asm.wasm").read_bytes()),
-        "python_stdlib.zip.xz": _compress(library),
-        "framework.zip.xz": _compress(_zip_framework(handout, folder / "packages")),
+    parts_by_file = {
+        "pyodide.js.xz": [(folder / "pyodide.mjs").read_bytes()],
+        "pyodide.asm.js.xz": [(folder / "pyodide.asm.mjs").read_bytes()],
+        "pyodide.asm.wasm.xz": [(folder / "pyodide.asm.wasm").read_bytes()],
+        "python_stdlib.zip.xz": [library],
+        "framework.zip.xz": _zip_framework(handout, folder / "packages"),
     }
+    files = {name: _compress_parts(parts, site / name) for name, parts in parts_by_file.items()}
+    return files | {"pyodide-lock.json": json.dumps(lock).encode()}
 
 
-def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes:
-    """Return an uncompressed zip archive of the installed packages and the handout's code."""
+def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> list[bytes]:
+    """Return an uncompressed zip archive of the installed packages and the handout's code.
+
+    It is cut into parts that change independently: top-level folders, large files, and the index.
+    """
     members = {name: content for name, content in handout.items() if _is_needed_to_run(name)}
     # A student's program overwrites its template, which is still needed to recognize provided code.
     templates = {
@@ -131,12 +147,20 @@ def _zip_framework(handout: Mapping[str, bytes], packages_folder: Path) -> bytes
         if path.is_file() and "__pycache__" not in path.parts:
             members[path.relative_to(packages_folder).as_posix()] = path.read_bytes()
     buffer = io.BytesIO()
+    part_starts = []
+    previous_part = None
     with zipfile.ZipFile(buffer, "w") as archive:
         for name, content in members.items():
             is_zip = name.endswith(".zip") and zipfile.is_zipfile(io.BytesIO(content))
             raw_content = _repack_uncompressed(content) if is_zip else content
+            part = name if len(raw_content) > _LARGE_FILE_BYTES else name.partition("/")[0]
+            if part != previous_part:
+                part_starts.append(buffer.tell())
+                previous_part = part
             archive.writestr(zipfile.ZipInfo(name), raw_content)
-    return buffer.getvalue()
+        part_starts.append(buffer.tell())
+    archive_bytes = buffer.getvalue()
+    return [archive_bytes[start:end] for start, end in pairwise([*part_starts, len(archive_bytes)])]
 
 
 def _is_needed_to_run(name: str) -> bool:
@@ -158,6 +182,31 @@ def _repack_uncompressed(archive: bytes, omitted_prefixes: tuple[str, ...] = ())
             if not name.startswith(omitted_prefixes):
                 target.writestr(zipfile.ZipInfo(name), source.read(name))
     return buffer.getvalue()
+
+
+def _compress_parts(parts: Sequence[bytes], earlier_file: Path) -> bytes:
+    """Return an xz file with a stream for each part, copied from `earlier_file` if that has it."""
+    earlier_streams = _read_streams(earlier_file)
+    return b"".join(earlier_streams.get(part) or _compress(part) for part in parts)
+
+
+def _read_streams(file: Path) -> dict[bytes, bytes]:
+    """Return the streams of an xz file by their content, up to the first that we cannot reuse.
+
+    That is one that is damaged or has other settings, which the page may be unable to unpack.
+    """
+    streams = {}
+    header = _compress(b"any content")[:_XZ_HEADER_BYTES]
+    with contextlib.suppress(OSError, lzma.LZMAError):
+        rest = file.read_bytes()
+        while rest.startswith(header):
+            decompressor = lzma.LZMADecompressor()
+            content = decompressor.decompress(rest)
+            if not decompressor.eof:
+                break
+            streams[content] = rest.removesuffix(decompressor.unused_data)
+            rest = decompressor.unused_data
+    return streams
 
 
 def _compress(content: bytes) -> bytes:

@@ -94,7 +94,7 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     warnings.extend(find_missing_files(numbers, student_files))
     check_own_solutions(numbers)
     course, content_files = collect_site_content(numbers, student_files)
-    python_files = build_python_files(student_files)
+    python_files = build_python_files(student_files, folder)
     page_files = select_page_files(student_files)
     files = build_edition(course, python_files | page_files | content_files)
     write_edition(folder, files)
