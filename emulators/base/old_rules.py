@@ -122,6 +122,8 @@ class OldRules:
     """In rounds, it then does nothing to a message that is still on its way, or hastens it."""
     run_ends_during_fault = _rule(UNTIL_1_5)
     """It does so although the user keeps a device paused or holds a message."""
+    printing_affects_run = _rule(UNTIL_1_5)
+    """A message's `__str__` or a device's `leader` may read the clock or draw a random number."""
 
 
 NO_OLD_RULES = OldRules()

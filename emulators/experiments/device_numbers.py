@@ -13,8 +13,8 @@ from emulators.base.errors import Unresponsive
 from emulators.course.declaration import Picture
 from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
+from emulators.inspection.read_only import only_reading
 from emulators.properties.guarded_calls import interrupt_endless_loop
-from emulators.simulation.read_only import only_reading
 from emulators.visualization.annotations import get_kind, parse_annotations
 
 

@@ -22,12 +22,12 @@ from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.events.model import Observer, RawEvent
 from emulators.export.event_table import build_event_table
 from emulators.export.frozen_text import FrozenTexts
+from emulators.inspection.read_only import beside_run
 from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.config import OWN_CLOCKS_LABEL, RunConfig
 from emulators.runs.run import Result
 from emulators.runs.verdict import RunVerdict, verdict_of
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.stand_ins.output_capture import listening_to_output

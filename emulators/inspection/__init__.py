@@ -5,7 +5,8 @@ executes it. So the rest of the framework inspects programs through this package
 
 - Objects: start with `attributes`. `own_attributes` leaves out what our base classes store, and
   `safe_evaluation` evaluates expressions in a running program. `tolerant_readers` is the exception
-  to the rule: it does call accessors, on behalf of properties and test cases.
+  to the rule: it does call accessors, on behalf of properties and test cases. `read_only` keeps
+  such calls from changing the run.
 - Source: start with `source`, which reads and parses files. `syntax_trees` links running code to
   its syntax tree. `device_classes`, `lineage`, `class_source` and `imported_files` find out what a
   file defines and imports.

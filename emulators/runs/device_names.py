@@ -24,7 +24,7 @@ from emulators.course.layout import LectureLayout
 from emulators.Device import Device
 from emulators.events.event_text import EventDescriber
 from emulators.events.value_text import format_phrase
-from emulators.simulation.read_only import beside_run, only_reading
+from emulators.inspection.read_only import beside_run, only_reading
 from emulators.stand_ins.output_capture import suppress_output
 
 if TYPE_CHECKING:

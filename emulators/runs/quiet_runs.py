@@ -12,9 +12,9 @@ from emulators.base.deadlock_rules import QUIET_PERIOD
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.envelopes import Envelope
 from emulators.events.value_text import format_message
+from emulators.inspection.read_only import beside_run
 from emulators.simulation.live.requests import accepted_requests
 from emulators.simulation.live.timeouts import running_timeouts
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import SteppingEmulator
 
 

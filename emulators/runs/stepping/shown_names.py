@@ -26,6 +26,7 @@ from emulators.events.message_selectors import (
     normalize_label,
 )
 from emulators.events.message_texts import MessageTexts
+from emulators.inspection.read_only import beside_run
 from emulators.runs.config import RunConfig
 from emulators.runs.device_names import read_device_names
 from emulators.runs.stepping.action_syntax import describe_action, parse_rule
@@ -40,7 +41,6 @@ from emulators.runs.stepping.command_syntax import split_command
 from emulators.runs.stepping.stepper import Stepper
 from emulators.scenarios.actions import Action
 from emulators.simulation.live.requests import accepted_requests, describe_request, request_template
-from emulators.simulation.read_only import beside_run
 
 _COMMANDS_ON_DEVICES = (
     *("crash", "restart", "pause", "resume", "timeout", "cut", "partition", "isolate", "move"),

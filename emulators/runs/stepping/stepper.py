@@ -18,6 +18,7 @@ from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.events.header_schema import StoredViolation
 from emulators.events.model import Event, Trace, is_step_event
+from emulators.inspection.read_only import beside_run
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import check_message_class, parse_condition
@@ -25,7 +26,6 @@ from emulators.runs.stepping.device_state import format_attributes
 from emulators.runs.stepping.refusals import NOTHING_TO_UNDO
 from emulators.scenarios.actions import LIVE_FROM_START, Action, stays_live
 from emulators.simulation.faults.step_completion import find_interrupted_task, is_in_receive_all
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output

@@ -14,8 +14,8 @@ from emulators.course.layout import LectureLayout
 from emulators.events.model import RawEvent
 from emulators.explanation.tracing.executions import Cause, Execution
 from emulators.inspection.frames import find_running_call
+from emulators.inspection.read_only import beside_run
 from emulators.Medium import Medium
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.narration.batch_narration import BatchNarrator, DraftedStep

@@ -7,11 +7,11 @@ from functools import cache, cached_property, partial
 from inspect import isfunction
 from types import CodeType
 
+from emulators.inspection.read_only import beside_run
 from emulators.scenarios.workload import matches_selector
 from emulators.simulation.live import obstacles
 from emulators.simulation.live.requests import request_template
 from emulators.simulation.live.timeouts import running_timeouts
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import (
     DeviceView,

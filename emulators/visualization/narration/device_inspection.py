@@ -17,7 +17,7 @@ from msgspec.structs import replace
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
 from emulators.events.event_text import shorten
-from emulators.simulation.read_only import only_reading
+from emulators.inspection.read_only import only_reading
 from emulators.visualization.annotations import (
     STYLE_KEYS,
     format_annotation_value,

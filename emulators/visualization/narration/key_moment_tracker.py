@@ -24,7 +24,7 @@ from emulators.course.key_moments import KeyMoments, Turn
 from emulators.course.layout import LectureLayout
 from emulators.events.event_text import shorten
 from emulators.events.model import FAULT_NOTICE, Event, RawEvent, as_event, is_caused_by_user
-from emulators.simulation.read_only import beside_run
+from emulators.inspection.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import NO_ROW, EventRow, KeyMoment, Part, Sentence, Step
 from emulators.visualization.narration.event_sentences import join_sentences

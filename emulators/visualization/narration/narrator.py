@@ -28,10 +28,10 @@ from emulators.events.model import (
     is_step_event,
 )
 from emulators.explanation.tracing.printed_lines import is_printed_by_program
+from emulators.inspection.read_only import beside_run
 from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.simulation.faults.step_completion import is_in_receive_all
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.visualization.description import MESSAGE_STEP_KINDS, EventRow, Step

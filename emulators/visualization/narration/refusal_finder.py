@@ -12,11 +12,11 @@ from functools import cached_property
 from typing import NamedTuple
 
 from emulators.base.errors import Unresponsive, describe
+from emulators.inspection.read_only import beside_run
 from emulators.scenarios.workload import ClientRequest, Workload
 from emulators.simulation.faults.early_timeouts import timeout_refusal
 from emulators.simulation.live import obstacles
 from emulators.simulation.port import Port
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.description import DeviceView, Refusal

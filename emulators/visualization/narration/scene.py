@@ -15,8 +15,8 @@ from msgspec.structs import replace
 
 from emulators.base.source_locations import absolute_path
 from emulators.course.layout import LectureLayout
+from emulators.inspection.read_only import beside_run
 from emulators.simulation.port import Port
-from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.block_tree import Block
 from emulators.visualization.description import NOBODY, DeviceView

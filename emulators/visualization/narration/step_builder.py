@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from emulators.base.time_units import seconds
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.course.layout import LectureLayout
-from emulators.simulation.read_only import beside_run
+from emulators.inspection.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import (
     NOBODY,

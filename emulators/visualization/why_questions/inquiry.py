@@ -16,6 +16,7 @@ from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Picture
 from emulators.explanation import queries
 from emulators.explanation.answer import Why
+from emulators.inspection.read_only import beside_run, only_reading
 from emulators.kernel.scheduler import active_scheduler
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
@@ -24,7 +25,6 @@ from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.run_in_steps import config_with_branch
 from emulators.runs.stepping.stepper import Stepper
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
-from emulators.simulation.read_only import beside_run, only_reading
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.annotations import (

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import Any
 
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
+from emulators.kernel.thread_state import active_old_rules
 
 _THROWAWAY_DECISIONS = Seeded(0)
 """Supplies the random numbers inside `beside_run`, so that those of the run are not used up."""
@@ -30,7 +31,8 @@ class beside_run:  # noqa: N801
         scheduler = self._scheduler
         self._previous_scheduler = active_scheduler()
         self._saved_state = scheduler.current, scheduler.choices, scheduler.input_count
-        set_active_scheduler(scheduler)
+        if self._previous_scheduler is not scheduler:
+            set_active_scheduler(scheduler)
         scheduler.current = None
         scheduler.choices = _THROWAWAY_DECISIONS
 
@@ -38,7 +40,19 @@ class beside_run:  # noqa: N801
         """Restore the state of the scheduler, and the scheduler that was active before."""
         scheduler = self._scheduler
         scheduler.current, scheduler.choices, scheduler.input_count = self._saved_state
-        set_active_scheduler(self._previous_scheduler)
+        if self._previous_scheduler is not scheduler:
+            set_active_scheduler(self._previous_scheduler)
+
+
+def beside_printed_run() -> AbstractContextManager[None]:
+    """Return a context manager for the program's code that is called only to print a run.
+
+    A `__str__` that reads the clock would otherwise give another run than ``--quiet`` does.
+    """
+    scheduler = active_scheduler()
+    if scheduler is None or active_old_rules().printing_affects_run:
+        return nullcontext()
+    return beside_run(scheduler)
 
 
 class _ReadOnlyMedium:
