@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
+from functools import lru_cache
 from statistics import fmean
 from typing import TYPE_CHECKING, TypeVar
 
@@ -63,8 +64,10 @@ class LectureLayout:
         A label is the distinctive part of the class name, followed by the device's ring address if
         it has one. There are no labels if all devices have the same class, or are too many.
         """
-        class_names = [type(device).__name__ for device in devices]
-        if len(set(class_names)) < 2 or len(class_names) > MAX_DETAILED_DEVICES:
+        if len(devices) > MAX_DETAILED_DEVICES:
+            return {}
+        class_names = tuple([type(device).__name__ for device in devices])
+        if len(set(class_names)) < 2:
             return {}
         addresses = self._addresses(devices)
         addressed_classes = {class_names[index] for index in addresses}
@@ -92,7 +95,7 @@ class LectureLayout:
         if partners is None:
             return None
         try:
-            return tuple(dict.fromkeys(int(partner) for partner in partners))
+            return tuple(dict.fromkeys(map(int, partners)))
         except TypeError, ValueError:  # A student may keep something else in `neighbors`.
             return None
 
@@ -106,18 +109,15 @@ class LectureLayout:
         if ring := self._ring(devices):
             successors = ring[1:] + ring[:1]
             return tuple(zip(ring, successors, strict=True))
-        # The slice bounds the work for a network that is too large to be drawn with partners.
-        partner_lists = [self.partners(device) for device in devices[: MAX_DETAILED_DEVICES + 1]]
         if len(devices) > MAX_DETAILED_DEVICES:
             return None
-        channels = set()
-        for index, partners in enumerate(partner_lists):
+        partners_by_device = []
+        for device in devices:
+            partners = self.partners(device)
             if partners is None:
                 return None
-            for partner in partners:
-                if partner != index and 0 <= partner < len(devices):
-                    channels.add((min(index, partner), max(index, partner)))
-        return tuple(sorted(channels))
+            partners_by_device.append(partners)
+        return _connect_partners(tuple(partners_by_device))
 
     def positions(self, devices: Sequence[Device]) -> Positions:
         """Return the position of each device, or an empty tuple for the default layout.
@@ -237,7 +237,20 @@ class LectureLayout:
             warn(f"the picture is drawn without its {field}: {mistake}")
 
 
-def _distinguishing_words(class_names: Sequence[str]) -> list[list[str]]:
+@lru_cache(maxsize=16)
+def _connect_partners(
+    partners_by_device: tuple[tuple[int, ...], ...],
+) -> tuple[tuple[int, int], ...]:
+    channels = set()
+    for index, partners in enumerate(partners_by_device):
+        for partner in partners:
+            if partner != index and 0 <= partner < len(partners_by_device):
+                channels.add((min(index, partner), max(index, partner)))
+    return tuple(sorted(channels))
+
+
+@lru_cache(maxsize=16)
+def _distinguishing_words(class_names: tuple[str, ...]) -> list[list[str]]:
     """Split class names into words, and drop the leading words that they all share.
 
     GfsMaster and GfsChunkServer become ["Master"] and ["Chunk", "Server"]. No name loses its last
@@ -286,17 +299,22 @@ def matrix(
     root_rounded_down = math.isqrt(count)
     root_rounded_up = math.isqrt(count - 1) + 1
     for height in {root_rounded_down, root_rounded_up}:
-        cells = [divmod(index, height) for index in range(count)]
-        if partner_sets == [_in_same_row_or_column(cell, cells) for cell in cells]:
+        if partner_sets == _list_grid_partners(count, height):
+            cells = [divmod(index, height) for index in range(count)]
             max_x = max(1, (count - 1) // height)
             max_y = max(1, height - 1)
             return tuple((x / max_x, y / max_y) for x, y in cells)
     return ()
 
 
-def _in_same_row_or_column(cell: tuple[int, int], cells: Sequence[tuple[int, int]]) -> set[int]:
-    cell_x, cell_y = cell
-    return {index for index, (x, y) in enumerate(cells) if x == cell_x or y == cell_y}
+@lru_cache(maxsize=16)
+def _list_grid_partners(count: int, height: int) -> list[set[int]]:
+    """Return, for each device in a grid, the devices in its row and its column."""
+    cells = [divmod(index, height) for index in range(count)]
+    return [
+        {index for index, (x, y) in enumerate(cells) if x == cell_x or y == cell_y}
+        for cell_x, cell_y in cells
+    ]
 
 
 # -- default placements: on arcs by role, or on a ring by address

@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from emulators.base.phrases import replace_unprintable
 from emulators.Device import Device
+from emulators.events.copies import all_immutable
 from emulators.events.labels import apply_label, display_name
 from emulators.events.outlines import (
     Collection,
@@ -143,16 +144,13 @@ class _Formatter:
         node = value if type(value) in IMMUTABLE_TYPES else self._read_outline(value, parents)
         if type(node) in IMMUTABLE_TYPES:
             return format_scalar_if_fits(node, max_length, self._exact)
+        if type(node) is Collection and _is_flat(node):
+            return self._format_flat_if_fits(node, max_length)
         parents = (*parents, id(value))
         if text := self._fixed_text(node, max_length, parents):
             return text if len(text) <= max_length else None
         if type(node) is Collection and node.items and not _may_fit(node, max_length):
             return None
-        if type(node) is Collection and _is_flat(node):
-            # A fast path, because values such as vector clocks are formatted at every step.
-            opening, closing = _BRACKETS[node.kind]
-            text = opening + _SEPARATOR.join(map(str, node.items)) + closing
-            return text if len(text) <= max_length else None
 
         layout = self._make_layout(node, parents)
         texts = []
@@ -164,6 +162,20 @@ class _Formatter:
             texts.append(part_text)
             remaining -= len(part_text) + len(_SEPARATOR)
         text = layout.join(texts)
+        return text if len(text) <= max_length else None
+
+    def _format_flat_if_fits(self, collection: Collection, max_length: int) -> str | None:
+        """A fast path, because values such as vector clocks are formatted at every step."""
+        if not _may_fit(collection, max_length):
+            return None
+        texts = []
+        for item in collection.items:
+            text = format_scalar_if_fits(item, max_length, self._exact)
+            if text is None:
+                return None
+            texts.append(text)
+        opening, closing = _BRACKETS[collection.kind]
+        text = opening + _SEPARATOR.join(texts) + closing
         return text if len(text) <= max_length else None
 
     def _format_part_if_fits(self, part: _Part, max_length: int, parents: _Parents) -> str | None:
@@ -316,9 +328,9 @@ def _may_fit(collection: Collection, max_length: int) -> bool:
 
 
 def _is_flat(collection: Collection) -> bool:
-    """Return whether a collection holds nothing but small integers, as a vector clock does."""
+    """Return whether a collection has no label, and holds several scalars and nothing else."""
     items = collection.items
-    return len(items) > 1 and all(type(item) is int and item.bit_length() <= 64 for item in items)
+    return len(items) > 1 and not collection.label and all_immutable(map(type, items))
 
 
 def _is_participant(value: Any) -> bool:

@@ -24,14 +24,18 @@ def is_hook_variable(name: object) -> bool:
 
 
 @lru_cache(maxsize=1024)
-def _hook_variables(code: CodeType) -> list[str]:
-    names = (*code.co_varnames, *code.co_cellvars, *code.co_freevars)
+def _select_hook_variables(names: tuple[str, ...]) -> list[str]:
+    # The key is not the code, which takes long to hash.
     return [name for name in names if is_hook_variable(name)]
+
+
+def _hook_variables(code: CodeType) -> list[str]:
+    return _select_hook_variables(code.co_varnames + code.co_cellvars + code.co_freevars)
 
 
 def local_variables(frame: FrameType) -> dict[str, Any]:
     """Return the local variables of a frame, without those that the tracer has added."""
-    variables = dict(frame.f_locals)
+    variables = dict(frame.f_locals.items())  # Each lookup by name would search all names.
     for name in _hook_variables(frame.f_code):
         variables.pop(name, None)
     return variables

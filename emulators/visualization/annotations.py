@@ -24,7 +24,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
+from functools import lru_cache, partial
 from operator import attrgetter
 from typing import Any
 
@@ -283,6 +283,7 @@ def describe_annotation_value(annotation: Mark) -> str:
     return get_kind(annotation).describe(annotation)
 
 
+@lru_cache(maxsize=1024)
 def describe_briefly(annotation: Mark) -> str | None:
     """Return a text such as ``term 4`` or ``log: 3 items``, or None for an empty annotation."""
     if annotation.kind == "role":

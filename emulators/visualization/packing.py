@@ -14,8 +14,9 @@ of an earlier entry of the pool, in base 36. web/player/src/packing.ts reads the
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import lru_cache, partial
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
+from itertools import islice
 from typing import Any, NamedTuple
 
 from msgspec import Struct
@@ -33,7 +34,7 @@ def pack_description(value: object) -> dict[str, Any]:
     """Pack a tree of structs, named tuples and sequences into values that JSON can store."""
     packer = _Packer()
     with rare_garbage_collection(GC_THRESHOLD_MANY_RUNS):
-        packer.encode(value)
+        packer.encode([value])
     return {"types": packer.types, "pool": packer.pool}
 
 
@@ -59,31 +60,48 @@ class _Packer:
         self.types: list[dict[str, Any]] = []
         self.pool: list[Any] = []
         self._packed_types: dict[type, _PackedType] = {}
+        self._unused_references = _iter_references()
         self._references_by_entry: dict[str | tuple[Any, ...], str] = {}
+        self._references_by_struct: dict[Struct, str] = {}
         # The description keeps all of its objects alive, so no id is reused while it is packed.
         self._references_by_id: dict[int, str] = {}
 
-    def encode(self, value: Any) -> Any:
-        """Return a scalar as it is. Add any other value to the pool, and return its reference."""
+    def encode(self, values: Iterable[Any]) -> list[Any]:
+        """Return scalars as they are, and for other values their references into the pool."""
+        # This is the hot path. Most values are scalars or have been seen before, and need no call.
+        find = self._references_by_id.get
+        return [
+            value if type(value) in _SCALAR_TYPES else find(id(value)) or self._add(value)
+            for value in values
+        ]
+
+    def _add(self, value: Any) -> str:
+        """Add an object to the pool unless that has an equal one, and return its reference."""
         value_type = type(value)
-        if value_type in _SCALAR_TYPES:
-            return value
-        if isinstance(value, str):
-            return self._intern(str(value))
-        if reference := self._references_by_id.get(id(value)):
-            return reference
         if value_type is tuple or value_type is list:
-            type_index, parts = _TUPLE_TYPE_INDEX, value
+            reference = self._intern((_TUPLE_TYPE_INDEX, *self.encode(value)))
+        elif isinstance(value, Struct):
+            reference = self._add_struct(value)
+        elif isinstance(value, str):
+            reference = self._intern(str(value))
         else:
-            type_index, parts = self._take_apart(value)
-        # This is the hot path, and most parts are scalars. Testing for them here saves a call.
-        items = [part if type(part) in _SCALAR_TYPES else self.encode(part) for part in parts]
-        reference = self._intern((type_index, *items))
+            reference = self._add_fields(value)
         self._references_by_id[id(value)] = reference
         return reference
 
-    def _take_apart(self, value: object) -> tuple[int, list[Any]]:
-        """Return the index of an object's type, and its fields without the trailing defaults."""
+    def _add_struct(self, struct: Struct) -> str:
+        """Most structs equal an earlier one, and to look that up is faster than to take it apart."""
+        try:
+            reference = self._references_by_struct.get(struct)
+        except TypeError:  # It has mutable parts.
+            return self._add_fields(struct)
+        if reference is None:
+            reference = self._add_fields(struct)
+            self._references_by_struct[struct] = reference
+        return reference
+
+    def _add_fields(self, value: object) -> str:
+        """Add an object as its type and its fields, without the trailing defaults."""
         packed_type = self._packed_types.get(type(value))
         if packed_type is None:
             packed_type = self._register_type(type(value))
@@ -93,14 +111,14 @@ class _Packer:
             if fields[-1] != default:
                 break
             fields.pop()
-        return type_index, fields
+        return self._intern((type_index, *self.encode(fields)))
 
     def _intern(self, entry: str | tuple[Any, ...]) -> str:
         reference = self._references_by_entry.get(entry)
         if reference is None:
-            reference = _format_base_36(len(self.pool))
+            reference = next(self._unused_references)
             self._references_by_entry[entry] = reference
-            self.pool.append(entry if isinstance(entry, str) else list(entry))
+            self.pool.append(entry if type(entry) is str else list(entry))
         return reference
 
     def _register_type(self, cls: Any) -> _PackedType:
@@ -113,7 +131,7 @@ class _Packer:
             read_fields = partial(_read_attributes, field_names)
             defaults = []
         # Encoding a default may register other types, so the index is known only afterward.
-        encoded_defaults = [self.encode(default) for default in defaults]
+        encoded_defaults = self.encode(defaults)
         packed_type = _PackedType(len(self.types), read_fields, defaults[::-1])
         self._packed_types[cls] = packed_type
         self.types.append(
@@ -126,15 +144,12 @@ def _read_attributes(names: Iterable[str], value: object) -> list[Any]:
     return [getattr(value, name) for name in names]
 
 
-def _format_base_36(number: int) -> str:
-    prefix, last_digit = divmod(number, _BASE)
-    if prefix == 0:
-        return _DIGITS[last_digit]
-    return _format_prefix(prefix) + _DIGITS[last_digit]
-
-
-# References are numbered consecutively, so 36 of them in a row share a prefix.
-_format_prefix = lru_cache(maxsize=8)(_format_base_36)
+def _iter_references() -> Iterator[str]:
+    """Yield the numbers from 0 on, in base 36."""
+    yield from _DIGITS
+    for prefix in islice(_iter_references(), 1, None):
+        for digit in _DIGITS:
+            yield prefix + digit
 
 
 def unpack_description(data: Mapping[str, Any], kinds: Iterable[type]) -> Any:

@@ -82,6 +82,7 @@ def draw_text(text: str, ink: str = "", bold: bool = False, anchor: str = "start
     return Tile(width, LINE_HEIGHT, (shape,))
 
 
+@lru_cache(maxsize=4096)
 def draw_wrapped_text(
     text: str, width: float, ink: str = "", bold: bool = False, most: int = 3
 ) -> Rows:
@@ -230,9 +231,10 @@ def shift_shapes(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ..
     """Return copies of the shapes that are moved right by `x` and down by `y`."""
     if x == 0 and y == 0:
         return tuple(shapes)
-    return tuple(_shift_shape(shape, x, y) for shape in shapes)
+    return tuple([_shift_shape(shape, x, y) for shape in shapes])
 
 
+@lru_cache(maxsize=8192)
 def _shift_shape(shape: Shape, x: float, y: float) -> Shape:
     numbers = list(shape.at)
     # A box or a disc has only one point. Its other numbers are lengths, which must not change.

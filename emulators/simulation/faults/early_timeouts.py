@@ -8,7 +8,7 @@ then to the end of the next one, and so on, until it visibly reacts. The clock s
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from functools import partial
 from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
@@ -63,8 +63,8 @@ class EarlyTimeouts(Observer):
 
     def time_out(self, port: Port) -> None:
         """Make a device time out as soon as it waits. Raises `UsageError` if it cannot."""
-        if refusal := timeout_refusal(self._run, port, self.pending_devices):
-            raise UsageError(refusal)
+        if refusals := find_timeout_refusals(self._run, [port], self.pending_devices):
+            raise UsageError(refusals[port.index])
         self._request(port, MAX_CLOCK_ADVANCE, cause=None)
 
     def try_time_out(self, port: Port, max_advance: int | None) -> bool:
@@ -190,32 +190,42 @@ class EarlyTimeouts(Observer):
         self._run.timing.advance_device_time(port, duration)
 
 
-def timeout_refusal(
-    run: _TimedRun, port: Port, pending_devices: Collection[int], is_acting: bool = False
-) -> str:
-    """Return why the user cannot make a device time out, or an empty string if they can.
+def find_timeout_refusals(
+    run: _TimedRun,
+    ports: Iterable[Port],
+    pending_devices: Collection[int],
+    acting_port: object = None,
+) -> dict[int, str]:
+    """Return why the user cannot make a device time out, for those of `ports` where they cannot.
 
-    `pending_devices` already have an early timeout under way. `is_acting` says that the device is
+    `pending_devices` already have an early timeout under way. The device of `acting_port` is
     running right now, so that it may yet begin a wait with a timeout.
     """
-    if not _is_running(run, port):
-        return f"device {port.index} is not running"
-    if port.index in pending_devices:
-        return f"device {port.index} is about to time out; take a step first"
-    if is_acting or _may_have_timeout(run, port):
-        return ""
-    return f"device {port.index} {_NO_TIMER}"
+    # A device that is ready to run has not begun its wait yet, which may have a timeout as well.
+    scheduler = run.scheduler
+    timers = [item for _, _, item in scheduler.timers if not item.is_done]
+    scheduled_ports = {_get_owner(item) for item in (*scheduler.ready, *timers)}
+
+    refusals = {}
+    for port in ports:
+        index = port.index
+        if not _is_running(run, port):
+            refusals[index] = f"device {index} is not running"
+        elif index in pending_devices:
+            refusals[index] = f"device {index} is about to time out; take a step first"
+        elif port is acting_port or port in scheduled_ports:
+            continue
+        elif not _may_wait_without_timer(run, port):
+            refusals[index] = f"device {index} {_NO_TIMER}"
+    return refusals
 
 
-def _may_have_timeout(run: _TimedRun, port: Port) -> bool:
-    """Return whether a device may be in a wait that expires. In case of doubt, return True."""
+def _may_wait_without_timer(run: _TimedRun, port: Port) -> bool:
+    """Return whether a device may be in a wait that expires although the scheduler has no timer."""
     if port.timeout is not None or run.timing.ticks_to_next_round(port) is not None:
         return True
-    # A device that is ready to run has not begun its wait yet. And if each device has a clock
-    # of its own, the timers of a stopped clock are hidden.
-    if run.timing.has_own_clocks or _is_ready(run, port):
-        return True
-    return any(_belongs_to(item, port) and not item.is_done for _, _, item in run.scheduler.timers)
+    # If each device has a clock of its own, the timers of a stopped clock are hidden.
+    return run.timing.has_own_clocks
 
 
 def _is_running(run: _TimedRun, port: Port) -> bool:
@@ -231,5 +241,9 @@ def _is_ready(run: _TimedRun, port: Port) -> bool:
 
 
 def _belongs_to(item: Resumable, port: Port) -> bool:
-    """Return whether a task or timer is that of a device. The framework's timers have no owner."""
-    return getattr(item, "owner", None) is port
+    return _get_owner(item) is port
+
+
+def _get_owner(item: Resumable) -> object:
+    """Return the port of a task or timer. The framework's timers have none."""
+    return getattr(item, "owner", None)

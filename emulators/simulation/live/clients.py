@@ -17,7 +17,7 @@ from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.actions import Action
 from emulators.scenarios.workload import ClientRequest, StartedRequest, matches_selector
-from emulators.simulation.faults.early_timeouts import timeout_refusal
+from emulators.simulation.faults.early_timeouts import find_timeout_refusals
 from emulators.simulation.faults.step_completion import find_interrupted_task
 from emulators.simulation.live import obstacles
 from emulators.simulation.live.program_access import make_server
@@ -213,7 +213,7 @@ class ClientController(Observer):
     def _give_extra_turn(self, port: Port, job: _Job) -> None:
         """Let a worker look for work once more, before the messages of this round arrive."""
         is_queued = self._jobs.get(port.index) is job and job.step is None
-        if not is_queued or timeout_refusal(self._run, port, pending_devices=()):
+        if not is_queued or find_timeout_refusals(self._run, [port], pending_devices=()):
             return
         if duration := self._run.timing.ticks_to_next_round(port):
             self._run.timing.advance_device_time(port, duration)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import ast
 from collections import deque
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from itertools import islice
 from typing import Any
 
@@ -56,12 +57,14 @@ def _get_governed_lines(condition: Statement) -> range:
     return range(body[0].lineno, last_line + 1)
 
 
+@lru_cache(maxsize=256)
 def is_null_check(condition: Statement) -> bool:
     """Return whether a condition has the form ``if message`` or ``if message is not None``."""
     source = ast.unparse(condition.nodes[0])
     return source.removesuffix(" is not None").isidentifier()
 
 
+@lru_cache(maxsize=256)
 def is_destination_filter(condition: Statement) -> bool:
     """Return whether a condition has a form like ``if other != self.index``, as in a broadcast."""
     node = condition.nodes[0]

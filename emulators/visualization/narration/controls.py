@@ -145,7 +145,8 @@ class ControlTracker:
             if device in timer_by_device:
                 continue
             device_class = type(self._run.ports[device].device)
-            if self._get_hidden_code(device_class).isdisjoint(code_objects):
+            hidden_code = self._get_hidden_code(device_class)
+            if not hidden_code or hidden_code.isdisjoint(code_objects):  # Code is slow to hash.
                 timer_by_device[device] = RunningTimer(device, began, due)
 
         timers = tuple(timer_by_device.values())

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
-from functools import cache
+from functools import cache, lru_cache
 from types import FrameType
 from typing import Any, NamedTuple
 
@@ -105,9 +105,7 @@ class DeviceInspector:
         """Return a line of a file as a `Place`, and add the file to `files`. None if not shown."""
         if not self.is_shown(file):
             return None
-        folder, name = os.path.split(file)
-        if folder != self.main_folder:
-            name = f"{os.path.basename(folder)}/{name}".lstrip("/")
+        name = _name_file(file, self.main_folder)
         self.files[name] = file
         return Place(name, line)
 
@@ -123,12 +121,15 @@ class DeviceInspector:
         """Return what the lecture declares for a device, overridden by its ``appearance()``."""
         custom = self._read_custom_appearance(device)
         declared = self._read_declared_appearance("marks", device)
-        word_for_final = format_annotation_value(self._layout.picture.final)  # such as "committed"
         annotations = tuple(
-            replace(annotation, final=word_for_final) if annotation.kind == "cells" else annotation
+            self._add_word_for_final(annotation) if annotation.kind == "cells" else annotation
             for annotation in merge_annotations(declared.marks, custom.marks)
         )
         return _Appearance({**declared.style, **custom.style}, annotations)
+
+    def _add_word_for_final(self, cells: Mark) -> Mark:
+        """Tell an annotation what the lecture calls a final cell, such as "committed"."""
+        return replace(cells, final=format_annotation_value(self._layout.picture.final))
 
     def _read_custom_appearance(self, subject: Any) -> _Appearance:
         """Call ``appearance()`` of a device or a message. If that fails, the error is its text."""
@@ -172,6 +173,14 @@ class DeviceInspector:
             )
         except (Exception, Unresponsive) as error:
             return make_unreadable_state(safe_str(error))
+
+
+@lru_cache(maxsize=256)
+def _name_file(file: str, main_folder: str) -> str:
+    folder, name = os.path.split(file)
+    if folder == main_folder:
+        return name
+    return f"{os.path.basename(folder)}/{name}".lstrip("/")
 
 
 def _parse_appearance(result: Any, device_count: int | None = None) -> _Appearance:

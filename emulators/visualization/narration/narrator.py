@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import os
 import sys
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable
 from types import FrameType
 from typing import NamedTuple
@@ -127,7 +128,8 @@ class Narrator(Observer, ProgramRewriter):
         """The last step that was closed. The user may still act at it."""
         self._send_series = SendSeries()
         self._last_row_by_device: dict[int, EventRow] = {}
-        self._held_messages: set[int] = set()
+        self._held_messages: tuple[int, ...] = ()
+        """In ascending order. All steps share this tuple until it changes."""
 
     def rewrite(self, original: ProgramCode | None) -> ProgramCode:
         """Return the program with the hooks of the tracer."""
@@ -283,9 +285,9 @@ class Narrator(Observer, ProgramRewriter):
         serial = 0 if envelope is None else envelope[SERIAL]
         step = self.step_count if self._run.is_user_acting else self._get_current_step()
         if kind == "hold":
-            self._held_messages.add(serial)
+            self._set_held(serial, is_held=True)
         elif kind == "release":
-            self._held_messages.discard(serial)
+            self._set_held(serial, is_held=False)
         if step in self.steps:  # The user acts at a step that has been described already.
             self.steps[step] = self._add_held_messages(self.steps[step])
 
@@ -295,8 +297,17 @@ class Narrator(Observer, ProgramRewriter):
             return
         self.key_moments.note_notice(notice, self._row_builder.find_message_row(serial), step)
 
+    def _set_held(self, serial: int, *, is_held: bool) -> None:
+        held = self._held_messages
+        start = bisect_left(held, serial)
+        end = bisect_right(held, serial)
+        if is_held and start == end:
+            self._held_messages = (*held[:start], serial, *held[end:])
+        elif not is_held and start < end:
+            self._held_messages = held[:start] + held[end:]
+
     def _add_held_messages(self, step: Step) -> Step:
-        held = tuple(sorted(self._held_messages))
+        held = self._held_messages
         return step if held == step.held else replace(step, held=held)
 
     def on_output(self, text: str, writer: FrameType) -> None:
@@ -349,7 +360,7 @@ class Narrator(Observer, ProgramRewriter):
 
         self._controls.note_event(kind)
         if kind in ("lose", "pick"):  # These end a hold without a release.
-            self._held_messages.discard(subject[SERIAL])
+            self._set_held(subject[SERIAL], is_held=False)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note_event(classify_for_flags(event), device)
         elif kind == "live":  # It may bring back the devices that have finished.
@@ -468,7 +479,7 @@ class Narrator(Observer, ProgramRewriter):
             return OpenStep(row, place)
 
         # The step is a send, so the device is captured now, before it goes on.
-        snapshot = self.scene.take_snapshot(device, frames)
+        snapshot = self._step_builder.inspect_sender(row, frames)
         follows_receipt = previous_row is not None and previous_row.kind == "receive"
         reason = self._handling.add_send(row, frames, snapshot, follows_receipt)
         if reason is not None:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from emulators.base.errors import Unresponsive, describe
 from emulators.inspection.read_only import beside_run
 from emulators.scenarios.workload import ClientRequest, Workload
-from emulators.simulation.faults.early_timeouts import timeout_refusal
+from emulators.simulation.faults.early_timeouts import find_timeout_refusals
 from emulators.simulation.live import obstacles
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
@@ -86,7 +86,7 @@ class RefusalFinder:
         has_ended = bool(self._run.scheduler.stop_reason)
         # A run that has ended may be closed already, and closing it ends the waits of its devices.
         if len(views) <= MAX_INSPECTED_DEVICES and not has_ended:
-            refusals += self._iter_refused_timeouts()
+            refusals += self._list_refused_timeouts()
         refusals += self._iter_refused_pauses()
         if has_ended:  # An action at the end is carried out at the step before.
             refusals += [refusal for refusal in self._last_refusals if refusal not in refusals]
@@ -159,9 +159,10 @@ class RefusalFinder:
                 return reason
         return _ask_lecture(request.unavailable, port.device)
 
-    def _iter_refused_timeouts(self) -> Iterator[Refusal]:
+    def _list_refused_timeouts(self) -> list[Refusal]:
         run = self._run
-        reason_for_all = obstacles.explain_missing_timers(run)
+        if reason_for_all := obstacles.explain_missing_timers(run):
+            return [Refusal(index, "timeout", reason_for_all) for index in run.ports]
         pending = run.pending_timeouts if isinstance(run, SteppingEmulator) else ()
         # A device that is about to make its next step is in no queue, and its wait is not known.
         task = run.scheduler.current_task()
@@ -169,11 +170,8 @@ class RefusalFinder:
         if task is not None and task.alive and not task.wait_reason:
             acting_port = task.owner
 
-        for index, port in run.ports.items():
-            is_acting = port is acting_port
-            reason = reason_for_all or timeout_refusal(run, port, pending, is_acting=is_acting)
-            if reason:
-                yield Refusal(index, "timeout", reason)
+        reasons = find_timeout_refusals(run, run.ports.values(), pending, acting_port)
+        return [Refusal(index, "timeout", reason) for index, reason in reasons.items()]
 
     def _iter_refused_pauses(self) -> Iterator[Refusal]:
         """Yield a refusal for each paused device: to pause it again, or to resume it."""

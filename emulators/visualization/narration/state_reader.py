@@ -16,7 +16,7 @@ import queue
 from collections import Counter, deque
 from collections.abc import Callable, Collection, Iterable, Mapping, Reversible, Sequence
 from enum import Enum
-from functools import cache, partial
+from functools import cache, lru_cache, partial
 from itertools import islice
 from types import (
     BuiltinFunctionType,
@@ -185,6 +185,8 @@ class DeviceStateReader:
         value_type = type(value)
         if value_type in IMMUTABLE_TYPES:
             return make_leaf(name, format_value(value, _MAX_TEXT_LENGTH), depth, constant=value)
+        if value_type is list and self._is_unchanged_flat_list(value, budget, previous):
+            return previous
         kind = self._get_node_kind(value_type)
         if kind == HIDDEN:
             return _HIDDEN_NODE
@@ -202,6 +204,18 @@ class DeviceStateReader:
         if previous.value_type is not value_type or previous.budget != budget:
             previous = EMPTY_STATE
         return self._read_composite(name, value, depth, budget, previous)
+
+    def _is_unchanged_flat_list(self, value: list[Any], budget: int, previous: StateNode) -> bool:
+        """Return whether a list has the constants of `previous`, as most rows of a table do."""
+        entries = previous.constant_entries
+        return (
+            entries is not None
+            and previous.value_type is list
+            and previous.budget == budget
+            and len(value) == len(entries) == previous.size
+            and id(value) not in self._attribute_name_by_id
+            and _are_same(entries, value)
+        )
 
     def _refer_to_attribute(
         self, name: Any, value: Any, depth: int, previous: StateNode
@@ -398,8 +412,22 @@ def _name_entries(kind: str, keys: Sequence[Any]) -> Sequence[str]:
     if kind not in COLLECTION_KINDS:
         return keys
     if isinstance(keys, range):
-        return [f"[{index}]" for index in keys]
-    return _number_duplicates([f"[{format_value(key, _MAX_TEXT_LENGTH)}]" for key in keys])
+        return _name_indices(keys)
+    # Keys of other types may change, or be equal and yet read differently, as 0.0 and -0.0 do.
+    names = [_name_plain_key(key) if type(key) in (int, str) else _name_key(key) for key in keys]
+    return _number_duplicates(names)
+
+
+@lru_cache(maxsize=256)
+def _name_indices(indices: range) -> tuple[str, ...]:
+    return tuple(f"[{index}]" for index in indices)
+
+
+def _name_key(key: object) -> str:
+    return f"[{format_value(key, _MAX_TEXT_LENGTH)}]"
+
+
+_name_plain_key = lru_cache(maxsize=4096)(_name_key)
 
 
 def _number_duplicates(names: list[str]) -> list[str]:
@@ -429,4 +457,4 @@ def _are_same_nodes(parts: Mapping[Any, StateNode], others: Mapping[Any, StateNo
 def _are_same(objects: Iterable[Any], others: Iterable[Any]) -> bool:
     """Return whether two sequences hold identical objects, as far as both reach."""
     # `map` is faster than a generator, and this is the hot path.
-    return all(map(operator.is_, objects, others, strict=False))
+    return all(map(operator.is_, objects, others))

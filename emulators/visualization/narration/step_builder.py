@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from enum import Enum, auto
+from types import FrameType
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -94,6 +95,8 @@ class StepBuilder:
         self._last_takeover: object = None
         """The latest `ScheduleTakeover` that was seen to have begun."""
         self._step_after_takeover: int | None = None
+        self._snapshot_at_send: tuple[int, DeviceSnapshot] | None = None
+        """The number of a send's step, and its device as the step before it has last seen it."""
 
     def note_takeover(self, number: int) -> None:
         """Remember the step that begins if a search has taken over the run since the last one."""
@@ -101,6 +104,15 @@ class StepBuilder:
         if takeover is not None and takeover is not self._last_takeover and takeover.has_begun:
             self._last_takeover = takeover
             self._step_after_takeover = number
+
+    def inspect_sender(self, send: EventRow, frames: Sequence[FrameType]) -> DeviceSnapshot:
+        """Return a snapshot of the device whose `frames` begin a step with a send."""
+        assert send.device is not None
+        if self._snapshot_at_send is not None:
+            number, snapshot = self._snapshot_at_send
+            if number == send.step:
+                return snapshot
+        return self._scene.take_snapshot(send.device, frames)
 
     def draft_step(
         self,
@@ -170,6 +182,8 @@ class StepBuilder:
             snapshot = send_snapshot  # What changes between two sends belongs to the second.
         elif is_running and (frames := get_program_frames()):
             snapshot = self._scene.take_snapshot(open_step.actor, frames)
+            if open_step.is_followed_by_send:  # The device stands at that send now.
+                self._snapshot_at_send = (open_step.event.step + 1, snapshot)
         else:
             snapshot = self._scene.take_snapshot(open_step.actor)
 

@@ -14,7 +14,9 @@ from collections import deque
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import Any
+
+from msgspec import Struct
 
 from emulators.inspection.attributes import (
     ENGINE_AUTHOR,
@@ -30,19 +32,11 @@ _DEFAULT_BUDGET = 1024
 _MAX_DEPTH = 3
 
 
-class StoredMessage(NamedTuple):
+class StoredMessage(Struct, frozen=True):
     """A message in a collection. `queue` is the innermost list or deque around it, or None."""
 
     message: MessageStub
     queue: object
-
-
-class _Candidate(NamedTuple):
-    """A value to search, whether it lies in a collection, and the innermost queue around it."""
-
-    value: Any
-    is_in_collection: bool = False
-    queue: object = None
 
 
 def find_stored_messages(
@@ -53,19 +47,23 @@ def find_stored_messages(
     The search is breadth-first, and stops descending after about `budget` values.
     """
     stored: dict[int, StoredMessage] = {}
-    level = [_Candidate(value) for value in values if type(value) not in IMMUTABLE_TYPES]
+    # The values come in groups: whether they lie in a collection, and the innermost queue around.
+    level: list[tuple[Iterable[Any], bool, object]] = [(values, False, None)]
     for _ in range(_MAX_DEPTH + 1):
-        next_level = []
-        for candidate in level:
-            value = candidate.value
-            base: Any = _find_searchable_base(type(value))  # type: ignore[arg-type]
-            if base is MessageStub:
-                if candidate.is_in_collection:
-                    stored[id(value)] = StoredMessage(value, candidate.queue)
-            elif base is not None and budget > 0:
-                parts = _list_parts(value, base)
-                budget -= len(parts)
-                next_level += _make_part_candidates(candidate, base, parts)
+        next_level: list[tuple[Iterable[Any], bool, object]] = []
+        for siblings, is_in_collection, queue in level:
+            for value in siblings:
+                if type(value) in IMMUTABLE_TYPES:
+                    continue
+                base: Any = _find_searchable_base(type(value))  # type: ignore[arg-type]
+                if base is MessageStub:
+                    if is_in_collection:
+                        stored[id(value)] = StoredMessage(value, queue)
+                elif base is not None and budget > 0:
+                    parts = _list_parts(value, base)
+                    budget -= len(parts)
+                    inner_queue = value if base is list or base is deque else queue
+                    next_level.append((parts, is_in_collection or base is not object, inner_queue))
         level = next_level
     return stored
 
@@ -96,20 +94,6 @@ def _list_parts(value: Any, base: Any) -> list[Any]:
     else:
         entries = base.__iter__(value)
     return list(islice(entries, _MAX_ENTRIES))
-
-
-def _make_part_candidates(parent: _Candidate, base: type, parts: Iterable[Any]) -> list[_Candidate]:
-    """Return candidates for the parts of a value, except those that cannot hold a message.
-
-    `base` is the built-in collection class of the value, or `object` if it is no collection.
-    """
-    is_in_collection = parent.is_in_collection or base is not object
-    queue = parent.value if base in (list, deque) else parent.queue
-    return [
-        _Candidate(part, is_in_collection, queue)
-        for part in parts
-        if type(part) not in IMMUTABLE_TYPES
-    ]
 
 
 def find_dequeued_messages(entries: Sequence[StoredMessage]) -> list[int]:

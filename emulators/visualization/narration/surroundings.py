@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.base.errors import Unresponsive
@@ -41,6 +42,7 @@ class SurroundingsReader:
         self._run = run
         self._layout = layout
         self._student_calls = student_calls
+        self._circle = _round_positions(tuple(circle(len(run.ports))))
         self._stands_in_column = self._should_stand_in_column(inspector)
 
     def _should_stand_in_column(self, inspector: DeviceInspector) -> bool:
@@ -99,8 +101,8 @@ class SurroundingsReader:
         if positions:
             return _round_positions(positions)
         if len(run.ports) > MAX_DETAILED_DEVICES and previous.places:
-            return previous.places  # A large circle is too slow to compute at every step.
-        return _round_positions(circle(len(run.ports)))
+            return previous.places
+        return self._circle
 
     def _read_blocks(
         self, miners: Mapping[str, int], sent_blocks: Iterable[Block]
@@ -120,5 +122,6 @@ class SurroundingsReader:
             return ()
 
 
-def _round_positions(positions: Iterable[tuple[float, float]]) -> _Positions:
+@lru_cache(maxsize=16)
+def _round_positions(positions: _Positions) -> _Positions:
     return tuple((round(x, _POSITION_DIGITS), round(y, _POSITION_DIGITS)) for x, y in positions)

@@ -104,6 +104,7 @@ def choose_visible_range(center: int, columns: int, first: int, last: int) -> ra
     return range(start, min(last, start + columns))
 
 
+@lru_cache(maxsize=1024)
 def measure_cell(cell: Cell, has_caption: bool = True) -> float:
     """Return the width of a cell. If it `has_caption`, the caption stands below its text."""
     text_width = measure_rounded(cell.text, bold=True)
@@ -113,6 +114,7 @@ def measure_cell(cell: Cell, has_caption: bool = True) -> float:
     return round(width, 2)
 
 
+@lru_cache(maxsize=1024)
 def measure_one_line_cell(cell: Cell) -> float:
     """Return the width of a cell whose caption is abbreviated and stands beside its text."""
     width = measure_cell(cell, has_caption=False) + _draw_inline_caption(cell.caption).width

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import NamedTuple
 
-from emulators.visualization.description import Change, DeviceView, Mark, StateLine, Step
+from msgspec import Struct
+
+from emulators.visualization.description import DeviceView, Mark, Step
 
 _LONG_COLLECTION = re.compile(r"([\d,]+ entr(?:y|ies)), the last \d+:")
 """The heading of a long collection in a state. A table shows only the count from it."""
 
 
-class _Attribute(NamedTuple):
+class _Attribute(Struct):
     line: int
     """The index of its first line in the device's state."""
     text: str
@@ -28,19 +29,31 @@ class ChangedAttributes:
     def __init__(self) -> None:
         self._first_texts: dict[tuple[int, str], str] = {}
         self._changed_names: set[str] = set()
+        self._views: dict[int, DeviceView] = {}
+        self._annotations: dict[int, tuple[Mark, ...]] = {}
 
     def update(self, step: Step) -> list[tuple[Mark, ...]]:
         """Take a step into account, and return the annotations for each of its devices.
 
         They show the attributes that have changed so far, in this device or in any other.
         """
-        attributes_by_device = [_read_attributes(view.state, view.changed) for view in step.devices]
-        for device, attributes in enumerate(attributes_by_device):
-            for name, attribute in attributes.items():
+        new_views = {
+            device: view
+            for device, view in enumerate(step.devices)
+            if view is not self._views.get(device)
+        }
+        self._views |= new_views
+        name_count = len(self._changed_names)
+        for device, view in new_views.items():
+            for name, attribute in _read_attributes(view).items():
                 first_text = self._first_texts.setdefault((device, name), attribute.text)
                 if attribute.has_just_changed or attribute.text != first_text:
                     self._changed_names.add(name)
-        return [self._make_annotations(attributes) for attributes in attributes_by_device]
+
+        has_new_column = len(self._changed_names) > name_count
+        for device, view in (self._views if has_new_column else new_views).items():
+            self._annotations[device] = self._make_annotations(_read_attributes(view))
+        return [self._annotations[device] for device in range(len(step.devices))]
 
     def _make_annotations(self, attributes: dict[str, _Attribute]) -> tuple[Mark, ...]:
         return tuple(
@@ -57,22 +70,20 @@ def find_attribute_line(view: DeviceView, name: str) -> int | None:
     """
     if view.marks:
         return None
-    attribute = _read_attributes(view.state, view.changed).get(name)
+    attribute = _read_attributes(view).get(name)
     return None if attribute is None else attribute.line
 
 
 @lru_cache(maxsize=64)
-def _read_attributes(
-    state: tuple[StateLine, ...], changes: tuple[Change, ...]
-) -> dict[str, _Attribute]:
+def _read_attributes(view: DeviceView) -> dict[str, _Attribute]:
     """Return the top-level attributes in a device's state, by name.
 
     An attribute counts as changed if any of its lines has, including those of its items.
     """
-    changed_lines = {change.line for change in changes}
+    changed_lines = {change.line for change in view.changed}
     attributes: dict[str, _Attribute] = {}
     name = ""
-    for index, line in enumerate(state):
+    for index, line in enumerate(view.state):
         if line.is_function:  # Only local variables follow.
             break
         if line.depth == 0:
@@ -81,6 +92,6 @@ def _read_attributes(
             text = heading.group(1) if heading else line.text
             attributes[name] = _Attribute(index, text, has_just_changed=False)
         if index in changed_lines:
-            attributes[name] = attributes[name]._replace(has_just_changed=True)
+            attributes[name].has_just_changed = True
     attributes.pop("", None)  # A line without a name only counts further attributes.
     return attributes

@@ -111,14 +111,9 @@ class ColumnTableBuilder:
             self._attributes = None
             self._survey = TableSurvey(self._expects_growth)
             self._plans = None
-        rows = build_device_rows(step)
         if self._attributes is None:
-            return rows
-        annotations_by_device = self._attributes.update(step)
-        return tuple(
-            row._replace(marks=annotations)
-            for row, annotations in zip(rows, annotations_by_device, strict=True)
-        )
+            return build_device_rows(step)
+        return build_device_rows(step, self._attributes.update(step))
 
 
 def _has_annotations(step: Step) -> bool:

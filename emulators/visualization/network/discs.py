@@ -60,6 +60,7 @@ class _DiscStyle(NamedTuple):
     dash: str
 
 
+@lru_cache(maxsize=256)
 def draw_disc(
     view: DeviceView, radius: float, is_acting: bool, is_guilty: bool
 ) -> tuple[Shape, ...]:

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.visualization.annotations import NO_VALUE, describe_annotation_value
@@ -69,7 +70,7 @@ class DeviceStatus(NamedTuple):
         return measure_rounded(self.text, self.bold) + padding
 
 
-class DeviceRow(NamedTuple):
+class DeviceRow(Struct, frozen=True, cache_hash=True):
     """Everything that a table shows of a device, apart from its disc.
 
     `name` is a word such as ``client``, and the `statuses` come in the order of their importance.
@@ -87,22 +88,35 @@ class DeviceRow(NamedTuple):
 # -- What a row shows
 
 
-def build_device_rows(step: Step) -> tuple[DeviceRow, ...]:
-    """Return the row of each device in a step. Roles and held items become statuses."""
+def build_device_rows(
+    step: Step, annotations_by_device: Sequence[tuple[Mark, ...]] | None = None
+) -> tuple[DeviceRow, ...]:
+    """Return the row of each device in a step. Roles and held items become statuses.
+
+    `annotations_by_device` fill the columns instead of the devices' own annotations.
+    """
     problems = _describe_link_problems(step)
-    rows = []
-    for view in step.devices:
-        kind = get_device_kind(view)
-        row = DeviceRow(
-            name="" if is_kind_redundant(view) else kind,
-            statuses=_list_statuses(view, problems.get(view.index, "")),
-            end_text=view.condition if _has_ended_normally(view) else "",
-            marks=tuple(mark for mark in view.marks if mark.kind not in ("role", "holds")),
-            text="" if view.text == kind else view.text,
-            is_down=view.is_down,
-        )
-        rows.append(row)
-    return tuple(rows)
+    if annotations_by_device is None:
+        annotations_by_device = [view.marks for view in step.devices]
+    return tuple(
+        _build_device_row(view, annotations, problems.get(view.index, ""))
+        for view, annotations in zip(step.devices, annotations_by_device, strict=True)
+    )
+
+
+@lru_cache(maxsize=256)
+def _build_device_row(
+    view: DeviceView, annotations: tuple[Mark, ...], link_problem: str
+) -> DeviceRow:
+    kind = get_device_kind(view)
+    return DeviceRow(
+        name="" if is_kind_redundant(view) else kind,
+        statuses=_list_statuses(view, link_problem),
+        end_text=view.condition if _has_ended_normally(view) else "",
+        marks=tuple(mark for mark in annotations if mark.kind not in ("role", "holds")),
+        text="" if view.text == kind else view.text,
+        is_down=view.is_down,
+    )
 
 
 def _describe_link_problems(step: Step) -> dict[int, str]:
