@@ -33,7 +33,7 @@ from msgspec.structs import replace
 from emulators.base.phrases import listed, plural
 from emulators.base.usage_error import closest_match
 from emulators.events.value_text import format_phrase
-from emulators.visualization.description import Cell, Mark
+from emulators.visualization.description import Cell, DeviceView, Mark
 
 STYLE_KEYS = ("text", "color", "shape", "name")
 """The keys of an appearance that are not annotations, but change how the device itself looks."""
@@ -252,6 +252,11 @@ def is_log(annotation: Mark) -> bool:
 def count_final_cells(annotation: Mark) -> int:
     """Return how many cells at the start of a log are final. In a queue or a set, none is."""
     return annotation.numbers[0] if is_log(annotation) else 0
+
+
+def has_annotations(views: Iterable[DeviceView]) -> bool:
+    """Return whether any of some devices has an annotation."""
+    return any(map(attrgetter("marks"), views))
 
 
 def has_held_item(annotations: Iterable[Mark]) -> bool:

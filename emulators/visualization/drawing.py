@@ -106,11 +106,12 @@ def get_device_color(device: int | None) -> str:
 @lru_cache(maxsize=4096)
 def measure_text(text: str, bold: bool = False) -> float:
     """Return an upper bound for the width of a text in em, without asking a real font."""
-    width = sum(_measure_character(character) for character in text)
+    width = sum(map(_measure_character, text))
     scale = _BOLD_FACTOR if bold else 1.0
     return width * scale
 
 
+@lru_cache(maxsize=1024)
 def _measure_character(character: str) -> float:
     if character in _CHARACTER_WIDTHS:
         return _CHARACTER_WIDTHS[character]

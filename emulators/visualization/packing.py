@@ -90,7 +90,7 @@ class _Packer:
         return reference
 
     def _add_struct(self, struct: Struct) -> str:
-        """Most structs equal an earlier one, and to look that up is faster than to take it apart."""
+        """Most structs equal an earlier one, which is found without taking them apart."""
         try:
             reference = self._references_by_struct.get(struct)
         except TypeError:  # It has mutable parts.

@@ -12,6 +12,7 @@ from functools import cache, lru_cache
 from types import FrameType
 from typing import Any, NamedTuple
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.base.errors import Unresponsive, safe_str
@@ -30,7 +31,7 @@ from emulators.visualization.narration.state import EMPTY_STATE, StateNode, make
 from emulators.visualization.narration.state_reader import DeviceStateReader, FramesByTask
 
 
-class DeviceSnapshot(NamedTuple):
+class DeviceSnapshot(Struct, frozen=True):
     """What can be seen of a device at one point of a run."""
 
     style: Mapping[str, str]

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from emulators.base.device_names import choose_name
 from emulators.events.model import RawEvent, is_switch_off
-from emulators.visualization.annotations import flag_changes
+from emulators.visualization.annotations import flag_changes, has_annotations
 from emulators.visualization.description import Change, DeviceView, Mark, Place
 from emulators.visualization.narration.device_inspection import DeviceSnapshot
 from emulators.visualization.narration.state import VALUE
@@ -76,7 +76,7 @@ def build_device_view(
         index=index,
         label=_choose_label(index, name),
         name=name,
-        flags=tuple(flag for flag in _STATUS_BY_FLAG if flag in flags),
+        flags=tuple([flag for flag in _STATUS_BY_FLAG if flag in flags]),
         condition=_describe_status(flags, look.place),
         marks=annotations,
         state=look.state.lines,
@@ -151,13 +151,12 @@ def has_visible_change(
 
     In a run without any annotations, the picture shows attributes instead, so those count too.
     """
-    has_annotations = any(view.marks for view in new_views)
     for index in indices:
         old = old_views[index]
         new = new_views[index]
         if _get_visible_features(old) != _get_visible_features(new):
             return True
-        if not has_annotations and old.attribute_lines != new.attribute_lines:
+        if old.attribute_lines != new.attribute_lines and not has_annotations(new_views):
             return True
     return False
 

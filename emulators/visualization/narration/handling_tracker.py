@@ -10,6 +10,8 @@ import sys
 from collections.abc import Callable, Mapping
 from types import FrameType
 
+from msgspec.structs import replace
+
 from emulators.events.envelopes import DESTINATION, SERIAL
 from emulators.events.model import RawEvent
 from emulators.explanation.tracing.executions import Execution
@@ -151,4 +153,4 @@ class HandlingTracker:
             return
         for number, silence in reason_finder.explain_silences().items():
             if number in drafts and number in self._steps:
-                self._revise_step(self._steps[number], drafts[number]._replace(silence=silence))
+                self._revise_step(self._steps[number], replace(drafts[number], silence=silence))

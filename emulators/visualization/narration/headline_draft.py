@@ -7,7 +7,8 @@ therefore keeps the drafts of recent steps, adds to them, and composes their hea
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+
+from msgspec import Struct
 
 from emulators.base.device_names import Names
 from emulators.visualization.description import DeviceView, EventRow
@@ -15,7 +16,7 @@ from emulators.visualization.narration.broadcasts import SendSeries
 from emulators.visualization.narration.reasons import Silence
 
 
-class HeadlineDraft(NamedTuple):
+class HeadlineDraft(Struct, frozen=True):
     """Everything that is known about a step and may appear in its sentences."""
 
     events: Sequence[EventRow]

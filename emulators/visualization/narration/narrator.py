@@ -14,8 +14,8 @@ import sys
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable
 from types import FrameType
-from typing import NamedTuple
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.course.declaration import Picture
@@ -57,7 +57,7 @@ from emulators.visualization.narration.step_tracer import StepTracer
 from emulators.visualization.run_result import describe_result
 
 
-class _ClosedStep(NamedTuple):
+class _ClosedStep(Struct, frozen=True):
     """A step that has been described, with what is needed to open it again."""
 
     step: OpenStep
@@ -507,7 +507,7 @@ class Narrator(Observer, ProgramRewriter):
 
         number = step.event.step
         if self.is_wanted(number):
-            self._describe_step(number, step._replace(is_followed_by_send=is_followed_by_send))
+            self._describe_step(number, replace(step, is_followed_by_send=is_followed_by_send))
         else:
             self._first_open_row = len(self.rows)
 
@@ -546,7 +546,7 @@ class Narrator(Observer, ProgramRewriter):
         return DetailLevel.NAMES
 
     def _revise_step(self, step: Step, draft: HeadlineDraft) -> None:
-        draft = draft._replace(may_name_attributes=self.names_attributes)
+        draft = replace(draft, may_name_attributes=self.names_attributes)
         headline, aside = compose_headline(draft)
         self.steps[step.number] = replace(step, sentence=headline, above=aside)
 

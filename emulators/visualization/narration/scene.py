@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import lru_cache
 from types import FrameType
 
 from msgspec.structs import replace
@@ -165,7 +166,7 @@ class Scene:
             return snapshot
         location = failures[0].place
         place = self._inspector.make_place(absolute_path(location.file), location.line)
-        return snapshot._replace(place=place)
+        return replace(snapshot, place=place)
 
     def _rebuild_views(
         self, updated_devices: set[int], devices_to_clear: set[int]
@@ -217,14 +218,14 @@ class Scene:
         if self._reads_states and (is_acting or is_small_run or index == self.selected_device):
             stacks = self._collect_stacks(port, running_frames=frames or ())
         if frames is None:
-            frames = _get_main_frames(port)
+            frames = _get_main_frames(port, stacks or {})
         with self._run.scheduler.on_behalf_of(port):
             snapshot = self._inspector.take_snapshot(port.device, frames, stacks)
 
         if frames or self.flags[index] & {"ended", "crashed"}:
             return snapshot
         # The end of the run has stopped the device, so it stays at the line where it was last seen.
-        return snapshot._replace(place=self.get_last_snapshot(index).place)
+        return replace(snapshot, place=self.get_last_snapshot(index).place)
 
     def take_final_snapshots(self) -> None:
         """Inspect the devices that are still running, before closing the run unwinds them."""
@@ -272,14 +273,13 @@ class Scene:
     def get_outlines(self) -> tuple[DeviceView, ...]:
         """Return views with only the devices' names and flags, for a step that inspects nothing."""
         if not self._outlines:
-            self._outlines = tuple(self._build_outline(view.index) for view in self.devices)
+            self._outlines = tuple(self._get_outline(view.index) for view in self.devices)
         return self._outlines
 
-    def _build_outline(self, index: int) -> DeviceView:
+    def _get_outline(self, index: int) -> DeviceView:
         name = self.get_last_snapshot(index).style.get("name", "")
-        snapshot = EMPTY_SNAPSHOT._replace(style={"name": name})
-        flags = self._get_visible_flags(index)
-        return build_device_view(index, snapshot, snapshot, flags, self._roles.get(index, ""))
+        flags = frozenset(self._get_visible_flags(index))
+        return _build_outline(index, name, flags, self._roles.get(index, ""))
 
     def _get_visible_flags(self, index: int) -> set[str]:
         """Return the flags that the picture shows for a device, such as "crashed"."""
@@ -292,7 +292,16 @@ class Scene:
         return flags
 
 
-def _get_main_frames(port: Port) -> list[FrameType]:
+@lru_cache(maxsize=4096)
+def _build_outline(index: int, name: str, flags: frozenset[str], role: str) -> DeviceView:
+    """A device that has not changed keeps its view, and so nothing is drawn again for it."""
+    snapshot = replace(EMPTY_SNAPSHOT, style={"name": name})
+    return build_device_view(index, snapshot, snapshot, flags, role)
+
+
+def _get_main_frames(port: Port, known_stacks: FramesByTask) -> Sequence[FrameType]:
     if port.main_task is None or port.main_task.coroutine is None:
         return []
+    if port.main_task.number in known_stacks:
+        return known_stacks[port.main_task.number]
     return select_program_frames(port.main_task.coroutine.frames())

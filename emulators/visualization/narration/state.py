@@ -136,7 +136,7 @@ def lay_out_lines(node: StateNode, name: Any, depth: int) -> None:
         keys = _select_last_entries(node, keys)
         if len(keys) < node.size:
             header += f", the last {len(keys)}:"
-    part_lines = collect_lines(node.parts[key] for key in keys)
+    part_lines = collect_lines([node.parts[key] for key in keys])
     node.visible_keys = keys
     node.lines = (StateLine(depth, label, header), *part_lines)
 
@@ -148,8 +148,8 @@ def _fits_one_line(node: StateNode) -> bool:
     if node.kind == MESSAGE:
         return True
     # The text of a nested message would lack its sender and destination.
-    has_messages = any(part.kind == MESSAGE for part in node.parts.values())
-    return len(node.text) <= _MAX_INLINE_LENGTH and not has_messages
+    part_kinds = [part.kind for part in node.parts.values()]
+    return len(node.text) <= _MAX_INLINE_LENGTH and MESSAGE not in part_kinds
 
 
 def _format_header(node: StateNode) -> str:
@@ -167,7 +167,7 @@ def _format_header(node: StateNode) -> str:
 def _select_last_entries(collection: StateNode, keys: list[Any]) -> list[Any]:
     """Return as many of the last `keys` as there is space for, but at least one."""
     selection = keys[-_MAX_VISIBLE_ENTRIES:]
-    line_count = sum(len(collection.parts[key].lines) for key in selection)
+    line_count = sum([len(collection.parts[key].lines) for key in selection])
     while line_count > _MAX_LINES_PER_COLLECTION and len(selection) > 1:
         dropped_key = selection.pop(0)
         line_count -= len(collection.parts[dropped_key].lines)

@@ -26,7 +26,9 @@ from types import (
     ModuleType,
     SimpleNamespace,
 )
-from typing import Any, NamedTuple
+from typing import Any
+
+from msgspec import Struct
 
 from emulators.Device import Device
 from emulators.events.outlines import order_key
@@ -90,7 +92,7 @@ _BASES_BY_KIND: dict[str, tuple[type, ...]] = {
 _HIDDEN_NODE = StateNode(HIDDEN, "", ())
 
 
-class _RunningCall(NamedTuple):
+class _RunningCall(Struct, frozen=True):
     """A function on the stack of a task. The outermost one has the `depth` 0."""
 
     depth: int
@@ -457,4 +459,4 @@ def _are_same_nodes(parts: Mapping[Any, StateNode], others: Mapping[Any, StateNo
 def _are_same(objects: Iterable[Any], others: Iterable[Any]) -> bool:
     """Return whether two sequences hold identical objects, as far as both reach."""
     # `map` is faster than a generator, and this is the hot path.
-    return all(map(operator.is_, objects, others))
+    return all(map(operator.is_, objects, others, strict=False))

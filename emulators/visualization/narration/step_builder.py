@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import Enum, auto
 from types import FrameType
-from typing import NamedTuple
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from emulators.base.time_units import seconds
@@ -54,7 +54,7 @@ class DetailLevel(Enum):
     """Their annotations, attributes and local variables."""
 
 
-class OpenStep(NamedTuple):
+class OpenStep(Struct, frozen=True):
     """A step that has begun, but is not described until its device stops."""
 
     event: EventRow
@@ -142,9 +142,10 @@ class StepBuilder:
         self.last_inspected_step = number
         self._update_scene(open_step, send_series.is_broadcast)
 
-        draft = draft._replace(names=scene.names)
+        draft = replace(draft, names=scene.names)
         if open_step is not None and open_step.actor != NOBODY:
-            draft = draft._replace(
+            draft = replace(
+                draft,
                 actor=scene.devices[open_step.actor],
                 mark_templates=templates if scene.changes_mark else None,
             )
@@ -152,7 +153,7 @@ class StepBuilder:
         changes_one_link = len(set(splits)) == 1 and [len(side) for side in splits[0]] == [1, 1]
         if splits and not changes_one_link:
             spare_clients = self._controls.list_spare_clients(self._row_builder.rows)
-            draft = draft._replace(network_text=scene.describe_network(spare_clients))
+            draft = replace(draft, network_text=scene.describe_network(spare_clients))
         return draft
 
     def _update_scene(self, open_step: OpenStep | None, is_broadcast: bool) -> None:
@@ -190,7 +191,7 @@ class StepBuilder:
         state = snapshot.state
         if send_snapshot is not None:
             state = replace_locals(state, send_snapshot.state)
-        return snapshot._replace(place=open_step.place, state=state)
+        return replace(snapshot, place=open_step.place, state=state)
 
     def build_step(
         self, number: int, open_step: OpenStep | None, draft: HeadlineDraft, detail: DetailLevel
@@ -248,7 +249,7 @@ def _compose_sentences(number: int, draft: HeadlineDraft) -> tuple[Sentence, Sen
         return compose_headline(draft)
     # That a run is live from its beginning is not something that has happened.
     events = [event for event in draft.events if event.kind != "live"]
-    headline, aside = compose_headline(draft._replace(events=events))
+    headline, aside = compose_headline(replace(draft, events=events))
     return headline or (Part("Nothing has happened yet"),), aside
 
 

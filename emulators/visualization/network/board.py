@@ -16,7 +16,14 @@ from msgspec.structs import replace
 from emulators.course.layout import MAX_DETAILED_DEVICES
 from emulators.visualization.annotations import is_log
 from emulators.visualization.block_tree import draw_trees
-from emulators.visualization.description import DeviceView, EventRow, Mark, Step
+from emulators.visualization.description import (
+    DeviceView,
+    EventRow,
+    Mark,
+    Step,
+    find_new_views,
+    list_down_devices,
+)
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.annotation_table import Table
 from emulators.visualization.network.annotation_tiles import AnnotationContext
@@ -156,7 +163,7 @@ class BoardBuilder:
     def _build_static_board(self, step: Step, offending_devices: tuple[int, ...]) -> Board:
         """Draw the parts of a board that depend on neither the acting device nor the messages."""
         views = _prepare_views(step)
-        labels = tuple(view.label for view in views)
+        labels = tuple([view.label for view in views])
         stage = build_stage(step.network, labels)
         has_table = not stage.is_crowd and forms_column(step.network, len(views))
 
@@ -168,7 +175,7 @@ class BoardBuilder:
         context = AnnotationContext(labels, focus_indices)
         faces, cards = self._card_cache.draw(views, context, stage, offending_devices, has_table)
         arrows = _Arrows() if has_table else _choose_arrows(detailed_views, offending_devices)
-        if down_devices := {view.index for view in detailed_views if view.is_down}:
+        if down_devices := list_down_devices(detailed_views):
             arrows = _Arrows(
                 fade_links(arrows.permanent_links, down_devices),
                 tuple(fade_links(route, down_devices) for route in arrows.routes),
@@ -238,7 +245,7 @@ def _draw_legend(annotations_by_name: Mapping[str, Iterable[Mark]]) -> tuple[Til
 def _draw_hints(faces: Sequence[CardFace]) -> tuple[Tile, ...]:
     """Tell the user how to see the annotations that the cards of a medium network leave out."""
     is_medium_network = MAX_SMALL_NETWORK < len(faces) <= MAX_MEDIUM_NETWORK
-    if is_medium_network and any(len(face.marks) > 1 for face in faces):
+    if is_medium_network and max([len(face.marks) for face in faces]) > 1:
         return (draw_text("click to show everything", "muted"),)
     return ()
 
@@ -276,6 +283,11 @@ class _Arrows(NamedTuple):
     """For each device, the links that are drawn only while it acts or is selected."""
 
 
+@lru_cache(maxsize=256)
+def _select_pointers(view: DeviceView) -> tuple[Mark, ...]:
+    return tuple(mark for mark in view.marks if mark.kind == "points")
+
+
 def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[int]) -> _Arrows:
     """Decide which of the devices' pointers are drawn as arrows.
 
@@ -283,9 +295,9 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
     a device that is blamed for a violation are always drawn. The others appear while their device
     acts or is selected. Without any pointers, lines to a device's partners take their place.
     """
-    pointers = tuple(tuple(mark for mark in view.marks if mark.kind == "points") for view in views)
+    pointers = tuple(map(_select_pointers, views))
     if not any(pointers):
-        return _Arrows(routes=build_partner_links(tuple(view.related for view in views)))
+        return _Arrows(routes=build_partner_links(tuple([view.related for view in views])))
     arrows = build_pointer_arrows(pointers)
     links = tuple(arrow.link for arrow in arrows)
     # One arrow per device, all with the same meaning, forms a tree or a ring that is easy to read.
@@ -304,26 +316,22 @@ def _choose_arrows(views: Sequence[DeviceView], offending_devices: Collection[in
 # -- Cards
 
 
-class _CachedCard(NamedTuple):
-    view: DeviceView
-    is_offending: bool
-    face: CardFace
-    card: Card
-
-
 class _CardCache:
     """Remembers the card of each device. A step changes few devices, and a run may have many."""
 
     def __init__(self) -> None:
         self._shared_inputs: object = None
-        self._entries: dict[int, _CachedCard] = {}
+        self._views: Sequence[DeviceView] = ()
+        self._offending_devices: tuple[int, ...] = ()
+        self._faces: dict[int, CardFace] = {}
+        self._cards: dict[int, Card] = {}
 
     def draw(
         self,
         views: Sequence[DeviceView],
         context: AnnotationContext,
         stage: Stage,
-        offending_devices: Iterable[int],
+        offending_devices: tuple[int, ...],
         has_table: bool,
     ) -> tuple[tuple[CardFace, ...], tuple[Card, ...]]:
         """Return the faces and the cards of all devices, drawing only those that have changed."""
@@ -331,24 +339,26 @@ class _CardCache:
         shared_inputs = (context, stage.radius, stage.ring, has_table, majority_kind)
         if shared_inputs != self._shared_inputs:
             self._shared_inputs = shared_inputs
-            self._entries = {}
+            self._views = ()
+            self._faces = {}
+            self._cards = {}
 
-        offenders = set(offending_devices)
-        for index, view in enumerate(views):
-            is_offending = index in offenders
-            entry = self._entries.get(index)
-            if entry is None or entry.view is not view or entry.is_offending != is_offending:
-                face = _build_face(view, majority_kind, stage, has_table)
-                labeled_view = _relabel_if_beside_ring(view, views, stage)
-                card = build_card(labeled_view, face, context, stage.radius, is_offending)
-                self._entries[index] = _CachedCard(view, is_offending, face, card)
-        faces = tuple(entry.face for entry in self._entries.values())
-        cards = tuple(entry.card for entry in self._entries.values())
-        return faces, cards
+        indices = find_new_views(self._views, views)
+        indices += set(offending_devices).symmetric_difference(self._offending_devices)
+        self._views = views
+        self._offending_devices = offending_devices
+        for index in indices:
+            view = views[index]
+            face = _build_face(view, majority_kind, stage, has_table)
+            labeled_view = _relabel_if_beside_ring(view, views, stage)
+            is_offending = index in offending_devices
+            self._faces[index] = face
+            self._cards[index] = build_card(labeled_view, face, context, stage.radius, is_offending)
+        return tuple(self._faces.values()), tuple(self._cards.values())
 
 
 def _find_majority_kind(views: Sequence[DeviceView]) -> str | None:
-    counts = Counter(get_device_kind(view) for view in views)
+    counts = Counter(map(get_device_kind, views))
     for kind, count in counts.items():
         if count > len(views) / 2:
             return kind

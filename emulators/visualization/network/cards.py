@@ -12,7 +12,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import lru_cache
-from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -71,7 +70,7 @@ class Card(Struct, frozen=True):
     back: tuple[Rows, ...] = ()
 
 
-class CardFace(NamedTuple):
+class CardFace(Struct, frozen=True):
     """The contents of a card: those fields of a `DeviceView` that are written beside its disc.
 
     `kind` is a word such as ``client``, or empty if it would tell nothing new.
@@ -86,13 +85,14 @@ class CardFace(NamedTuple):
     is_down: bool = False
 
 
-class CardEntry(NamedTuple):
+class CardEntry(Struct, frozen=True):
     """One item on a card, such as an annotation. It is shown or folded as a whole."""
 
     kind: str
     rows: Rows
 
 
+@lru_cache(maxsize=256)
 def get_device_kind(view: DeviceView) -> str:
     """Return the name of a device without its label, such as ``client`` for ``client 3``."""
     return view.name.removesuffix(f" {view.label}")

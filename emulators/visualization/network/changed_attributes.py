@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from functools import lru_cache
 
 from msgspec import Struct
 
-from emulators.visualization.description import DeviceView, Mark, Step
+from emulators.visualization.description import DeviceView, Mark, Step, find_new_views
 
 _LONG_COLLECTION = re.compile(r"([\d,]+ entr(?:y|ies)), the last \d+:")
 """The heading of a long collection in a state. A table shows only the count from it."""
@@ -29,7 +30,7 @@ class ChangedAttributes:
     def __init__(self) -> None:
         self._first_texts: dict[tuple[int, str], str] = {}
         self._changed_names: set[str] = set()
-        self._views: dict[int, DeviceView] = {}
+        self._views: Sequence[DeviceView] = ()
         self._annotations: dict[int, tuple[Mark, ...]] = {}
 
     def update(self, step: Step) -> list[tuple[Mark, ...]]:
@@ -37,23 +38,21 @@ class ChangedAttributes:
 
         They show the attributes that have changed so far, in this device or in any other.
         """
-        new_views = {
-            device: view
-            for device, view in enumerate(step.devices)
-            if view is not self._views.get(device)
-        }
-        self._views |= new_views
+        views = step.devices
+        devices: Sequence[int] = find_new_views(self._views, views)
+        self._views = views
         name_count = len(self._changed_names)
-        for device, view in new_views.items():
-            for name, attribute in _read_attributes(view).items():
+        for device in devices:
+            for name, attribute in _read_attributes(views[device]).items():
                 first_text = self._first_texts.setdefault((device, name), attribute.text)
                 if attribute.has_just_changed or attribute.text != first_text:
                     self._changed_names.add(name)
 
-        has_new_column = len(self._changed_names) > name_count
-        for device, view in (self._views if has_new_column else new_views).items():
-            self._annotations[device] = self._make_annotations(_read_attributes(view))
-        return [self._annotations[device] for device in range(len(step.devices))]
+        if len(self._changed_names) > name_count:  # Any device may have the new column.
+            devices = range(len(views))
+        for device in devices:
+            self._annotations[device] = self._make_annotations(_read_attributes(views[device]))
+        return [self._annotations[device] for device in range(len(views))]
 
     def _make_annotations(self, attributes: dict[str, _Attribute]) -> tuple[Mark, ...]:
         return tuple(

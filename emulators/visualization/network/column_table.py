@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
-from emulators.visualization.annotations import is_log
+from emulators.visualization.annotations import has_annotations, is_log
 from emulators.visualization.description import Mark, Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.annotation_table import (
@@ -78,18 +78,22 @@ class ColumnTableBuilder:
     ) -> None:
         self._for_page = for_page
         self._expects_growth = expects_growth
-        has_annotations = any(_has_annotations(step) for step in steps)
-        self._attributes = None if has_annotations else ChangedAttributes()
+        is_annotated = any(has_annotations(step.devices) for step in steps)
+        self._attributes = None if is_annotated else ChangedAttributes()
         self._survey = TableSurvey(expects_growth)
         self._plans: tuple[TablePlan, ...] | None = None
+        self._row_inputs: object = None
+        self._rows: tuple[DeviceRow, ...] = ()
+        self._context = AnnotationContext(labels=())
         for step in steps:
-            rows = self._build_rows(step)
-            self._survey.add_step(rows, step.number, _make_context(step))
+            self._update_rows(step)
+            self._survey.add_step(self._rows, step.number, self._context)
 
     def build(self, step: Step) -> tuple[Table, ...]:
         """Return the tables of a step in several sizes, the best first."""
-        rows = self._build_rows(step)
-        context = _make_context(step)
+        self._update_rows(step)
+        rows = self._rows
+        context = self._context
         has_survey_changed = self._survey.add_step(rows, step.number, context)
         if has_survey_changed or self._plans is None:
             plans = plan_tables(self._survey, device_count=len(rows))
@@ -105,23 +109,19 @@ class ColumnTableBuilder:
             _fill_table(plan, rows, context, future_keys, step.is_focused) for plan in self._plans
         )
 
-    def _build_rows(self, step: Step) -> tuple[DeviceRow, ...]:
-        """Return a step's rows. Until the run has annotations, they show changed attributes."""
-        if self._attributes is not None and _has_annotations(step):
+    def _update_rows(self, step: Step) -> None:
+        """Build a step's rows. Until the run has annotations, they show changed attributes."""
+        inputs = (step.devices, step.network, step.failure)
+        if inputs == self._row_inputs:
+            return
+        self._row_inputs = inputs
+        if self._attributes is not None and has_annotations(step.devices):
             self._attributes = None
             self._survey = TableSurvey(self._expects_growth)
             self._plans = None
-        if self._attributes is None:
-            return build_device_rows(step)
-        return build_device_rows(step, self._attributes.update(step))
-
-
-def _has_annotations(step: Step) -> bool:
-    return any(view.marks for view in step.devices)
-
-
-def _make_context(step: Step) -> AnnotationContext:
-    return AnnotationContext(labels=tuple(view.label for view in step.devices))
+        attributes = None if self._attributes is None else self._attributes.update(step)
+        self._rows = build_device_rows(step, attributes)
+        self._context = AnnotationContext(labels=tuple([view.label for view in step.devices]))
 
 
 # -- Filling a plan

@@ -7,13 +7,13 @@ Like the board of the network, it holds everything that does not depend on the s
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from functools import lru_cache
 
 from msgspec import Struct
 
 from emulators.visualization.annotations import count_cells, count_final_cells, is_log
-from emulators.visualization.description import Mark, Step
+from emulators.visualization.description import DeviceView, Mark, Step, list_down_devices
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import MIN_CROWD_SIZE
 from emulators.visualization.network.annotation_table import Table
@@ -62,13 +62,12 @@ def needs_network(step: Step) -> bool:
     is_hub = _check_for_hubs(step.network.edges)
     if all(is_hub):
         return False
-    has_pointers = any(annotation.kind == "points" for annotation in _iter_annotations(step))
+    has_pointers = any(annotation.kind == "points" for annotation in _list_annotations(step))
     return has_pointers or not any(is_hub)
 
 
-def _iter_annotations(step: Step) -> Iterator[Mark]:
-    for view in step.devices:
-        yield from view.marks
+def _list_annotations(step: Step) -> list[Mark]:
+    return [annotation for view in step.devices for annotation in view.marks]
 
 
 @lru_cache(maxsize=16)
@@ -79,6 +78,16 @@ def _check_for_hubs(edges: tuple[tuple[int, int], ...]) -> tuple[bool, ...]:
     for channel in channels:
         degrees.update(channel)
     return tuple(degree == len(degrees) - 1 for degree in degrees.values())
+
+
+@lru_cache(maxsize=1)
+def _draw_resting_discs(
+    views: tuple[DeviceView, ...], radius: float, offending_devices: tuple[int, ...]
+) -> list[tuple[Shape, ...]]:
+    return [
+        draw_disc(view, radius, is_acting=False, is_guilty=view.index in offending_devices)
+        for view in views
+    ]
 
 
 class LaneBoardBuilder:
@@ -109,17 +118,13 @@ class LaneBoardBuilder:
         radius = max(_MIN_RADIUS, table_radius)
         partition = combine_splits(step.network.splits, len(step.devices))
         offending_devices = step.failure.devices if step.failure and step.is_focused else ()
-        discs = tuple(
-            draw_disc(
-                view,
-                radius,
-                is_acting=view.index == step.actor,
-                is_guilty=view.index in offending_devices,
-            )
-            for view in step.devices
-        )
+        discs = list(_draw_resting_discs(step.devices, radius, offending_devices))
+        if 0 <= step.actor < len(discs):
+            is_guilty = step.actor in offending_devices
+            actor = step.devices[step.actor]
+            discs[step.actor] = draw_disc(actor, radius, is_acting=True, is_guilty=is_guilty)
         return LaneBoard(
-            discs=discs,
+            discs=tuple(discs),
             radius=radius,
             tables=tables,
             groups=partition.groups,
@@ -127,7 +132,7 @@ class LaneBoardBuilder:
             legend=self._legend,
             score=draw_score(step.score) if step.score else None,
             least_width=self._max_score_width,
-            down=tuple(view.index for view in step.devices if view.is_down),
+            down=list_down_devices(step.devices),
         )
 
     def _update_footer(self, step: Step) -> None:
@@ -140,7 +145,7 @@ class LaneBoardBuilder:
             self._max_score_width = max(self._max_score_width, draw_score(step.score).width)
         if self._legend is not None and self._legend.shapes:
             return
-        logs = [annotation for annotation in _iter_annotations(step) if is_log(annotation)]
+        logs = [annotation for annotation in _list_annotations(step) if is_log(annotation)]
         for log in logs:
             if count_final_cells(log) < count_cells(log):
                 self._legend = draw_log_legend(log.final)

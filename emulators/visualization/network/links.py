@@ -62,6 +62,7 @@ class PointerArrow(NamedTuple):
     link: Link
 
 
+@lru_cache(maxsize=256)
 def _make_pen(ink: str, width: float, dash: str = "", opacity: float = 1.0) -> Shape:
     return Shape("curve", (), ink, width=width, dash=dash, opacity=opacity)
 

@@ -98,10 +98,11 @@ def build_device_rows(
     problems = _describe_link_problems(step)
     if annotations_by_device is None:
         annotations_by_device = [view.marks for view in step.devices]
-    return tuple(
+    rows = [
         _build_device_row(view, annotations, problems.get(view.index, ""))
         for view, annotations in zip(step.devices, annotations_by_device, strict=True)
-    )
+    ]
+    return tuple(rows)
 
 
 @lru_cache(maxsize=256)
@@ -124,6 +125,8 @@ def _describe_link_problems(step: Step) -> dict[int, str]:
 
     A table has no lines to show this. If a device has both problems, only its waiting is described.
     """
+    if not step.network.splits and not step.failure:
+        return {}
     cut_pairs = []
     for first, second in combine_splits(step.network.splits, len(step.devices)).cuts:
         cut_pairs += [(first, second), (second, first)]

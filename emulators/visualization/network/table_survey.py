@@ -143,6 +143,8 @@ class TableSurvey:
         self, rows: Sequence[DeviceRow], step_number: int, context: AnnotationContext
     ) -> bool:
         """Widen or add columns as needed for the rows of a step. Return whether any has changed."""
+        if rows == self._latest_rows:
+            return False
         changed_rows = {
             device: row
             for device, row in enumerate(rows)
