@@ -84,6 +84,8 @@ class RunRecorder(Observer, ProgramRewriter):
 
     def inspect_steps(self, steps: Collection[int]) -> None:
         """Record the devices' marks and states at these steps, even beyond the usual step limit."""
+        if not steps:
+            return
         # To show what a step has changed, its whole batch and the step before that are needed too.
         extra_steps: set[int] = set()
         for step in steps:

@@ -165,7 +165,7 @@ def _parse_cells(name: str, value: Any) -> Mark:
         collection, final_count = value, None
     # Each character of a string is an entry of its own.
     entries = list(collection) if isinstance(collection, str) else _to_list(collection)
-    cells = tuple(_parse_cell(entry) for entry in entries[-MAX_CELLS:])
+    cells = tuple(map(_parse_cell, entries[-MAX_CELLS:]))
     annotation = Mark(
         "cells",
         name,
@@ -280,7 +280,12 @@ def format_annotation_value(value: object) -> str:
     """Return a value as a short text of one line. None becomes a dash."""
     if value is None:
         return NO_VALUE
+    if type(value) in (int, str):  # Values of other types may change.
+        return _format_plain_phrase(value)
     return format_phrase(value)
+
+
+_format_plain_phrase = lru_cache(maxsize=1024)(format_phrase)
 
 
 def describe_annotation_value(annotation: Mark) -> str:
@@ -288,7 +293,6 @@ def describe_annotation_value(annotation: Mark) -> str:
     return get_kind(annotation).describe(annotation)
 
 
-@lru_cache(maxsize=1024)
 def describe_briefly(annotation: Mark) -> str | None:
     """Return a text such as ``term 4`` or ``log: 3 items``, or None for an empty annotation."""
     if annotation.kind == "role":

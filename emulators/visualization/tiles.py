@@ -43,7 +43,7 @@ _FADED_TEXT_OPACITY = 0.8
 _ROUNDING_TOLERANCE = 0.001
 
 
-class Tile(Struct, frozen=True, gc=False):
+class Tile(Struct, frozen=True, gc=False, cache_hash=True):
     """Shapes within a rectangle whose upper left corner is the origin."""
 
     width: float = 0.0
@@ -147,6 +147,7 @@ def draw_device_dot(index: int) -> Tile:
     return Tile(width, LINE_HEIGHT, (dot, number))
 
 
+@lru_cache(maxsize=1024)
 def highlight(tile: Tile, is_changed: bool = True, rim: float = 0.12) -> Tile:
     """Underline a tile and give it a yellow background, but only if `is_changed` is true.
 
@@ -224,7 +225,11 @@ def flow_tiles(tiles: Iterable[Tile], width: float, gap: float = TILE_GAP) -> Ro
             free_width = width
         lines[-1].append(tile)
         free_width -= tile.width + gap
-    return tuple(join_horizontally(line, gap) for line in lines)
+    return tuple([_join_line(tuple(line), gap) for line in lines])
+
+
+_join_line = lru_cache(maxsize=4096)(join_horizontally)
+"""The variants of a card, and the cards of successive steps, have most of their lines in common."""
 
 
 def shift_shapes(shapes: Iterable[Shape], x: float, y: float) -> tuple[Shape, ...]:

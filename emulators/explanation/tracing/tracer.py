@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable
+from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
 from types import CodeType, FrameType
@@ -158,15 +158,9 @@ class Tracer(TraceHistory, Observer):
 
     # -- pausing
 
-    @contextmanager
-    def paused(self) -> Iterator[None]:
-        """Within this context, code of the program runs without leaving a trace."""
-        was_awake = self.is_awake
-        self.is_awake = False
-        try:
-            yield
-        finally:
-            self.is_awake = was_awake
+    def paused(self) -> AbstractContextManager[None]:
+        """Return a context in which code of the program runs without leaving a trace."""
+        return _Pause(self)
 
     def sleep(self) -> None:
         """Stop tracing. A statement that has begun with hooks also ends with them."""
@@ -580,3 +574,19 @@ class Tracer(TraceHistory, Observer):
 
 def _filter_receipts(receipts: dict[int, Cause], causes: set[Cause]) -> dict[int, Cause]:
     return {key: receipt for key, receipt in receipts.items() if receipt in causes}
+
+
+class _Pause:
+    """A class, because it is entered for each event, and `contextmanager` is much slower."""
+
+    __slots__ = ("_tracer", "_was_awake")
+
+    def __init__(self, tracer: Tracer) -> None:
+        self._tracer = tracer
+
+    def __enter__(self) -> None:
+        self._was_awake = self._tracer.is_awake
+        self._tracer.is_awake = False
+
+    def __exit__(self, *error: object) -> None:
+        self._tracer.is_awake = self._was_awake

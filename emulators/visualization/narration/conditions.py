@@ -76,14 +76,15 @@ def is_destination_filter(condition: Statement) -> bool:
     return uses_own_index and not compares_attributes
 
 
-def find_assigned_variables(statement: Statement) -> set[str]:
+@lru_cache(maxsize=256)
+def find_assigned_variables(statement: Statement) -> frozenset[str]:
     """Return the variables that a statement assigns, including those assigned with ``:=``."""
     variables = set(statement.bound_names)
     for root in statement.nodes:
         for node in ast.walk(root):
             if isinstance(node, ast.NamedExpr):
                 variables.add(node.target.id)
-    return variables
+    return frozenset(variables)
 
 
 # -- counting messages

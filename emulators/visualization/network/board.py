@@ -335,7 +335,7 @@ class _CardCache:
         has_table: bool,
     ) -> tuple[tuple[CardFace, ...], tuple[Card, ...]]:
         """Return the faces and the cards of all devices, drawing only those that have changed."""
-        majority_kind = _find_majority_kind(views[:MAX_DETAILED_DEVICES])
+        majority_kind = _find_majority(tuple(map(get_device_kind, views[:MAX_DETAILED_DEVICES])))
         shared_inputs = (context, stage.radius, stage.ring, has_table, majority_kind)
         if shared_inputs != self._shared_inputs:
             self._shared_inputs = shared_inputs
@@ -357,10 +357,10 @@ class _CardCache:
         return tuple(self._faces.values()), tuple(self._cards.values())
 
 
-def _find_majority_kind(views: Sequence[DeviceView]) -> str | None:
-    counts = Counter(map(get_device_kind, views))
-    for kind, count in counts.items():
-        if count > len(views) / 2:
+@lru_cache(maxsize=1)
+def _find_majority(kinds: tuple[str, ...]) -> str | None:
+    for kind, count in Counter(kinds).items():
+        if count > len(kinds) / 2:
             return kind
     return None
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 from functools import lru_cache
+from operator import itemgetter
 
 from emulators.visualization.annotations import describe_briefly
 from emulators.visualization.description import DeviceView, Mark
@@ -26,30 +27,30 @@ _ENTRY_GAP = 0.45
 
 
 def draw_summaries(
-    views: Sequence[DeviceView], annotations: Sequence[Sequence[Mark]]
+    views: Sequence[DeviceView], annotations: Sequence[tuple[Mark, ...]]
 ) -> tuple[Rows, ...]:
     """Draw the summary of some devices and their annotations in variants, the fullest first.
 
     The first has the two most common values of each annotation, and the others only one.
     """
-    tallies: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    texts: list[tuple[str, str]] = []
     for view, device_annotations in zip(views, annotations, strict=True):
-        if not view.is_down:  # A crashed leader must not count as a leader.
-            for annotation in device_annotations:
-                text = describe_briefly(annotation)
-                # "8 of 30" above "votes 2 of 30" would only confuse.
-                if text is not None and annotation.kind != "pips":
-                    tallies[annotation.name][text] += 1
+        if device_annotations and not view.is_down:  # A crashed leader must not count as a leader.
+            texts += _describe_annotations(device_annotations)
+    tallies: defaultdict[str, list[tuple[str, int]]] = defaultdict(list)
+    for (name, text), count in Counter(texts).items():
+        tallies[name].append((text, count))
     participants = [view for view in views if "off" not in view.flags]
-    conditions = Counter(view.condition for view in participants if view.condition)
+    conditions = Counter([view.condition for view in participants if view.condition])
 
     all_entries = []
     main_entries = []
-    for tally in (*tallies.values(), conditions):
+    for tally in (*tallies.values(), conditions.items()):
+        most_common = sorted(tally, key=itemgetter(1), reverse=True)[:2]
         # Among many values, one that a single device has says nothing about the crowd.
         entries = [
             _draw_entry(text, count, len(participants))
-            for text, count in tally.most_common(2)
+            for text, count in most_common
             if count > 1 or len(tally) <= 2
         ]
         all_entries += entries
@@ -59,6 +60,18 @@ def draw_summaries(
     if max_count < len(all_entries) <= _MAX_ENTRIES:
         return (tuple(all_entries), *shorter_variants)
     return tuple(shorter_variants)
+
+
+@lru_cache(maxsize=1024)
+def _describe_annotations(annotations: tuple[Mark, ...]) -> list[tuple[str, str]]:
+    """Return the name and the text of each annotation of a device that is counted."""
+    texts = []
+    for annotation in annotations:
+        text = describe_briefly(annotation)
+        # "8 of 30" above "votes 2 of 30" would only confuse.
+        if text is not None and annotation.kind != "pips":
+            texts.append((annotation.name, text))
+    return texts
 
 
 @lru_cache(maxsize=1024)

@@ -133,6 +133,7 @@ def lay_out_cells(
     return layout._replace(start=start, widths=widths)
 
 
+@lru_cache(maxsize=256)
 def _measure_aligned_cells(
     logs: tuple[Mark, ...], indices: range, has_caption_line: bool, repeats_captions: bool
 ) -> tuple[float, ...]:
