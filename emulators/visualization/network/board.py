@@ -340,6 +340,7 @@ class _CardCache:
         if shared_inputs != self._shared_inputs:
             self._shared_inputs = shared_inputs
             self._views = ()
+            self._offending_devices = ()
             self._faces = {}
             self._cards = {}
 
