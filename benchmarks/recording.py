@@ -1,9 +1,11 @@
-"""What it costs to record a run to disk, in time and in memory.
+"""What it costs to record a run to disk, in time and in memory, and to export its page.
 
     python3 benchmarks recording
 
 The run is the exchange of `throughput`, in which each message causes two events. The memory is the
 peak of a separate process, for two lengths of the run. It should not grow with the length.
+
+The time of ``--html`` is that of the whole command, for runs of 1,000 to 3,500 messages.
 """
 
 from __future__ import annotations
@@ -13,8 +15,9 @@ from pathlib import Path
 
 from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS, build_exchange, run_to_completion
-from benchmarks.support.installations import CURRENT, build_call_arguments
-from benchmarks.support.measuring import measure_rates
+from benchmarks.support.installations import CURRENT, RUNNER, build_call_arguments
+from benchmarks.support.measuring import measure_rates, take_turns
+from benchmarks.support.paths import ROOT, SOLUTIONS
 from benchmarks.support.tables import print_result, print_table
 from emulators.base.files import temporary_folder
 from emulators.events.model import Trace
@@ -29,6 +32,22 @@ SHORT_RUN_MESSAGES = 50_000
 LONG_RUN_MESSAGES = 500_000
 TURNS = 50
 """With many short turns, each side gets some turn during which the machine is undisturbed."""
+EXPORTED_RUNS = {
+    "Store": ["--file", ROOT / "benchmarks/data/store.py", "--type", "async", "--devices", 11],
+    "RicartAgrawala": [
+        "--lecture",
+        4,
+        "--exercises",
+        SOLUTIONS,
+        "--type",
+        "async",
+        "--devices",
+        16,
+    ],
+    "King": ["--lecture", 6, "--exercises", SOLUTIONS, "--type", "sync", "--devices", 17],
+}
+"""The options of the runs that are timed with ``--html``, by their algorithm."""
+EXPORT_TURNS = 3
 
 
 def run_unrecorded(network_type: str, messages: int, *, has_trace: bool = False) -> int:
@@ -110,13 +129,27 @@ def report_memory(path: Path) -> float:
     return max(0.0, *growths)
 
 
+def report_export(page: Path) -> None:
+    """Print how long commands take without and with ``--html``."""
+    rows = []
+    for algorithm, options in EXPORTED_RUNS.items():
+        run = partial(
+            CURRENT.measure_seconds, RUNNER, *options, "--algorithm", algorithm, "--seed", 1
+        )
+        commands = {"plain": run, "page": partial(run, "--html", page)}
+        plain, with_page = take_turns(commands, EXPORT_TURNS, best=min).values()
+        rows.append([algorithm, f"{plain:.2f}", f"{with_page:.2f}", f"{with_page / plain:.1f}"])
+    print_table("Seconds for a command", ["run", "without --html", "with it", "ratio"], rows)
+
+
 def main() -> None:
-    """Print the time and the memory that recording takes."""
+    """Print the time and the memory that recording takes, and the time of ``--html``."""
     CURRENT.write_bytecode()
     with temporary_folder() as folder:
         path = folder / "run.jsonl"
         share = report_time(path)
         growth = report_memory(path)
+        report_export(folder / "run.html")
     print_result(f"up to {share:.0%}; {growth:.1f} MB")
 
 

@@ -10,6 +10,7 @@ import pytest
 from emulators.export.repeated_run import run_again
 from emulators.runs.run import RunConfig, in_steps
 from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.narration.state_reader import DeviceStateReader
 
 PROGRAM = """
 import random, time
@@ -185,3 +186,25 @@ for value in (1, True, 1.0) if self.index == 0 else ():
 """
     said = [words(step.sentence).split()[3] for step in steps(program(run=run), [1, 2, 3])]
     assert said == ["Hello(value=1)", "Hello(value=True)", "Hello(value=1.0)"]
+
+
+def test_a_device_that_answers_is_inspected_once_at_its_send(program, monkeypatch):
+    run = """
+if self.index == 0:
+    self.medium.send(Hello(0, 1))
+elif self.index == 1:
+    self.medium.wait_for_message()
+    self.is_sending = True
+    self.medium.send(Hello(1, 0))
+    self.is_sending = False
+"""
+    readings = []
+    read = DeviceStateReader.read
+
+    def count_and_read(reader, device, stacks):
+        readings.append(getattr(device, "is_sending", False))
+        return read(reader, device, stacks)
+
+    monkeypatch.setattr(DeviceStateReader, "read", count_and_read)
+    run_again(program(run=run))
+    assert readings.count(True) == 1

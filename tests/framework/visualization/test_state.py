@@ -154,3 +154,20 @@ def test_each_call_of_a_function_has_its_own_variables():
     device = Mine(votes=[1])
     call = "down() |.depth "
     assert text(down(device, device.votes, 1)) == f"votes [1]|{call}1|{call}0"
+
+
+@pytest.mark.parametrize("new_row", [[1, "y"], [True, "x"], [1, "x", 0], [1]])
+def test_a_row_of_a_table_that_changes_in_place_is_read_again(new_row):
+    states = DeviceStateReader()
+    device = Mine(table={0: [1, "x"]})
+    states.read(device, {})
+    device.table[0][:] = new_row
+    assert text(states.read(device, {})) == f"table {{0: {new_row}}}"
+
+
+def test_a_row_that_becomes_an_attribute_refers_to_it():
+    states = DeviceStateReader()
+    device = Mine(table={0: ["a long text, so that the row has a line of its own"]})
+    states.read(device, {})
+    device.row = device.table[0]
+    assert "[0] the same as row" in text(states.read(device, {}))
