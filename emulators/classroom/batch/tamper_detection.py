@@ -18,6 +18,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache, cached_property
 from gc import get_referents
+from itertools import batched
 from operator import is_
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any
@@ -64,12 +65,15 @@ _CODE_TYPES = (
     _CACHED_FUNCTION_TYPE,
 )
 _MISSING_VALUE_ERRORS = (LookupError, AttributeError, ValueError)
+_FUNCTIONS_PER_GROUP = 200
 _modules = sys.modules  # Student code could rebind `sys.modules`.
 
 Probe = tuple[str, Callable[[Any], Any], Any, Any]
 """A test for one change: `(name, read, key, value)`. All is well while `read(key) is value`."""
-Snapshot = tuple[list[Probe], list[Probe], list[FunctionType], list[list[Any]]]
-"""`(probes, code_probes, functions, referent_history)`, as `take_snapshot` explains."""
+FunctionGroup = tuple[tuple[FunctionType, ...], list[Probe], list[list[Any]]]
+"""Some functions, the probes for their code, and a history of the objects to which they refer."""
+Snapshot = tuple[list[Probe], list[FunctionGroup]]
+"""The probes for names and data, and all functions in groups."""
 
 
 def load_private_copy() -> Any:
@@ -84,11 +88,7 @@ def load_private_copy() -> Any:
 
 
 def take_snapshot() -> Snapshot:
-    """Record the functions and data of all watched modules, for `find_changes`.
-
-    The result has the probes for names and data, the probes for the code of functions, these
-    functions, and a history of the objects to which they refer.
-    """
+    """Record the functions and data of all watched modules, for `find_changes`."""
     probes = list(_probe_modules())
 
     # Going backward, a function that has several names ends up with its first one.
@@ -98,27 +98,30 @@ def take_snapshot() -> Snapshot:
         if isinstance(value, FunctionType)
     }
 
-    code_probes: list[Probe] = []
-    for function, name in function_names.items():
-        for attribute in _CODE_ATTRIBUTES:
-            value = getattr(function, attribute)
-            code_probes.append((name, function.__getattribute__, attribute, value))
-
-    functions = list(function_names)
-    referent_history = [get_referents(*functions)]
-    return probes, code_probes, functions, referent_history
+    groups: list[FunctionGroup] = []
+    for functions in batched(function_names, _FUNCTIONS_PER_GROUP, strict=False):
+        code_probes: list[Probe] = []
+        for function in functions:
+            name = function_names[function]
+            for attribute in _CODE_ATTRIBUTES:
+                value = getattr(function, attribute)
+                code_probes.append((name, function.__getattribute__, attribute, value))
+        groups.append((functions, code_probes, [get_referents(*functions)]))
+    return probes, groups
 
 
 def find_changes(before: Snapshot) -> list[str]:
     """Return the names of the functions and data that have changed since a snapshot.
 
-    Reading a function's code calls the audit hook, which is slow. So code is compared only if the
-    functions refer to other objects than before.
+    Reading a function's code calls the audit hook, which is slow. So code is compared only in a
+    group whose functions refer to other objects than before. After most cases, there is one.
     """
-    probes, code_probes, functions, referent_history = before
+    probes, groups = before
     names = _run_probes(probes)
-    referents = get_referents(*functions)
-    if not _are_same_objects(referents, referent_history[-1]):
+    for functions, code_probes, referent_history in groups:
+        referents = get_referents(*functions)
+        if _are_same_objects(referents, referent_history[-1]):
+            continue
         names |= _run_probes(code_probes)
         if not names:
             # The change is harmless: Python has filled in annotations, for instance. The earlier

@@ -76,3 +76,15 @@ def test_the_function_of_a_cached_property_is_watched(before, monkeypatch):
         patch.setattr(cached.func, "__code__", (lambda _: []).__code__)
         assert find_changes(before) == [name]
     assert find_changes(before) == []
+
+
+@pytest.mark.slow
+def test_a_harmless_change_has_the_code_of_few_functions_compared(before, monkeypatch):
+    probe_counts = []
+    monkeypatch.setattr(single_case.grade_case, "__doc__", "another text")
+    guard = load_private_copy()
+    guard._run_probes = lambda probes: probe_counts.append(len(probes)) or {"a name"}
+    guard.find_changes(before)
+    _name_count, *code_counts = probe_counts
+    _probes, groups = before
+    assert 0 < len(code_counts) < len(groups) / 2
