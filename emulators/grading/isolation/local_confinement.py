@@ -29,11 +29,8 @@ from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
 from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.isolation import access_rules, audit_hook
-from emulators.grading.isolation.working_folder import (
-    FOLDER_VARIABLES,
-    copy_program,
-    create_working_folder,
-)
+from emulators.grading.isolation.program_copy import copy_program, set_copy_aside
+from emulators.grading.isolation.working_folder import FOLDER_VARIABLES, create_working_folder
 from emulators.grading.outcome import CouldNotRun
 from emulators.stand_ins import loader
 from emulators.stand_ins.threads import Thread
@@ -71,6 +68,8 @@ class Workspace:
 
     def close(self) -> None:
         """Remove the folders."""
+        if self._has_copy:
+            set_copy_aside(self._program_folder)
         shutil.rmtree(self._root, ignore_errors=True)
 
     def refresh(self) -> None:

@@ -7,6 +7,7 @@ import subprocess
 import sys
 from contextlib import closing
 from dataclasses import replace
+from unittest.mock import Mock
 
 import psutil
 import pytest
@@ -144,6 +145,7 @@ def test_workspace_is_refilled_around_a_log_that_cannot_be_removed(hand_in, monk
         program = workspace.program / "demo.py"
         with monkeypatch.context() as windows:
             windows.setattr(shutil, "rmtree", lambda *_, **__: program.unlink())
+            windows.setattr(os, "rename", Mock(side_effect=PermissionError))
             workspace.refresh()
         assert program.is_file()
 
