@@ -36,6 +36,7 @@ BENCHMARKS = (
     "monitor",
     "unasked",
     "grading",
+    "whole_class",
     "runaways",
     "why",
     "locate",
