@@ -124,6 +124,8 @@ class OldRules:
     """It does so although the user keeps a device paused or holds a message."""
     printing_affects_run = _rule(UNTIL_1_5)
     """A message's `__str__` or a device's `leader` may read the clock or draw a random number."""
+    busy_waits_stay_quick = _rule(UNTIL_1_5)
+    """Reading the clock takes a millisecond, however long a task has done nothing else."""
 
 
 NO_OLD_RULES = OldRules()

@@ -248,6 +248,8 @@ class Scheduler:
         """Called where a thread may let other threads run first, with what it does next."""
         self.after_wait: Callable[[], None] = _do_nothing
         """Called by a task that begins, or that has slept or been blocked. It may suspend it."""
+        self.pause_for_clock: Callable[[Task], None] = self.pause_briefly
+        """Called by a task that reads the clock, to let the time pass that this takes."""
 
         # Stopping.
         self.stop_reason = ""
@@ -473,6 +475,10 @@ class Scheduler:
         else:
             heappush(timers, entry)
         self.suspend()
+
+    def pause_briefly(self, task: Task) -> None:
+        """Suspend the running `task` for `clock_read_duration`."""
+        self.pause(self.actual_duration(self.clock_read_duration))
 
     def yield_until_ready(self) -> None:
         """Suspend the running task until something puts it into the ready queue.

@@ -29,6 +29,7 @@ from emulators.MessageStub import MessageStub
 from emulators.scenarios.clocks import draw_clocks
 from emulators.scenarios.network import Network, fifo_mode
 from emulators.simulation import notebook_hook
+from emulators.simulation.busy_waits import BusyWaits
 from emulators.simulation.critical_section import CriticalSection, fail_after_instant_entry
 from emulators.simulation.deadlock import DeadlockDetector
 from emulators.simulation.device_code import DeviceCode, print_device_result
@@ -214,6 +215,8 @@ class Simulation(EmulatorStub):
         self.critical_section.is_low_load = options.load == "low" or "low_load" in options.mix
         self.watchdog = Watchdog(self)
         self.deadlock_detector = DeadlockDetector(self)
+        if not self.old_rules.busy_waits_stay_quick:
+            self.scheduler.pause_for_clock = BusyWaits(self).pause_for_clock
 
     def _create_injectors(self, network: Network | None, attack: Attack | None) -> None:
         """Create the parts that cause faults, but only those that this run needs."""

@@ -35,8 +35,9 @@ class _Time:
         if scheduler is None:
             return None
         scheduler.input_count += 1  # a device that reads the clock may not be repeating itself
-        if scheduler.current_task() is not None:
-            scheduler.pause(scheduler.actual_duration(scheduler.clock_read_duration))
+        task = scheduler.current_task()
+        if task is not None:
+            scheduler.pause_for_clock(task)
         return scheduler.local_time()
 
     @classmethod
@@ -79,7 +80,7 @@ class _Time:
     def sleep(cls, duration: float) -> None:
         """Suspend the calling task for virtual seconds; do nothing while devices are constructed.
 
-        ``sleep(0)`` takes a little time, too, so that other tasks can run.
+        ``sleep(0)`` takes as long as reading the clock, so that other tasks can run.
         """
         scheduler = active_scheduler()
         if scheduler is None:
@@ -87,12 +88,16 @@ class _Time:
             return
         if duration < 0:
             raise ValueError("sleep length must be non-negative")
-        if scheduler.current_task() is not None:
+        task = scheduler.current_task()
+        if task is not None:
             # A polling loop makes this a hot path, so the conversion to ticks is inlined.
             sleep_ticks = round(duration * TICKS_PER_SECOND)
             if scheduler.clocks:  # the device's own clock may run fast or slow
                 sleep_ticks = scheduler.true_duration(sleep_ticks)
-            scheduler.pause(scheduler.actual_duration(sleep_ticks or scheduler.clock_read_duration))
+            if sleep_ticks:
+                scheduler.pause(scheduler.actual_duration(sleep_ticks))
+            else:
+                scheduler.pause_for_clock(task)
             scheduler.after_wait()
 
     @classmethod
