@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 COARSE_TICK = ticks(0.01)
 MAX_QUICK_READINGS = 5_000
 """How often a task may read the clock in vain before such readings take longer."""
-_MAX_READINGS_FOR_WORK = 100
+_MAX_READINGS_FOR_WORK = 50
 """So many readings in a row may be work instead of a wait, such as one for each entry of a list."""
 
 
@@ -41,6 +41,8 @@ class _Reader:
 
     readings_in_vain: int = 0
     readings_in_a_row: int = 0
+    spins: bool = False
+    """Whether it has ever made more readings in a row than work could explain."""
     time: int = -COARSE_TICK
     polled_at: int = 0
     messages: int = 0
@@ -59,7 +61,7 @@ class BusyWaits:
         """Suspend the running task for as long as it takes to read the clock.
 
         A reading is in vain if the task has not waited, sent or received since the previous one,
-        and has either found its inbox empty, or done nothing but read the clock for a while.
+        and has either found its inbox empty, or is known to spin on the clock alone.
         """
         scheduler = self._scheduler
         port: Port = task.owner
@@ -74,16 +76,19 @@ class BusyWaits:
             is_in_vain = True
         else:
             reader.readings_in_a_row += 1
-            is_in_vain = reader.readings_in_a_row > _MAX_READINGS_FOR_WORK
+            if reader.readings_in_a_row > _MAX_READINGS_FOR_WORK:
+                reader.spins = True
+            is_in_vain = reader.spins
 
         if is_in_vain:
             reader.readings_in_vain += 1
         is_coarse = is_in_vain and reader.readings_in_vain > MAX_QUICK_READINGS
         if is_coarse and self._run.timing.has_common_clock:
             # Devices that are in step stay so, because their readings end at the same times.
-            duration = COARSE_TICK - scheduler.now % COARSE_TICK
+            now = scheduler.now
+            duration = COARSE_TICK - now % COARSE_TICK
             if has_polled and port.inbox:  # A message that is on its way need not wait.
-                duration = min(duration, port.inbox[0][ARRIVES] - scheduler.now)
+                duration = min(duration, port.inbox[0][ARRIVES] - now)
             scheduler.pause(max(duration, scheduler.clock_read_duration))
         else:
             scheduler.pause_briefly(task)

@@ -300,6 +300,8 @@ class RoundTiming(Timing):
         In such a device, a thread awaits a round or a message while the main task is blocked,
         typically because it joins that thread.
         """
+        if not self.waiting_threads and not self._listeners:
+            return 0  # hot path: a busy wait comes here after each reading of the clock
         ports = {task.owner for task in self.waiting_threads}
         ports.update(port for port, _ in self._listeners)
         listening_tasks = {task for _, task in self._listeners}
