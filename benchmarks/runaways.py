@@ -1,6 +1,6 @@
 """How long it takes to grade a beginner's endless loop or flood, compared with a correct solution.
 
-The programs are in data/runaways.toml. This version and an earlier release each run `grade --jobs
+The programs are in data/runaways.toml. This version and two earlier releases each run `grade --jobs
 1` on a program and on the reference solution. The figures are ratios of CPU time.
 """
 
@@ -20,6 +20,9 @@ from benchmarks.support.submissions import replace_once, write_submission
 from benchmarks.support.tables import print_table
 from emulators.base.files import temporary_folder
 from emulators.base.input_limits import read_toml
+
+RELEASES = ("6409a664", "ea6a4343")
+"""The commits of releases 1.4 and 1.5."""
 
 
 class Runaway(NamedTuple):
@@ -101,7 +104,7 @@ def main(arguments: Sequence[str] = ()) -> None:
     parser = make_parser("runaways", __doc__)
     parser.add_argument("names", nargs="*", metavar="NAME", help="only these programs")
     parser.add_argument("--whole", action="store_true", help="grade all algorithms of a lecture")
-    parser.add_argument("--today", action="store_true", help="leave out the release")
+    parser.add_argument("--today", action="store_true", help="leave out the releases")
     options = parser.parse_args(arguments)
     for name in options.names:
         if name not in runaways:
@@ -110,9 +113,10 @@ def main(arguments: Sequence[str] = ()) -> None:
         runaways = {name: runaways[name] for name in options.names}
 
     CURRENT.write_bytecode()
-    optional_release = contextlib.nullcontext() if options.today else install_release()
-    with optional_release as release:
-        installations = [CURRENT] if release is None else [release, CURRENT]
+    commits = () if options.today else RELEASES
+    with contextlib.ExitStack() as stack:
+        releases = [stack.enter_context(install_release(commit)) for commit in commits]
+        installations = [*filter(None, releases), CURRENT]
         report_runaways(installations, runaways, whole=options.whole)
 
 

@@ -149,24 +149,25 @@ def build_call_arguments(function: Callable[..., object], *arguments: str | int)
 
 
 @contextlib.contextmanager
-def install_release() -> Iterator[Installation | None]:
-    """Unpack `RELEASE` from the repository's history into a temporary folder, and compile it.
+def install_release(commit: str = RELEASE) -> Iterator[Installation | None]:
+    """Unpack a release from the repository's history into a temporary folder, and compile it.
 
     It gets the current benchmark scripts, so that both versions can run the same one. If the
     history lacks the release, this prints a note and yields None.
     """
     archive = subprocess.run(
-        ["git", "archive", "--format=zip", RELEASE], cwd=ROOT, capture_output=True, check=False
+        ["git", "archive", "--format=zip", commit], cwd=ROOT, capture_output=True, check=False
     )
     if archive.returncode != 0:
-        print(f"\nThe release {RELEASE} is missing: clone the repository with its history.")
+        print(f"\nThe release {commit} is missing: clone the repository with its history.")
         yield None
         return
     with tempfile.TemporaryDirectory() as folder:
-        release = Installation(RELEASE, Path(folder))
+        release = Installation(commit, Path(folder))
         zipfile.ZipFile(io.BytesIO(archive.stdout)).extractall(release.root)
         for script in ROOT.glob("benchmarks/*.py"):
             shutil.copy(script, release.root / "benchmarks")
-        shutil.copytree(ROOT / "benchmarks/support", release.root / "benchmarks/support")
+        support = "benchmarks/support"
+        shutil.copytree(ROOT / support, release.root / support, dirs_exist_ok=True)
         release.write_bytecode()
         yield release
