@@ -101,13 +101,17 @@ class ProgramPackage:
             return False
         if self.files[self._template.path.name] != contents.read(path):
             return False
-        if try_parse(self._program.source) is None:  # It cannot load, whatever is around it.
-            return True
+        # With a syntax error, it cannot load, whatever is around it.
+        return self._has_all_files_unchanged() or try_parse(self._program.source) is None
+
+    def _has_all_files_unchanged(self) -> bool:
+        contents = self._contents
         if not contents.is_verbatim or contents.obstacles:
             return False
 
         submitted_paths = {file for file in contents.files if not _is_document_or_media(file)}
-        packaged_files = {path.parent / name: content for name, content in self.files.items()}
+        folder = self._program.path.parent
+        packaged_files = {folder / name: content for name, content in self.files.items()}
         if submitted_paths != packaged_files.keys():
             return False
         return all(contents.read(file) == content for file, content in packaged_files.items())

@@ -19,8 +19,9 @@ from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
 from emulators.classroom.batch.record import join_remarks
 from emulators.classroom.downloads.named_rows import read_named_rows
-from emulators.classroom.sheets import read_table, write_workbook
+from emulators.classroom.sheets import write_workbook
 from emulators.classroom.sheets.joining import normalize_key
+from emulators.classroom.sheets.reading import read_rows
 from emulators.classroom.sheets.suffixes import check_suffix
 from emulators.grading.cases.case import Case
 from emulators.grading.grades import Concern, Grade
@@ -142,7 +143,7 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
     There are no rows if the file is missing, cannot be read, or is not a gradebook.
     """
     try:
-        rows = read_table(path).rows if path.is_file() else []
+        rows = read_rows(path) if path.is_file() else []
     except OSError, UsageError:
         return []
     # The table keeps the bytes that it cannot decode, in a form that cannot be printed.

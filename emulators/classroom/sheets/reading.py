@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
+from functools import lru_cache, partial
 from itertools import islice
 from pathlib import Path
 
@@ -83,8 +83,22 @@ def read_sheet(
 
 
 def read_table(path: Path) -> Table:
-    """Read a workbook or a text file. The content decides, because a suffix may mislead."""
-    content = read_bytes(path, "sheet", MAX_SHEET_BYTES)
+    """Read a workbook or a text file. Raises `UsageError`."""
+    return _parse_table(path, read_bytes(path, "sheet", MAX_SHEET_BYTES))
+
+
+def read_rows(path: Path) -> Sequence[Sequence[str]]:
+    """Like `read_table`, for a table that is read often and never written back."""
+    return _parse_rows(path, read_bytes(path, "sheet", MAX_SHEET_BYTES))
+
+
+@lru_cache(maxsize=2)
+def _parse_rows(path: Path, content: bytes) -> Sequence[Sequence[str]]:
+    return _parse_table(path, content).rows
+
+
+def _parse_table(path: Path, content: bytes) -> Table:
+    """The content decides the format, because a suffix may mislead."""
     if content.startswith(b"PK\3\4"):  # A workbook is a zip archive.
         return WorkbookTable(path, content)
     return DelimitedTable(path, content)

@@ -28,6 +28,7 @@ from emulators.visualization.packing import replace_texts
 
 _SEPARATOR = r"[\\/]+"
 _PATH_PART = r"[^\s\\/'\",;:()]+"
+_PATH_START = r"(?<![\w/\\.-])"
 _GRADER_OPTIONS = re.compile(r""" --course (?:'[^']*'|"[^"]*"|\S+)| --exercises submission\b""")
 _UNQUOTED_ARGUMENT = re.compile(r"[\w./=-]+")
 _PORTABLE_FILE_NAME = re.compile(r"[\w .,()+-]+\.py")
@@ -159,9 +160,13 @@ class StudentProject:
     def rewrite_text(self, text: str) -> str:
         """Remove the grader's folders from a text, and give the file the student's name for it."""
         text = _GRADER_OPTIONS.sub("", text)
-        for pattern, replacement in self._path_replacements:
-            text = pattern.sub(replacement, text)
-        return text
+        if "/" in text or "\\" in text:  # Few texts have a path, and the patterns are slow.
+            for pattern, replacement in self._path_replacements:
+                text = pattern.sub(replacement, text)
+        if self._file_name == self._template_name:
+            return text
+        # The grader has saved the program as the template's file.
+        return re.sub(rf"{_PATH_START}{re.escape(self._template_name)}\b", self._file_name, text)
 
     @cached_property
     def _path_replacements(self) -> list[tuple[re.Pattern[str], str]]:
@@ -175,7 +180,6 @@ class StudentProject:
         system_folder = _build_path_pattern(system_folders)
         any_folder = rf"(?:{project_folder}|{system_folder})"
         child = rf"{_SEPARATOR}{_PATH_PART}"
-        path_start = r"(?<![\w/\\.-])"
         replacements = [
             # A path in the project becomes relative, because the student has that file too.
             (rf"{project_folder}{_SEPARATOR}", ""),
@@ -183,9 +187,8 @@ class StudentProject:
             # Of any other path, only the name of a Python file remains.
             (rf"{any_folder}(?:{child})*?({child}\.py)\b", r"…\1"),
             (rf"{any_folder}(?:{child})*", "…"),
-            # The grader has saved the program in the folder "submission", as the template's file.
-            (rf"{path_start}submission{_SEPARATOR}(?=\w)", ""),
-            (rf"{path_start}{re.escape(self._template_name)}\b", self._file_name),
+            # The grader has saved the program in the folder "submission".
+            (rf"{_PATH_START}submission{_SEPARATOR}(?=\w)", ""),
         ]
         return [(re.compile(pattern), replacement) for pattern, replacement in replacements]
 
