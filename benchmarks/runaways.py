@@ -62,9 +62,9 @@ def grade(installation: Installation, folder: Path, *options: str) -> TimedGrade
 
 
 @cache
-def time_reference(installation: Installation, *options: str) -> float:
-    """Return the CPU time of `grade` with these options on the reference solution."""
-    return grade(installation, SOLUTIONS, *options).seconds
+def grade_reference(installation: Installation, *options: str) -> TimedGrade:
+    """Run `grade` with these options on the reference solution."""
+    return grade(installation, SOLUTIONS, *options)
 
 
 def measure_runaway(installation: Installation, runaway: Runaway, *, whole: bool) -> list[str]:
@@ -75,10 +75,13 @@ def measure_runaway(installation: Installation, runaway: Runaway, *, whole: bool
     options = [f"--lecture={runaway.lecture}"]
     if not whole:
         options.append(f"--algorithm={runaway.algorithm}")
+    reference = grade_reference(installation, *options)
+    if "passed" not in reference.outcomes:
+        return ["cannot run it", ""]  # The solution needs a newer template than the release has.
     with temporary_folder() as folder:
         runaway.write(folder)
         seconds, outcomes = grade(installation, folder, *options)
-    ratio = seconds / time_reference(installation, *options)
+    ratio = seconds / reference.seconds
     return [f"{ratio:.1f} ({seconds:.1f} s)", f"{outcomes.count('passed')} of {len(outcomes)}"]
 
 
