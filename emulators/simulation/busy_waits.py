@@ -4,8 +4,8 @@ Each reading takes a millisecond, so such a loop costs a thousand task switches 
 where any other wait costs one. A wrong program spends minutes of virtual time in it, in every run.
 
 So once a task has read the clock in vain for a long time, each further reading in vain lasts until
-the next multiple of `COARSE_TICK`. That is no longer than an empty poll may take anyway. Nothing
-changes for a task that has work to do, nor at the beginning of a run, which is what people look at.
+the next multiple of `COARSE_TICK`. That is no longer than an empty poll may take anyway. The first
+readings after a message or a wait stay quick, as does the beginning of a run, which people look at.
 """
 
 from __future__ import annotations
@@ -41,8 +41,6 @@ class _Reader:
 
     readings_in_vain: int = 0
     readings_in_a_row: int = 0
-    spins: bool = False
-    """Whether it has ever made more readings in a row than work could explain."""
     time: int = -COARSE_TICK
     polled_at: int = 0
     messages: int = 0
@@ -60,8 +58,8 @@ class BusyWaits:
     def pause_for_clock(self, task: Task) -> None:
         """Suspend the running task for as long as it takes to read the clock.
 
-        A reading is in vain if the task has not waited, sent or received since the previous one,
-        and has either found its inbox empty, or is known to spin on the clock alone.
+        A reading is in vain if it comes within `COARSE_TICK` of the previous one, with no message
+        sent or received in between, and follows an empty poll or a long row of other readings.
         """
         scheduler = self._scheduler
         port: Port = task.owner
@@ -76,9 +74,7 @@ class BusyWaits:
             is_in_vain = True
         else:
             reader.readings_in_a_row += 1
-            if reader.readings_in_a_row > _MAX_READINGS_FOR_WORK:
-                reader.spins = True
-            is_in_vain = reader.spins
+            is_in_vain = reader.readings_in_a_row > _MAX_READINGS_FOR_WORK
 
         if is_in_vain:
             reader.readings_in_vain += 1

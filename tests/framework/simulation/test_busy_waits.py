@@ -106,3 +106,13 @@ def test_a_long_busy_wait_slows_down_except_under_old_rules(tmp_path, rules, rea
     config = RunConfig(-1, "Spins", "async", 2, 1, file, old_rules=rules)
     with prepared(config, quiet=True) as spinning_run:
         assert spinning_run.go().devices[0].readings == readings
+
+
+def test_readings_for_a_list_stay_quick_after_a_long_spin_on_the_clock():
+    @device
+    def kind(self):
+        spin_until(10)
+        self.medium.send(Note(self.index, self.index))
+        self.duration = time_readings(40)
+
+    assert run(AsyncEmulator, kind).devices[0].duration == pytest.approx(0.04)
