@@ -11,7 +11,7 @@ import shutil
 import stat
 import time
 from collections import deque
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -22,7 +22,6 @@ _MAX_COPIED_PATHS = 2_000
 _MAX_COPIED_BYTES = 50_000_000
 _TIMESTAMP_SECONDS = 3
 """A file that is younger could be edited again without getting another modification time."""
-_SPARE_FOLDER = "spare-copy"
 
 _Stamp = tuple[int, ...]
 _original_stamps: dict[_Stamp, _Stamp] = {}
@@ -31,8 +30,8 @@ _original_stamps: dict[_Stamp, _Stamp] = {}
 
 def copy_program(folder: Path, copy: Path) -> None:
     """Copy the folder of a program, so that reports still name the original files."""
-    spare = folder_for_copies() / _SPARE_FOLDER
-    originals = _select_paths(str(folder), skipped_folders={str(copy.parent), str(spare)})
+    spare = _locate_spare_copy()
+    originals = _select_paths(str(folder), skipped_folder=str(folder_for_copies()))
     unchanged_names: set[str] = set()
     with suppress(OSError):  # There may be none, and then everything is copied.
         remaining_names = _remove_changes(str(spare), "", originals)
@@ -59,10 +58,15 @@ def copy_program(folder: Path, copy: Path) -> None:
 def set_copy_aside(copy: Path) -> None:
     """Keep a copy that is no longer needed for the next one, unless another is kept already."""
     with suppress(OSError):
-        copy.rename(folder_for_copies() / _SPARE_FOLDER)
+        copy.rename(_locate_spare_copy())
 
 
-def _select_paths(folder: str, skipped_folders: Collection[str]) -> dict[str, os.stat_result]:
+def _locate_spare_copy() -> Path:
+    # Forked workers share the folder, and must not clean up each other's copies.
+    return folder_for_copies() / f"spare-copy-{os.getpid()}"
+
+
+def _select_paths(folder: str, skipped_folder: str) -> dict[str, os.stat_result]:
     """Return the status of each file and folder to copy, by its path within `folder`.
 
     The folder may be somebody's whole home. So the copy is limited, and what is nearest to the
@@ -78,7 +82,7 @@ def _select_paths(folder: str, skipped_folders: Collection[str]) -> dict[str, os
         path = os.path.join(folder, name)
         with suppress(OSError):
             status = os.stat(path)
-            if stat.S_ISDIR(status.st_mode) and path not in skipped_folders:
+            if stat.S_ISDIR(status.st_mode) and path != skipped_folder:
                 selection[name] = status
                 children = [child for child in os.listdir(path) if not child.startswith(".")]
                 children.sort(key=lambda child: not child.endswith(".py"))

@@ -47,6 +47,15 @@ def test_unchanged_files_are_not_copied_again(original, copy_again, monkeypatch)
     assert copy_again() == read_tree(original)
 
 
+def test_spare_copy_of_another_worker_is_left_alone(original, tmp_path, monkeypatch):
+    copy_program(original, tmp_path / "first")
+    file_id = (tmp_path / "first/program.py").stat().st_ino
+    set_copy_aside(tmp_path / "first")
+    monkeypatch.setattr(os, "getpid", lambda: 0)
+    copy_program(original, tmp_path / "second")
+    assert (tmp_path / "second/program.py").stat().st_ino != file_id
+
+
 CHANGES = {
     "edited": lambda folder: (folder / "program.py").write_text("six"),
     "added": lambda folder: write_old_file(folder / "logs/log.txt", "new"),
