@@ -29,7 +29,7 @@ from emulators.bootstrap.host import is_traced
 from emulators.course.catalog import current_course
 from emulators.course.templates.unedited import folder_for_copies
 from emulators.grading.isolation import access_rules, audit_hook
-from emulators.grading.isolation.program_copy import copy_program, set_copy_aside
+from emulators.grading.isolation.program_copy import copy_program, prevent_reuse, set_copy_aside
 from emulators.grading.isolation.working_folder import FOLDER_VARIABLES, create_working_folder
 from emulators.grading.outcome import CouldNotRun
 from emulators.stand_ins import loader
@@ -125,6 +125,8 @@ class Workspace:
         paths = access_rules.select_paths(event, arguments)
         if not access_rules.is_reading(event, arguments):
             self._is_fresh = False
+            for path in paths:
+                prevent_reuse(path)
             if event == "open" and arguments[2] & os.O_CREAT:
                 access_rules.create_parent_folders(paths)
             return None

@@ -55,6 +55,15 @@ def copy_program(folder: Path, copy: Path) -> None:
                 _original_stamps[_make_stamp(os.stat(target))] = _make_stamp(status)
 
 
+def prevent_reuse(path: str | bytes) -> None:
+    """Leave a file that a program is about to change out of the next copy.
+
+    Its stamp may not show the change in time: an open file can be flushed during a later case.
+    """
+    with suppress(OSError):
+        _original_stamps.pop(_make_stamp(os.stat(path)), None)
+
+
 def set_copy_aside(copy: Path) -> None:
     """Keep a copy that is no longer needed for the next one, unless another is kept already."""
     with suppress(OSError):

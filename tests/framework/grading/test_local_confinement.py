@@ -216,3 +216,19 @@ def test_a_program_that_changes_its_folder_keeps_its_points(options, tmp_path, m
     monkeypatch.chdir(tmp_path)
     answer = command("grade", "--lecture=1", "--seeds=1", "--exercises=work", *options)
     assert answer.status == 0, answer.out
+
+
+def test_log_left_open_does_not_reach_the_next_copy(hand_in, tmp_path, monkeypatch):
+    log = tmp_path / "program" / "log"
+    log.touch()
+    os.utime(log, (1_000_000_000, 1_000_000_000))
+    monkeypatch.setattr(sys, "logs", [], raising=False)
+    submission = hand_in("sys.logs.append(Path(__file__).with_name('log').open('a'))")
+    with closing(Workspace(submission.lecture, submission.folder, has_copy=True)) as workspace:
+        with workspace.confining():
+            grade_confined_case(CASES[0], replace(submission, folder=workspace.program))
+        workspace.refresh()
+        for open_log in sys.logs:
+            with open_log:
+                open_log.write("from the first case")
+        assert (workspace.program / "log").read_text() == ""
