@@ -17,7 +17,7 @@ from emulators.inspection.generated_messages import (
 )
 from emulators.kernel.thread_state import active_old_rules
 
-_MAX_VALUE_LENGTH = 60
+MAX_VALUE_LENGTH = 60
 _ANGLE_BRACKET_REPR = r"<(?:\w+\.)*(\w+)(?: object at 0x\w+|: .*?)>"
 """Matches ``<module.Node object at 0x7f>`` and ``<Color.RED: 1>``, capturing the last name."""
 
@@ -141,8 +141,8 @@ def _format_value(value: Any) -> str:
     text = repr(value)
     if "<" in text:
         text = re.sub(_ANGLE_BRACKET_REPR, r"\1", text)
-    if len(text) > _MAX_VALUE_LENGTH:
-        return f"{text[:_MAX_VALUE_LENGTH]}…"
+    if len(text) > MAX_VALUE_LENGTH:
+        return f"{text[:MAX_VALUE_LENGTH]}…"
     return text
 
 

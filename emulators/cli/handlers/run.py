@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.usage_error import UsageError
 from emulators.cli.options.parsed_options import (
@@ -21,7 +21,9 @@ from emulators.cli.options.parsed_options import (
     get_typed_flag,
     refuse_options,
 )
-from emulators.cli.terminal.folded_output import FoldedOutput, FoldingConsole
+from emulators.cli.terminal.folded_output import FoldedOutput
+from emulators.cli.terminal.folding_console import FoldingConsole
+from emulators.cli.terminal.leader_announcer import LeaderAnnouncer
 from emulators.cli.terminal.presenter import TerminalListener, conclude, temporary_recording
 from emulators.cli.terminal.run_summary import print_heading, print_report
 from emulators.commands import run as run_command
@@ -30,9 +32,8 @@ from emulators.commands.run import RunListener
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.events.model import Observer, RawEvent
-from emulators.events.text_output import ConsolePrinter, colorize
+from emulators.events.text_output import colorize
 from emulators.kernel.decisions import ReplayDiverged
-from emulators.properties.textbook.election import leader_of
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.prepared_run import Run
 from emulators.runs.stuck_code import redirect_output
@@ -171,7 +172,7 @@ class _RunPrinter(TerminalListener, RunListener):
         console = FoldingConsole(messages=is_verbose, reports=False, logs=is_verbose)
         if not options.json:
             self.console = console
-        self._leader_announcer = _LeaderAnnouncer(console)
+        self._leader_announcer = LeaderAnnouncer(console)
 
         observers: list[Observer] = []
         if options.pace:
@@ -215,7 +216,7 @@ class _RunPrinter(TerminalListener, RunListener):
             print_heading(config, recorded)
 
     def on_start(self, run: Run) -> None:
-        self._leader_announcer.devices = {device._id: device for device in run.emulator.devices}
+        self._leader_announcer.watch(run.emulator.devices)
 
     def on_end(self, result: RunResult) -> None:
         self.options.host.on_verdict(result)
@@ -240,43 +241,3 @@ class _Pacer(Observer):
         time.sleep(self._seconds)
 
     on_receive = on_send
-
-
-class _LeaderAnnouncer(Observer):
-    """An observer that prints a line whenever a device starts to consider itself the leader."""
-
-    def __init__(self, console: ConsolePrinter) -> None:
-        self._console = console
-        self.devices: dict[int, Any] = {}
-        self._may_have_leader = False
-        self._current_leaders: set[int] = set()
-        self._previous_index: int | None = None
-
-    def on_event(self, event: RawEvent) -> None:
-        """Announce the device of this event or of the previous one, if it has become the leader.
-
-        The previous device is checked too, because it may have changed after its last event.
-        """
-        _kind, _time, event_index, _subject = event  # hot path: this runs for every event
-        previous_index = self._previous_index
-        self._previous_index = event_index
-        for index in {previous_index, event_index}:
-            if index is None:
-                continue
-            device = self.devices.get(index)
-            if not self._may_have_leader:  # Most programs elect nobody, and `leader_of` is slow.
-                try:
-                    if not hasattr(device, "leader") and not hasattr(device, "_leader"):
-                        continue
-                except Exception:  # A property of the program may raise anything.
-                    pass
-                self._may_have_leader = True
-            # The leader stores either True or its own index. The type is checked because False
-            # would otherwise equal the index 0.
-            leader = leader_of(device)
-            is_leader = leader is True or (leader == index and type(leader) is int)
-            if not is_leader:
-                self._current_leaders.discard(index)
-            elif index not in self._current_leaders:
-                self._current_leaders.add(index)
-                self._console.print_action(index, "becomes leader")

@@ -6,19 +6,10 @@ import re
 import sys
 from collections import deque
 from collections.abc import Callable, Hashable
-from functools import partial
-from itertools import chain
 from typing import Any, TextIO
 
-from emulators.base.errors import safe_str
 from emulators.base.phrases import plural
-from emulators.events.copies import all_immutable
-from emulators.events.envelopes import open_envelope
-from emulators.events.model import RawEvent
-from emulators.events.text_output import ConsolePrinter, add_device_color, supports_color
-from emulators.inspection.attributes import IMMUTABLE_TYPES
-from emulators.kernel.thread_state import active_old_rules
-from emulators.MessageStub import MessageStub
+from emulators.events.text_output import supports_color
 
 _ROUND_HEADING = re.compile(r"## ROUND (\d+) ##")
 _ALWAYS_SHOWN_REPEATS = 2
@@ -28,8 +19,8 @@ _MAX_UNFOLDED_REPEATS = 5
 _HEAD_LINES = 100
 _TAIL_LINES = 20
 
-_Line = str | Callable[[], str]
-"""The text of a line, or a function that returns it if it is ever needed."""
+_Line = str | tuple[Callable[[Any], str], Any]
+"""The text of a line, or a function and an argument that give the text if it is ever needed."""
 
 
 class FoldedOutput:
@@ -42,7 +33,8 @@ class FoldedOutput:
     def __init__(self, stream: TextIO) -> None:
         self.has_colors = supports_color(stream)
         self._stream = stream
-        self._partial_line = ""
+        self._partial_line: list[str] = []
+        """The pieces of a line without an end. Joining them at each write would be quadratic."""
         self._round_headings: list[str] = []
         """The first and the latest round heading since any other line was written."""
         self._previous_line: _Line = ""
@@ -53,6 +45,8 @@ class FoldedOutput:
         self._held_count = 0
         """The number of lines that have entered the tail, including those pushed out again."""
         self._has_ended = False
+        self._is_only_holding = False
+        """Whether the last line has entered the tail, and nothing else waits to be emitted."""
 
     def __getattr__(self, name: str) -> Any:
         """Delegate all other attributes to the wrapped stream."""
@@ -64,14 +58,18 @@ class FoldedOutput:
         """Print or hold back each complete line of a text, and buffer an incomplete last line."""
         if self._has_ended:
             return self._stream.write(text)
-        lines = (self._partial_line + text).split("\n")
-        self._partial_line = lines.pop()
+        *lines, rest = text.split("\n")
+        if lines:
+            lines[0] = self._take_partial_line() + lines[0]
         for line in lines:
             if _ROUND_HEADING.search(line):
                 self._emit_repeats()
                 self._round_headings = [*self._round_headings[:1], line]
             else:
                 self.write_line(line)
+        if rest:
+            self._partial_line.append(rest)
+        self._is_only_holding = False
         return len(text)
 
     def write_line(self, line: _Line, topic: Hashable = None) -> None:
@@ -80,6 +78,15 @@ class FoldedOutput:
         A line can only repeat one with the same `topic`, so other lines are not compared. A line
         without a topic must be a text.
         """
+        if self._is_only_holding and topic is not None and topic != self._previous_topic:
+            # This is all that the rest would do for most lines of a long run.
+            self._previous_line = line
+            self._previous_topic = topic
+            self._held_count += 1
+            self._tail.append(line)
+            return
+
+        self._is_only_holding = False
         if self._has_ended or self._partial_line:
             self.write(f"{_get_text(line)}\n")
             return
@@ -99,13 +106,13 @@ class FoldedOutput:
         self._previous_line = line
         self._previous_topic = topic
         self._emit(line)
+        self._is_only_holding = self._held_count > 0 and sys.gettrace() is None
 
     def flush(self) -> None:
         """Print the current round heading and an incomplete line, such as a prompt."""
         self._emit_round_headings()
         if self._partial_line and not self._tail:
-            self._stream.write(self._partial_line)
-            self._partial_line = ""
+            self._stream.write(self._take_partial_line())
         self._stream.flush()
 
     def end(self) -> None:
@@ -121,14 +128,19 @@ class FoldedOutput:
         self._emit_round_headings()
         self._emit_repeats()
         if self._partial_line:
-            self._emit(self._partial_line)
+            self._emit(self._take_partial_line())
         if self._held_count > _TAIL_LINES:
             omitted_lines = plural(self._held_count - _TAIL_LINES, "more line")
             self._stream.write(f"\t… {omitted_lines} (--show-all shows everything)\n")
         self._stream.writelines(f"{_get_text(line)}\n" for line in self._tail)
-        self._partial_line = ""
         self._held_count = 0
         self._tail.clear()
+        self._is_only_holding = False
+
+    def _take_partial_line(self) -> str:
+        text = "".join(self._partial_line)
+        self._partial_line.clear()
+        return text
 
     def _emit_round_headings(self, is_run_over: bool = False) -> None:
         """Emit the round headings that were held back, with one line for all the empty rounds.
@@ -177,75 +189,11 @@ class FoldedOutput:
         self._tail.append(line)
 
 
-class FoldingConsole(ConsolePrinter):
-    """A console that spares a `FoldedOutput` the formatting of messages that it never shows."""
-
-    on_todo = None  # type: ignore[assignment]  # The verdict lists the unfinished parts.
-
-    def __init__(self, **options: bool) -> None:
-        super().__init__(**options)
-        self._is_deferrable: dict[type, bool] = {}
-
-    def _on_message(self, event: RawEvent) -> None:
-        output = sys.stdout
-        if not isinstance(output, FoldedOutput):
-            super()._on_message(event)
-            return
-        kind, _, _, envelope = event
-        _, _, _, destination, message_class, fields, is_plain, _ = envelope
-        if message_class not in self._is_deferrable:
-            self._is_deferrable[message_class] = _can_format_later(message_class)
-        if not self._is_deferrable[message_class]:
-            # The program's own text cannot wait, but the notes on its label and its route can.
-            text = safe_str(open_envelope(envelope))
-            line = partial(self._format_line, event, output, text)
-            output.write_line(line if type(envelope) is tuple else line(), (kind, text))
-            return
-
-        topic = (kind, fields.get("_source"), destination)  # The default text begins with these.
-        # The text can wait if the fields are built-in values, since the envelope has its own copy
-        # of them. The subclasses of envelopes have reasons, which use the present names of devices.
-        has_fixed_fields = is_plain or all(map(_has_fixed_text, fields.values()))
-        if has_fixed_fields and type(envelope) is tuple:
-            output.write_line(partial(self._format_line, event, output), topic)
-        else:
-            output.write_line(self._format_line(event, output), topic)
-
-    def _format_line(
-        self, event: RawEvent, output: FoldedOutput, message: str | None = None
-    ) -> str:
-        _, _, device, _ = event
-        text = self._describe_message(event, message)
-        if output.has_colors:
-            text = add_device_color(text, device)
-        return f"\t{text}"
-
-
-def _can_format_later(message_class: type[MessageStub]) -> bool:
-    """Return whether the text of such a message depends on nothing but its fields.
-
-    The program's own `__str__` or property may read anything.
-    """
-    if active_old_rules().message_text_has_no_fields:  # That holds only while the run lasts.
-        return False
-    if message_class.__str__ is not MessageStub.__str__:
-        return False
-    names = set(dir(message_class)).difference(dir(MessageStub))
-    return not any(isinstance(getattr(message_class, name, None), property) for name in names)
-
-
-def _has_fixed_text(value: Any) -> bool:
-    """Return True only if `repr(value)` runs no code of the program."""
-    cls = type(value)
-    if cls is dict:
-        return all_immutable(map(type, chain(value, value.values())))
-    if cls in (list, set, tuple):
-        return all_immutable(map(type, value))
-    return cls in IMMUTABLE_TYPES
-
-
 def _get_text(line: _Line) -> str:
-    return line if isinstance(line, str) else line()
+    if isinstance(line, str):
+        return line
+    format_line, argument = line
+    return format_line(argument)
 
 
 def _parse_round_number(heading: str) -> int:

@@ -1,0 +1,67 @@
+"""Prints a line whenever a device starts to consider itself the leader."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any
+
+from emulators.Device import Device
+from emulators.events.model import Observer, RawEvent
+from emulators.events.text_output import ConsolePrinter
+from emulators.inspection.read_only import beside_printed_run
+from emulators.inspection.tolerant_readers import attribute
+
+
+class LeaderAnnouncer(Observer):
+    """An observer that reads the attribute `leader` or `_leader` of the devices at their events."""
+
+    def __init__(self, console: ConsolePrinter) -> None:
+        self._console = console
+        self._devices: dict[int | None, Device] = {}
+        self._may_have_leader = False
+        self._current_leaders: set[int] = set()
+        self._previous_index: int | None = None
+
+    def watch(self, devices: Collection[Device]) -> None:
+        """Begin to watch the devices of a run."""
+        self._devices = {device._id: device for device in devices}
+        # `hasattr` would run the program's code for these, and that might change the run.
+        self._may_have_leader = any(
+            hasattr(cls, name)
+            for cls in set(map(type, devices))
+            for name in ("leader", "_leader", "__getattr__")
+        )
+
+    def on_event(self, event: RawEvent) -> None:
+        """Announce the device of this event or of the previous one, if it has become the leader.
+
+        The previous device is checked too, because it may have changed after its last event.
+        """
+        _, _, index, _ = event
+        previous_index = self._previous_index
+        self._previous_index = index
+        if not self._may_have_leader:  # Hot path: most programs elect nobody.
+            device = self._devices.get(index)
+            has_leader = hasattr(device, "leader") or hasattr(device, "_leader")
+            if not has_leader and previous_index != index:
+                device = self._devices.get(previous_index)
+                has_leader = hasattr(device, "leader") or hasattr(device, "_leader")
+            if not has_leader:
+                return
+            self._may_have_leader = True
+
+        for candidate in {previous_index, index}:
+            if candidate is not None:
+                self._check_device(candidate)
+
+    def _check_device(self, index: int) -> None:
+        with beside_printed_run():
+            leader: Any = attribute(self._devices.get(index), "leader")
+        # The leader stores either True or its own index. The type is checked because False
+        # would otherwise equal the index 0.
+        is_leader = leader is True or (leader == index and type(leader) is int)
+        if not is_leader:
+            self._current_leaders.discard(index)
+        elif index not in self._current_leaders:
+            self._current_leaders.add(index)
+            self._console.print_action(index, "becomes leader")
