@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-import os
+import re
 from collections.abc import Mapping
+from contextlib import suppress
 from importlib import import_module
 from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import template_lecture_number
 from emulators.course.catalog import current_course
+from emulators.inspection.class_source import classes_in
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -18,6 +21,7 @@ if TYPE_CHECKING:
 
 CURRENT_TEMPLATE, ORIGINAL = TEMPLATE_KINDS = ("ours", "original")
 """The templates that a file can be based on: this course's, or the original course's."""
+_QUOTED_NAME = re.compile(rb"""["'](\w+)""")
 _EMPTY: Mapping[str, str] = MappingProxyType({})
 
 
@@ -59,8 +63,7 @@ class EarlierTemplates(NamedTuple):
 def earlier_templates(number: int) -> EarlierTemplates:
     """Return the `EARLIER` value from a lecture's original.py, or else an empty one."""
     course = current_course()
-    folder = course.declaration_path(number) if number in course else None
-    if folder is None or not os.path.isfile(os.path.join(folder, "original.py")):
+    if _find_original_file(number) is None:
         return EarlierTemplates()
     course.lecture(number)  # This imports the package that contains original.py.
     module = import_module(f"{course.package_name(number)}.original")
@@ -72,7 +75,7 @@ def earlier_templates_for_file(file: Path) -> EarlierTemplates:
     """Return the earlier templates of the lecture that a file is named after.
 
     A file with another name has none if it is in the course's exercises folder. Anywhere else it
-    could belong to any lecture, so it gets the merged fingerprints of all lectures.
+    could belong to any lecture, so it gets the merged fingerprints of all that name a class of it.
     """
     course = current_course()
     number = template_lecture_number(file.name)
@@ -80,7 +83,7 @@ def earlier_templates_for_file(file: Path) -> EarlierTemplates:
         return earlier_templates(number)
     if file.parent == course.exercises_folder:
         return EarlierTemplates()
-    per_lecture = [earlier_templates(lecture.number) for lecture in course.valid_lectures()]
+    per_lecture = _load_templates_naming_classes_of(file)
     left_open: dict[str, str] = {}
     provided: dict[str, str] = {}
     mistaken: dict[str, str] = {}
@@ -89,3 +92,29 @@ def earlier_templates_for_file(file: Path) -> EarlierTemplates:
         provided.update(earlier.given)
         mistaken.update(earlier.mistaken)
     return EarlierTemplates(left_open=left_open, given=provided, mistaken=mistaken)
+
+
+def _load_templates_naming_classes_of(file: Path) -> list[EarlierTemplates]:
+    """Return the earlier templates that may have a key for a class of the file, in order.
+
+    Importing a lecture is slow, so its original.py is first searched for the names.
+    """
+    try:
+        class_names = {name.encode() for name in classes_in(file)}
+    except OSError, SyntaxError, ValueError:
+        return []
+    templates = []
+    for number in current_course():
+        with suppress(UsageError):  # A mistake in a lecture is reported when that lecture is used.
+            original = _find_original_file(number)
+            if original and class_names.intersection(_QUOTED_NAME.findall(original.read_bytes())):
+                templates.append(earlier_templates(number))
+    return templates
+
+
+def _find_original_file(number: int) -> Path | None:
+    course = current_course()
+    folder = course.declaration_path(number) if number in course else None
+    if folder is None or not (folder / "original.py").is_file():
+        return None
+    return folder / "original.py"
