@@ -12,8 +12,10 @@ from __future__ import annotations
 import copy
 import copyreg
 from collections import Counter
+from collections.abc import Collection
 from enum import Enum
 from functools import lru_cache
+from itertools import chain
 from typing import Any
 
 from emulators.base.errors import StudentError, describe
@@ -34,6 +36,7 @@ from emulators.MessageStub import MessageStub
 
 all_immutable = IMMUTABLE_TYPES.issuperset
 """Return whether all types in an iterable are immutable."""
+_all_tuples = frozenset({tuple}).issuperset
 Memo = dict[int, Any]
 """The copies made so far, by the `id` of their originals, as in `copy.deepcopy`."""
 
@@ -67,7 +70,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
     if cls is list:
         copied = value.copy()
         memo[id(value)] = copied
-        if copied and not all_immutable(map(type, copied)):
+        if copied and not _are_scalars_or_rows(copied):
             for index, item in enumerate(value):
                 if type(item) not in IMMUTABLE_TYPES:
                     copied[index] = deep_copy(item, memo)
@@ -80,15 +83,10 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
     ):
         copied = value.copy()
         memo[id(value)] = copied
-        for key, item in value.items():
-            if type(item) not in IMMUTABLE_TYPES:
-                if type(item) is tuple:  # the rows of a table, which are usually flat
-                    for part in item:
-                        if type(part) not in IMMUTABLE_TYPES:
-                            break
-                    else:
-                        continue  # A tuple of scalars can be shared.
-                copied[key] = deep_copy(item, memo)
+        if not _are_scalars_or_rows(value.values()):
+            for key, item in value.items():
+                if type(item) not in IMMUTABLE_TYPES:
+                    copied[key] = deep_copy(item, memo)
         return copied
 
     if isinstance(value, (tuple, Enum)) or cls in IMMUTABLE_TYPES:
@@ -109,6 +107,13 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
     if _state_is_in_attributes(cls):
         return _copy_object(value, memo)
     return copy.deepcopy(value, memo)
+
+
+def _are_scalars_or_rows(items: Collection[Any]) -> bool:
+    """Return whether items are all scalars, or all tuples of scalars, which a copy can share."""
+    if all_immutable(map(type, items)):
+        return True
+    return _all_tuples(map(type, items)) and all_immutable(map(type, chain.from_iterable(items)))
 
 
 def _copy_tuple(value: Any, memo: Memo) -> Any:

@@ -10,10 +10,11 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable
 from enum import Enum
+from itertools import chain
 from typing import Any
 
 from emulators.base.time_units import seconds
-from emulators.events.envelopes import CLASS, DESTINATION, FIELDS, SENDER
+from emulators.events.envelopes import CLASS, DESTINATION
 from emulators.events.model import SWITCHED_ON, Observer, RawEvent, is_switch_off
 from emulators.inspection.attributes import variables_of
 
@@ -85,19 +86,18 @@ class Statistics(Observer):
     def on_send(self, event: RawEvent) -> None:
         """Count a message that is sent."""
         _, _, _, envelope = event
-        destination = envelope[DESTINATION]
-        fields = envelope[FIELDS]
-        self.sent += 1
-        self.sent_by[envelope[SENDER]] += 1
-        self.sent_by_class[envelope[CLASS]] += 1
-        if self.sent <= self._max_first_sends:
+        _, _, sender, destination, cls, fields, _, _ = envelope
+        sent = self.sent + 1
+        self.sent = sent
+        self.sent_by[sender] += 1
+        self.sent_by_class[cls] += 1
+        if sent <= self._max_first_sends:
             self.first_sends.append(event)
 
         # Measuring is slow, so messages are kept in a backlog and measured later. Only a sample is
         # measured now, to estimate when the backlog takes too much memory.
-        unsized = self._unsized
-        unsized.append(fields)
-        if len(unsized) % _SAMPLE_INTERVAL == 0:
+        self._unsized.append(fields)
+        if len(self._unsized) % _SAMPLE_INTERVAL == 0:
             self._sampled_bytes += _total_size(fields.values(), depth=0)
             if self._sampled_bytes * _SAMPLE_INTERVAL > _MAX_BACKLOG_BYTES:
                 self._measure_backlog()
@@ -123,10 +123,8 @@ class Statistics(Observer):
         self._measured_bytes = size
 
     def _measure_backlog(self) -> None:
-        size = self._measured_bytes
-        for fields in self._unsized:
-            size += _total_size(fields.values(), depth=0)
-        self._measured_bytes = size
+        values = chain.from_iterable(map(dict.values, self._unsized))
+        self._measured_bytes += _total_size(values, depth=0)
         self._sampled_bytes = 0
         self._unsized.clear()
 
@@ -322,6 +320,7 @@ def estimated_size(value: Any, depth: int = 0) -> int:
 def _total_size(values: Iterable[Any], depth: int) -> int:
     """Return the sum of `estimated_size` for values that are nested `depth` levels deep."""
     size = 0
+    next_level: list[Any] = []
     for value in values:
         # Hot path: the most common types are handled here, which saves a call for each.
         cls = type(value)
@@ -330,7 +329,9 @@ def _total_size(values: Iterable[Any], depth: int) -> int:
         elif cls is str:
             size += len(value)
         elif cls in _PLAIN_COLLECTIONS and depth <= _MAX_DEPTH:
-            size += _total_size(value, depth + 1)
+            next_level += value
         else:
             size += estimated_size(value, depth)
+    if next_level:
+        size += _total_size(next_level, depth + 1)
     return size

@@ -14,7 +14,6 @@ from zlib import crc32
 
 from emulators.base.errors import RECORDED_STALL, Failure
 from emulators.base.time_units import Limits
-from emulators.events.recording import encode_lines, event_to_line
 from emulators.events.statistics import Statistics
 
 
@@ -60,6 +59,9 @@ def strip_incidentals(text: str) -> str:
 
 def take_fingerprint(run: _Run, is_over: bool = True) -> RunFingerprint:
     """Return the fingerprint of a run. `is_over` is False if a repetition may go on for longer."""
+    # Imported here, because a run that passes and is not recorded starts faster without it.
+    from emulators.events.recording import encode_lines, event_to_line
+
     statistics = run.statistics
     first_sends = []
     for send in statistics.first_sends:
