@@ -20,6 +20,7 @@ from benchmarks.support.tables import print_table
 TURNS = 9
 _RUN = (RUNNER, "--type=async", "--seed=1")
 RING = (*_RUN, "--file", DATA / "ring.py", "--devices=100", "--max-messages=200000")
+STORE = (*_RUN, "--file", DATA / "store.py", "--algorithm=Store", "--devices=11")
 BANK = (*_RUN, "--exercises", SOLUTIONS, "--lecture=13", "--algorithm=Bank", "--devices=60")
 
 
@@ -52,6 +53,9 @@ def main() -> None:
             "SimPy": (DATA / "ring_in_simpy.py",),
         }
         compare(f"100,000 messages in {algorithm}", commands)
+    for rows, writes in ((10, 1_000), (1_000, 100)):
+        store = (*STORE, f"--set=ROWS={rows}", f"--set=WRITES={writes}")
+        compare(f"Messages with {rows:,} rows", {"default": store, "--quiet": (*store, "--quiet")})
     compare("The bank with 60 devices", {"default": BANK, "--check none": (*BANK, "--check=none")})
 
 

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import select
 import sys
 import threading
 from types import CodeType, FrameType
 
 from emulators.base.source_locations import is_framework_file, is_library_file
+from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.inspection.frames import walk_stack
 
 CallStack = tuple[tuple[CodeType, int], ...]
@@ -24,6 +26,7 @@ _WAITING_MODULES = (
     "debugpy",
 )
 """Prefixes of the names of modules that wait for the user or for an import."""
+_OUTPUT_DESCRIPTORS = (1, 2)
 
 
 def frame_of_thread(thread: int) -> FrameType | None:
@@ -67,6 +70,17 @@ def waits_for_user(frame: FrameType | None) -> bool:
             return True
         frame = frame.f_back
     return False
+
+
+def is_output_blocked() -> bool:
+    """Return whether a write would have to wait for a pager, or for a terminal after Ctrl-S."""
+    if IN_BROWSER:
+        return False
+    try:
+        _, writable, _ = select.select([], _OUTPUT_DESCRIPTORS, [], 0)
+    except OSError:  # A descriptor is closed, or this is Windows, which cannot tell.
+        return False
+    return len(writable) < len(_OUTPUT_DESCRIPTORS)
 
 
 def may_have_real_threads() -> bool:

@@ -46,6 +46,7 @@ from emulators.simulation.call_stacks import (
     CallStack,
     frame_of_thread,
     is_importing,
+    is_output_blocked,
     is_student_frame,
     may_have_real_threads,
     student_call_stack,
@@ -217,6 +218,7 @@ class Watchdog:
         self._last_real_time = 0.0
         self._last_cpu_time = 0.0
         self._last_suite_totals = suite_time.suite_totals.tolist()
+        self._seconds_until_unblocked = 0.0  # from then until the output was last found blocked
         self._last_proof_time = 0.0  # the CPU time of the last attempt, or of the last progress
 
     def __enter__(self) -> None:
@@ -343,6 +345,7 @@ class Watchdog:
         self._last_real_time = program_real_time()
         self._last_cpu_time = self._last_proof_time = program_time()
         self._last_suite_totals = suite_time.suite_totals.tolist()
+        self._seconds_until_unblocked = 0.0
         self._interrupt_count = 0
         self._recent_stacks.clear()
         callback = _on_progress  # read once, because the run's thread may reset it
@@ -357,7 +360,10 @@ class Watchdog:
         For that purpose, this records the call stacks of each loop that it detects.
         """
         has_computed_too_long = real_seconds >= STALL_TIMEOUT and cpu_seconds >= _MIN_CPU_SECONDS
-        has_timed_out = has_computed_too_long or real_seconds >= _MAX_STALL_TIMEOUT
+        if is_output_blocked():  # A `print` waits for its reader, however long that takes.
+            self._seconds_until_unblocked = real_seconds
+        unblocked_seconds = real_seconds - self._seconds_until_unblocked
+        has_timed_out = has_computed_too_long or unblocked_seconds >= _MAX_STALL_TIMEOUT
         if has_timed_out and not has_computed_too_long:
             time_outs.append(_MAX_STALL_TIMEOUT)
 

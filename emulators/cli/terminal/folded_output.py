@@ -19,8 +19,8 @@ _MAX_UNFOLDED_REPEATS = 5
 _HEAD_LINES = 100
 _TAIL_LINES = 20
 
-_Line = str | tuple[Callable[[Any], str], Any]
-"""The text of a line, or a function and an argument that give the text if it is ever needed."""
+_Line = str | tuple[Callable[..., str], *tuple[Any, ...]]
+"""The text of a line, or a function and its arguments that give the text if it is ever needed."""
 
 
 class FoldedOutput:
@@ -192,8 +192,8 @@ class FoldedOutput:
 def _get_text(line: _Line) -> str:
     if isinstance(line, str):
         return line
-    format_line, argument = line
-    return format_line(argument)
+    format_line, *arguments = line
+    return format_line(*arguments)
 
 
 def _parse_round_number(heading: str) -> int:

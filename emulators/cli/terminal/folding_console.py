@@ -37,42 +37,47 @@ class FoldingConsole(ConsolePrinter):
 
     def __init__(self, **options: bool) -> None:
         super().__init__(**options)
+        self._output: FoldedOutput | None = None
+        self._format_later = self._format_line  # Binding the method for each line is slow.
         self._is_deferrable: dict[type, bool] = {}
-        self._has_colors = False
 
     def _on_message(self, event: RawEvent) -> None:
         """Pass the line for a message on to the output. This is the hot path."""
-        output = sys.stdout
-        if type(output) is not FoldedOutput:
-            super()._on_message(event)
-            return
+        output = self._output
+        if output is not sys.stdout or output is None:
+            if not isinstance(sys.stdout, FoldedOutput):
+                super()._on_message(event)
+                return
+            output = self._output = sys.stdout
+
         kind, _, _, envelope = event
         _, _, _, destination, message_class, fields, is_plain, _ = envelope
-        if message_class not in self._is_deferrable:
-            self._is_deferrable[message_class] = _can_format_later(message_class)
-            self._has_colors = output.has_colors
+        try:
+            is_deferrable = self._is_deferrable[message_class]
+        except KeyError:
+            is_deferrable = self._is_deferrable[message_class] = _can_format_later(message_class)
         # The subclasses of envelopes have reasons, which use the present names of devices.
         has_reason = type(envelope) is not tuple
 
-        if not self._is_deferrable[message_class]:
+        if not is_deferrable:
             # The program's own text cannot wait, but the notes on its label and its route can.
             text = call_str_of_message(envelope)
-            if has_reason:
-                output.write_line(self._format_line(event, text), (kind, text))
-            else:
-                output.write_line((lambda text: self._format_line(event, text), text), (kind, text))
+            line = (
+                self._format_line(event, text) if has_reason else (self._format_later, event, text)
+            )
+            output.write_line(line, (kind, text))
             return
 
         topic = (kind, fields.get("_source"), destination)  # The default text begins with these.
         if not has_reason and (is_plain or all(map(_has_fixed_text, fields.values()))):
-            output.write_line((self._format_line, event), topic)
+            output.write_line((self._format_later, event), topic)
         else:
             output.write_line(self._format_line(event), topic)
 
     def _format_line(self, event: RawEvent, message: str | None = None) -> str:
         _, _, device, _ = event
         text = self._describe_message(event, message)
-        if self._has_colors:
+        if self._output is not None and self._output.has_colors:
             text = add_device_color(text, device)
         return f"\t{text}"
 

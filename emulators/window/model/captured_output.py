@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import io
 import sys
+from collections import deque
 from collections.abc import Iterable, Iterator
 from threading import get_ident
 from types import FrameType
@@ -35,7 +36,7 @@ class CapturedOutput:
     def __init__(self) -> None:
         self.default_steps = 0
         """The step at which text is filed if it is printed while no emulator is running."""
-        self._chunks: list[_Chunk] = []
+        self._chunks: deque[_Chunk] = deque()
         self._character_count = 0
         self._cached_text: str | None = ""
         self._streams: list[_CapturingStream] = []
@@ -57,7 +58,7 @@ class CapturedOutput:
         self._cached_text = None
         self._character_count += len(text)
         while self._character_count > _MAX_CHARACTERS:
-            oldest_chunk = self._chunks.pop(0)
+            oldest_chunk = self._chunks.popleft()
             self._character_count -= len(oldest_chunk.text)
 
     def truncate(self, steps: int) -> None:
@@ -73,7 +74,7 @@ class CapturedOutput:
 
     def clear(self) -> None:
         """Remove all the text."""
-        self._chunks = []
+        self._chunks = deque()
         self._character_count = 0
         self._cached_text = ""
 

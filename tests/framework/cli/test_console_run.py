@@ -14,6 +14,7 @@ import pytest
 
 from emulators.cli.main import main
 from emulators.cli.terminal.folded_output import FoldedOutput
+from emulators.events import text_output
 from tests.framework.command_line import FAILURES, PING, ROOT, command, process, write_exercise
 
 EXERCISE = """
@@ -155,6 +156,10 @@ class Counter:
         return str(latest)
 
 @dataclass
+class Row:
+    cell: object
+
+@dataclass
 class Note(MessageStub):
     content: object
 
@@ -188,7 +193,13 @@ def printed_sends(folder, message, *options):
 
 
 @pytest.mark.sampled(every=4)
-@pytest.mark.parametrize("content", ["latest", "numbers", "[numbers]", "{1: numbers}", "Counter()"])
+@pytest.mark.parametrize(
+    "content",
+    [
+        *("latest", "numbers", "[numbers]", "{1: numbers}", "Counter()"),
+        *("[(1, Counter())]", "[Row(Counter())]", "[Row(numbers)] * 99", "[0] * 19 + [Counter()]"),
+    ],
+)
 @pytest.mark.parametrize("name", ["Note", "Described", "Computed"])
 def test_the_last_lines_show_messages_as_they_were_sent(tmp_path, name, content):
     message = f"{name}(0, 1 + latest % 2, {content})"
@@ -206,9 +217,91 @@ def test_a_line_that_is_left_out_is_never_formatted():
     formatted = []
     output = FoldedOutput(io.StringIO())
     for number in range(1_000):
-        output.write_line(lambda number=number: formatted.append(number) or "line", topic=number)
+        output.write_line((lambda shown: formatted.append(shown) or "line", number), topic=number)
     output.end()
     assert formatted == [*range(100), *range(980, 1_000)]
+
+
+@pytest.mark.parametrize("content", ["[(latest, 'a')] * 99", "{1: [Row(latest)]}"])
+def test_nested_fields_are_formatted_only_for_shown_lines(tmp_path, monkeypatch, content):
+    formatted = []
+    monkeypatch.setattr(text_output, "call_str_of_message", lambda m: formatted.append(m) or "")
+    printed_sends(tmp_path, f"Note(0, 1 + latest % 2, {content})")
+    assert 100 < len(formatted) <= 120
+
+
+def test_a_line_in_pieces_is_printed_whole():
+    stream = io.StringIO()
+    output = FoldedOutput(stream)
+    for number in range(100_000):
+        print(number, end=" ", file=output)
+    print("end\nnext", file=output)
+    assert stream.getvalue() == " ".join(map(str, range(100_000))) + " end\nnext\n"
+
+
+OBSERVED = """
+import random, time
+from emulators.api.students import Device, MessageStub
+
+class Stamped(MessageStub):
+    def __str__(self):
+        return f"at {time.time()}, {random.random()}"
+
+class Node(Device):
+    leader = property(lambda self: time.time() < random.random())
+
+    def run(self):
+        self.medium.send(Stamped(self.index, self.index))
+        self.medium.wait_for_message()
+        print("drew", random.random(), "at", time.time())
+"""
+
+
+def test_printing_does_not_change_the_run(tmp_path):
+    run = (*write_exercise(tmp_path, OBSERVED), "--algorithm", "Node", "--type=async", "--seed=1")
+    printed = re.findall("drew .*", command(*run).out)
+    assert printed == re.findall("drew .*", command(*run, "--quiet").out) != []
+
+
+PRINTER = """
+from emulators.api.students import Device
+
+class Printer(Device):
+    def run(self):
+        print("x" * 1_000_000)
+"""
+WITH_SHORT_TIMEOUTS = """
+import sys
+from emulators.cli.main import main
+from emulators.simulation.watchdog import scale_timeouts
+
+scale_timeouts(0.1)
+sys.exit(main(sys.argv[1:]))
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "win32", reason="Windows cannot tell that a pipe is full")
+def test_a_slow_reader_does_not_fail_the_program(tmp_path):
+    run = [*map(str, write_exercise(tmp_path, PRINTER)), "--algorithm", "Printer"]
+    arguments = [sys.executable, "-c", WITH_SHORT_TIMEOUTS, *run]
+    with subprocess.Popen(arguments, cwd=ROOT, stdout=subprocess.PIPE, text=True) as child:
+        child.stdout.read(1_000)
+        time.sleep(2)
+        assert child.stdout.read().splitlines()[-1].startswith("Finished")
+
+
+@pytest.mark.slow
+def test_a_file_of_no_lecture_imports_none(tmp_path):
+    file = tmp_path / "mine.py"
+    file.write_text(LATE_LEADER, encoding="utf-8")
+    code = (
+        "import sys; from emulators.cli.main import main; main(sys.argv[1:]); print(*sys.modules)"
+    )
+    arguments = [sys.executable, "-c", code, "--file", file, "--algorithm", "Usurper"]
+    modules = subprocess.check_output(arguments, cwd=ROOT, text=True).splitlines()[-1].split()
+    assert "emulators.runs.verdict" in modules
+    assert [name for name in modules if "lecture0" in name or "lecture1" in name] == []
 
 
 LATE_LEADER = """
