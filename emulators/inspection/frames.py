@@ -35,7 +35,8 @@ def _hook_variables(code: CodeType) -> list[str]:
 
 def local_variables(frame: FrameType) -> dict[str, Any]:
     """Return the local variables of a frame, without those that the tracer has added."""
-    variables = dict(frame.f_locals.items())  # Each lookup by name would search all names.
+    # Not `items()`, which also lists an outer variable that one of a comprehension hides.
+    variables = dict(frame.f_locals)
     for name in _hook_variables(frame.f_code):
         variables.pop(name, None)
     return variables

@@ -171,3 +171,16 @@ def test_a_row_that_becomes_an_attribute_refers_to_it():
     states.read(device, {})
     device.row = device.table[0]
     assert "[0] the same as row" in text(states.read(device, {}))
+
+
+def test_the_variable_of_a_comprehension_hides_that_of_an_enclosing_function():
+    peer = "outer"
+
+    def read():
+        return DeviceStateReader().read(Mine(), {1: [sys._getframe(1)]})
+
+    def greet():
+        assert peer
+        return [read() for peer in ["inner"]]
+
+    assert ".peer 'inner'" in text(greet()[0])
