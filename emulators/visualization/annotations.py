@@ -24,7 +24,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from functools import lru_cache, partial
+from functools import partial
 from operator import attrgetter
 from typing import Any
 
@@ -280,12 +280,7 @@ def format_annotation_value(value: object) -> str:
     """Return a value as a short text of one line. None becomes a dash."""
     if value is None:
         return NO_VALUE
-    if type(value) in (int, str):  # Values of other types may change.
-        return _format_plain_phrase(value)
     return format_phrase(value)
-
-
-_format_plain_phrase = lru_cache(maxsize=1024)(format_phrase)
 
 
 def describe_annotation_value(annotation: Mark) -> str:

@@ -415,21 +415,12 @@ def _name_entries(kind: str, keys: Sequence[Any]) -> Sequence[str]:
         return keys
     if isinstance(keys, range):
         return _name_indices(keys)
-    # Keys of other types may change, or be equal and yet read differently, as 0.0 and -0.0 do.
-    names = [_name_plain_key(key) if type(key) in (int, str) else _name_key(key) for key in keys]
-    return _number_duplicates(names)
+    return _number_duplicates([f"[{format_value(key, _MAX_TEXT_LENGTH)}]" for key in keys])
 
 
 @lru_cache(maxsize=256)
 def _name_indices(indices: range) -> tuple[str, ...]:
     return tuple(f"[{index}]" for index in indices)
-
-
-def _name_key(key: object) -> str:
-    return f"[{format_value(key, _MAX_TEXT_LENGTH)}]"
-
-
-_name_plain_key = lru_cache(maxsize=4096)(_name_key)
 
 
 def _number_duplicates(names: list[str]) -> list[str]:

@@ -13,7 +13,7 @@ from functools import lru_cache
 from msgspec import Struct
 
 from emulators.visualization.annotations import count_cells, count_final_cells, is_log
-from emulators.visualization.description import DeviceView, Mark, Step, list_down_devices
+from emulators.visualization.description import Mark, Step, list_down_devices
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import MIN_CROWD_SIZE
 from emulators.visualization.network.annotation_table import Table
@@ -80,16 +80,6 @@ def _check_for_hubs(edges: tuple[tuple[int, int], ...]) -> tuple[bool, ...]:
     return tuple(degree == len(degrees) - 1 for degree in degrees.values())
 
 
-@lru_cache(maxsize=1)
-def _draw_resting_discs(
-    views: tuple[DeviceView, ...], radius: float, offending_devices: tuple[int, ...]
-) -> list[tuple[Shape, ...]]:
-    return [
-        draw_disc(view, radius, is_acting=False, is_guilty=view.index in offending_devices)
-        for view in views
-    ]
-
-
 class LaneBoardBuilder:
     """Builds the boards for the steps of one run, whose `steps` may be known beforehand.
 
@@ -118,13 +108,17 @@ class LaneBoardBuilder:
         radius = max(_MIN_RADIUS, table_radius)
         partition = combine_splits(step.network.splits, len(step.devices))
         offending_devices = step.failure.devices if step.failure and step.is_focused else ()
-        discs = list(_draw_resting_discs(step.devices, radius, offending_devices))
-        if 0 <= step.actor < len(discs):
-            is_guilty = step.actor in offending_devices
-            actor = step.devices[step.actor]
-            discs[step.actor] = draw_disc(actor, radius, is_acting=True, is_guilty=is_guilty)
+        discs = tuple(
+            draw_disc(
+                view,
+                radius,
+                is_acting=view.index == step.actor,
+                is_guilty=view.index in offending_devices,
+            )
+            for view in step.devices
+        )
         return LaneBoard(
-            discs=tuple(discs),
+            discs=discs,
             radius=radius,
             tables=tables,
             groups=partition.groups,
