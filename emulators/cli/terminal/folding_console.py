@@ -100,9 +100,10 @@ def _has_fixed_text(value: Any) -> bool:
     for _ in range(_MAX_DEPTH):
         parts: list[Any] = []
         for container in level:
-            if type(container) in IMMUTABLE_TYPES:
+            cls: Any = type(container)  # `Any`, because mypy does not see that it is hashable
+            if cls in IMMUTABLE_TYPES:
                 continue
-            list_parts = _choose_part_lister(type(container))
+            list_parts = _choose_part_lister(cls)
             if list_parts is None:
                 return False
             parts += islice(list_parts(container), _MAX_SHOWN_PARTS)

@@ -55,8 +55,9 @@ def test_unreached_todo_does_not_let_another_class_stand_in(tmp_path, lecture, a
     assert judging(lecture, tmp_path).submission.name_of(algorithm) == algorithm
 
 
+@pytest.mark.parametrize("name", ["exercise2.py", "routing.py"])
 @pytest.mark.parametrize("index", ["self.index", "self.index()"])
-def test_the_original_template_is_still_open(tmp_path, index):
+def test_the_original_template_is_still_open(tmp_path, index, name):
     source = f"""
 class RipCommunication(Device):
     def __init__(self, index: int, number_of_devices: int, medium: Medium):
@@ -67,10 +68,10 @@ class RipCommunication(Device):
     def run(self):
         self.start({index})
 """
-    (tmp_path / "exercise2.py").write_text(source, encoding="utf-8")
-    stubs = find_stubs(2, tmp_path / "exercise2.py", "RipCommunication")
+    (tmp_path / name).write_text(source, encoding="utf-8")
+    stubs = find_stubs(2, tmp_path / name, "RipCommunication")
     assert list(map(str, stubs)) == [
-        "RipCommunication.__init__ is still as in the template (exercise2.py, line 3)"
+        f"RipCommunication.__init__ is still as in the template ({name}, line 3)"
     ]
 
 
