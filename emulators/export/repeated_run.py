@@ -19,7 +19,7 @@ from emulators.runs.recording_header import with_recorded_checks, with_recorded_
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.scenarios.actions import begins_with_fault
-from emulators.simulation.garbage_collection import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
+from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
@@ -132,7 +132,7 @@ def run_with_recorder(
     with (
         recorder.listen_to_output(),
         suppress_output(),
-        rare_garbage_collection(GC_THRESHOLD_MANY_RUNS),
+        rare_garbage_collection(),
         prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,
     ):
         recorder.watch(run.emulator, config.declared_lecture.picture)

@@ -326,7 +326,8 @@ class Scheduler:
         """
         coroutine = job[0].coroutine  # read it now, because a task that ends forgets its coroutine
         while True:
-            ended_by_itself = self._body(*job)
+            # With `*job`, the call would deepen the C stack, which each switch copies twice.
+            ended_by_itself = self._body(job[0], job[1])
             if not ended_by_itself or len(self._spare_coroutines) >= self.max_spare_coroutines:
                 return
             if len(copy_context()) > 0:  # the next task would inherit these context variables
