@@ -23,6 +23,8 @@ _FIXED_SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(No
 _PLAIN_COLLECTIONS = frozenset({list, tuple, set})
 _MAX_DEPTH = 20
 """Containers and objects that are nested deeper than this add nothing to a message's size."""
+_MAX_BATCH_LENGTH = 10_000
+"""How many nested values are collected to measure them in one call. This limits the memory."""
 _MAX_BACKLOG_BYTES = 250_000
 """The estimated total size of the messages that may be kept unmeasured."""
 _SAMPLE_INTERVAL = 31
@@ -330,6 +332,9 @@ def _total_size(values: Iterable[Any], depth: int) -> int:
             size += len(value)
         elif cls in _PLAIN_COLLECTIONS and depth <= _MAX_DEPTH:
             next_level += value
+            if len(next_level) > _MAX_BATCH_LENGTH:
+                size += _total_size(next_level, depth + 1)
+                next_level.clear()
         else:
             size += estimated_size(value, depth)
     if next_level:

@@ -1,7 +1,9 @@
 """What is counted: messages, bytes, rounds, inboxes, in all, per device and per type."""
 
+import tracemalloc
 from enum import Enum
 
+from emulators.events.statistics import estimated_size
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.device_runs import Note, device, run
 
@@ -82,3 +84,13 @@ def test_large_messages_do_not_stay_in_memory_until_their_size_is_asked_for():
     assert len(counted._unsized) < 40
     assert len(counted.first_sends) < 40
     assert counted.bytes == 200 * total("x" * 100_000)
+
+
+def test_measuring_shared_rows_takes_little_memory():
+    table = [[0] * 100] * 100
+    tracemalloc.start()
+    size = estimated_size([table] * 50)
+    _, peak = tracemalloc.get_traced_memory()
+    tracemalloc.stop()
+    assert size == 8 * 100 * 100 * 50
+    assert peak < 1_000_000
