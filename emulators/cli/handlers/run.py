@@ -216,7 +216,7 @@ class _RunPrinter(TerminalListener, RunListener):
             print_heading(config, recorded)
 
     def on_start(self, run: Run) -> None:
-        self._leader_announcer.watch(run.emulator.devices)
+        self._leader_announcer.watch(run.emulator.devices, run.emulator.old_rules)
 
     def on_end(self, result: RunResult) -> None:
         self.options.host.on_verdict(result)

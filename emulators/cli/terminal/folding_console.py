@@ -96,6 +96,8 @@ def _has_fixed_text(value: Any) -> bool:
     """Return True only if no code of the program takes part in the text that a field shows."""
     if type(value) in IMMUTABLE_TYPES:
         return True
+    if active_old_rules().printing_affects_run:  # Then even a `__repr__` that is cut off matters.
+        return False
     level = [value]
     for _ in range(_MAX_DEPTH):
         parts: list[Any] = []

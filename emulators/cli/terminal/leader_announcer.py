@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any
 
+from emulators.base.old_rules import OldRules
 from emulators.Device import Device
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter
@@ -22,11 +23,11 @@ class LeaderAnnouncer(Observer):
         self._current_leaders: set[int] = set()
         self._previous_index: int | None = None
 
-    def watch(self, devices: Collection[Device]) -> None:
+    def watch(self, devices: Collection[Device], old_rules: OldRules) -> None:
         """Begin to watch the devices of a run."""
         self._devices = {device._id: device for device in devices}
-        # `hasattr` would run the program's code for these, and that might change the run.
-        self._may_have_leader = any(
+        # `on_event` would run the program's code to find these, and that might change the run.
+        self._may_have_leader = not old_rules.printing_affects_run and any(
             hasattr(cls, name)
             for cls in set(map(type, devices))
             for name in ("leader", "_leader", "__getattr__")
@@ -41,11 +42,14 @@ class LeaderAnnouncer(Observer):
         previous_index = self._previous_index
         self._previous_index = index
         if not self._may_have_leader:  # Hot path: most programs elect nobody.
-            device = self._devices.get(index)
-            has_leader = hasattr(device, "leader") or hasattr(device, "_leader")
-            if not has_leader and previous_index != index:
-                device = self._devices.get(previous_index)
+            try:
+                device = self._devices.get(index)
                 has_leader = hasattr(device, "leader") or hasattr(device, "_leader")
+                if not has_leader and previous_index != index:
+                    device = self._devices.get(previous_index)
+                    has_leader = hasattr(device, "leader") or hasattr(device, "_leader")
+            except Exception:  # The program's code may raise anything.
+                has_leader = True
             if not has_leader:
                 return
             self._may_have_leader = True

@@ -263,6 +263,38 @@ def test_printing_does_not_change_the_run(tmp_path):
     assert printed == re.findall("drew .*", command(*run, "--quiet").out) != []
 
 
+COUNTED = """
+from collections import Counter
+from emulators.api.students import Device, MessageStub
+
+calls = Counter()
+
+class CutOff:
+    def __repr__(self):
+        calls.update(["repr"])
+        return "cut off"
+
+class Node(Device):
+    leader = property(lambda self: calls.update(["leader"]))
+
+    def run(self):
+        for number in range(200 if self.index == 0 else 0):
+            message = MessageStub(0, 1 + number % 2)
+            message.content = [0] * 30 + [CutOff()]
+            self.medium.send(message)
+        if self.index == 0:
+            print("calls:", calls["repr"], calls["leader"])
+"""
+
+
+def test_a_replay_of_release_1_5_calls_the_program_as_often_as_it_did(tmp_path):
+    exercise = write_exercise(tmp_path, COUNTED)
+    recording = tmp_path / "run.jsonl"
+    command(*exercise, "--algorithm", "Node", "--type=async", "--seed=1", "--record", recording)
+    recording.write_bytes(re.sub(rb'"release":"[^"]*"', b'"release":"1.5"', recording.read_bytes()))
+    assert "calls: 200 201" in command(*exercise, "--replay", recording).out
+
+
 PRINTER = """
 from emulators.api.students import Device
 
