@@ -197,7 +197,7 @@ def printed_sends(folder, message, *options):
     "content",
     [
         *("latest", "numbers", "[numbers]", "{1: numbers}", "Counter()"),
-        *("[(1, Counter())]", "[Row(Counter())]", "[Row(numbers)] * 99", "[0] * 19 + [Counter()]"),
+        *("[(1, Counter())]", "[Row(Counter())]", "[Row(numbers)] * 99", "[0] * 18 + [Counter()]"),
     ],
 )
 @pytest.mark.parametrize("name", ["Note", "Described", "Computed"])
