@@ -115,7 +115,8 @@ class Statistics(Observer):
     @property
     def bytes(self) -> int:
         """The approximate total size of all messages."""
-        self._measure_backlog()
+        if self._unsized:  # A limit on the size asks at every step.
+            self._measure_backlog()
         return self._measured_bytes
 
     @bytes.setter  # noqa: A003

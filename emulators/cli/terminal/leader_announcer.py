@@ -9,6 +9,7 @@ from emulators.base.old_rules import OldRules
 from emulators.Device import Device
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.read_only import beside_printed_run
 from emulators.inspection.tolerant_readers import attribute
 
@@ -19,6 +20,7 @@ class LeaderAnnouncer(Observer):
     def __init__(self, console: ConsolePrinter) -> None:
         self._console = console
         self._devices: dict[int | None, Device] = {}
+        self._is_leader_computed = False
         self._may_have_leader = False
         self._current_leaders: set[int] = set()
         self._previous_index: int | None = None
@@ -26,12 +28,13 @@ class LeaderAnnouncer(Observer):
     def watch(self, devices: Collection[Device], old_rules: OldRules) -> None:
         """Begin to watch the devices of a run."""
         self._devices = {device._id: device for device in devices}
-        # `on_event` would run the program's code to find these, and that might change the run.
-        self._may_have_leader = not old_rules.printing_affects_run and any(
-            hasattr(cls, name)
+        self._is_leader_computed = any(
+            type(getattr(cls, name, None)) not in IMMUTABLE_TYPES
             for cls in set(map(type, devices))
             for name in ("leader", "_leader", "__getattr__")
         )
+        # `on_event` would run the program's code to find these, and that might change the run.
+        self._may_have_leader = self._is_leader_computed and not old_rules.printing_affects_run
 
     def on_event(self, event: RawEvent) -> None:
         """Announce the device of this event or of the previous one, if it has become the leader.
@@ -59,8 +62,15 @@ class LeaderAnnouncer(Observer):
                 self._check_device(candidate)
 
     def _check_device(self, index: int) -> None:
-        with beside_printed_run():
-            leader: Any = attribute(self._devices.get(index), "leader")
+        device = self._devices.get(index)
+        leader: Any = None
+        if not self._is_leader_computed:  # Hot path: a stored value is read as `attribute` would.
+            leader = getattr(device, "leader", None)
+            if leader is None:
+                leader = getattr(device, "_leader", None)
+        if self._is_leader_computed or callable(leader):
+            with beside_printed_run():
+                leader = attribute(device, "leader")
         # The leader stores either True or its own index. The type is checked because False
         # would otherwise equal the index 0.
         is_leader = leader is True or (leader == index and type(leader) is int)
