@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from inspect import getattr_static
 from typing import Any
 
 from emulators.base.old_rules import OldRules
@@ -28,11 +29,7 @@ class LeaderAnnouncer(Observer):
     def watch(self, devices: Collection[Device], old_rules: OldRules) -> None:
         """Begin to watch the devices of a run."""
         self._devices = {device._id: device for device in devices}
-        self._is_leader_computed = any(
-            type(getattr(cls, name, None)) not in IMMUTABLE_TYPES
-            for cls in set(map(type, devices))
-            for name in ("leader", "_leader", "__getattr__")
-        )
+        self._is_leader_computed = any(map(_may_compute_leader, set(map(type, devices))))
         # `on_event` would run the program's code to find these, and that might change the run.
         self._may_have_leader = self._is_leader_computed and not old_rules.printing_affects_run
 
@@ -65,17 +62,28 @@ class LeaderAnnouncer(Observer):
         device = self._devices.get(index)
         leader: Any = None
         if not self._is_leader_computed:  # Hot path: a stored value is read as `attribute` would.
-            leader = getattr(device, "leader", None)
-            if leader is None:
-                leader = getattr(device, "_leader", None)
+            try:
+                leader = getattr(device, "leader", None)
+                if leader is None:
+                    leader = getattr(device, "_leader", None)
+            except Exception:  # The class has gained a property during the run.
+                self._is_leader_computed = True
         if self._is_leader_computed or callable(leader):
             with beside_printed_run():
                 leader = attribute(device, "leader")
-        # The leader stores either True or its own index. The type is checked because False
-        # would otherwise equal the index 0.
-        is_leader = leader is True or (leader == index and type(leader) is int)
+        # The leader stores either True or its own index. The type is checked first, because False
+        # would equal the index 0, and the program's own `__eq__` may raise.
+        is_leader = leader is True or (type(leader) is int and leader == index)
         if not is_leader:
             self._current_leaders.discard(index)
         elif index not in self._current_leaders:
             self._current_leaders.add(index)
             self._console.print_action(index, "becomes leader")
+
+
+def _may_compute_leader(cls: type[Device]) -> bool:
+    """Return whether reading the leader of such a device may run code of the program."""
+    if cls.__getattribute__ is not object.__getattribute__:
+        return True
+    members = [getattr_static(cls, name, None) for name in ("leader", "_leader", "__getattr__")]
+    return not IMMUTABLE_TYPES.issuperset(map(type, members))

@@ -352,6 +352,15 @@ def test_a_leader_that_a_class_gains_during_the_run_is_announced(tmp_path):
     assert "\tDevice 1 becomes leader\n" in command(*exercise, "--algorithm", "Usurper").out
 
 
+def test_a_leader_object_is_never_compared_with_an_index(tmp_path):
+    peer = 'type("Peer", (), {"__eq__": lambda self, other: other.id})()'
+    exercise = write_exercise(
+        tmp_path, LATE_LEADER.replace("Usurper.leader = 1", f"self.leader = {peer}")
+    )
+    result = command(*exercise, "--algorithm", "Usurper")
+    assert (result.status, result.err) == (0, "")
+
+
 def test_the_critical_section_and_the_leader_are_seen_between_the_messages():
     four = ("--lecture", 4, "--seed", 1, "--algorithm")
     assert "\tDevice 0 enters the critical section\n" in command(*four, "TokenRing").out
