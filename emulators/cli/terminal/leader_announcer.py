@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from inspect import getattr_static
 from typing import Any
 
 from emulators.base.old_rules import OldRules
 from emulators.Device import Device
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter
-from emulators.inspection.attributes import IMMUTABLE_TYPES
+from emulators.inspection.attributes import IMMUTABLE_TYPES, UNKNOWN, class_attribute
 from emulators.inspection.read_only import beside_printed_run
 from emulators.inspection.tolerant_readers import attribute
 
@@ -85,5 +84,5 @@ def _may_compute_leader(cls: type[Device]) -> bool:
     """Return whether reading the leader of such a device may run code of the program."""
     if cls.__getattribute__ is not object.__getattribute__:
         return True
-    members = [getattr_static(cls, name, None) for name in ("leader", "_leader", "__getattr__")]
-    return not IMMUTABLE_TYPES.issuperset(map(type, members))
+    members = [class_attribute(cls, name) for name in ("leader", "_leader", "__getattr__")]
+    return any(member is not UNKNOWN and type(member) not in IMMUTABLE_TYPES for member in members)
