@@ -1,4 +1,4 @@
-"""The project's own rules. ruff.toml, mypy.ini and .importlinter configure the tools."""
+"""The project's own rules. pyproject.toml and .importlinter configure the tools."""
 
 import ast
 import re
