@@ -13,6 +13,8 @@ from emulators.base.usage_error import closest_match
 from emulators.inspection.call_spelling import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
 
+__roles__ = ("validates_program", "takes_device_calls")
+
 _OPTIONAL_METHODS = ("print_result", "before_round", "after_round", "appearance")
 _MISSPELLING_CUTOFF = 0.85
 """How similar a method's name must be to an expected one to count as a misspelling, from 0 to 1."""

@@ -14,6 +14,8 @@ from emulators.inspection.call_spelling import CallableList
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 
+__roles__ = ("validates_program", "takes_device_calls")
+
 _ROUNDS_PER_SECOND = TICKS_PER_SECOND // ROUND
 
 

@@ -17,6 +17,8 @@ from emulators.inspection.generated_messages import (
 )
 from emulators.kernel.thread_state import active_old_rules
 
+__roles__ = ("validates_program",)
+
 MAX_VALUE_LENGTH = 60
 _ANGLE_BRACKET_REPR = r"<(?:\w+\.)*(\w+)(?: object at 0x\w+|: .*?)>"
 """Matches ``<module.Node object at 0x7f>`` and ``<Color.RED: 1>``, capturing the last name."""

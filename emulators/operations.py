@@ -10,6 +10,8 @@ from typing import Any, NamedTuple
 
 from emulators.Device import Device
 
+__roles__ = ("validates_program",)
+
 
 class Invocation(NamedTuple):
     """A call of an operation: its name, its argument, and the `key` of the object."""

@@ -16,6 +16,8 @@ from emulators.Device import Device
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 
+__roles__ = ("validates_program",)
+
 LAST_REQUEST = "_last_request_id"
 """The attribute in which a device counts its requests. It survives a crash."""
 

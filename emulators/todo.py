@@ -6,6 +6,8 @@ from contextlib import contextmanager
 
 from emulators.EmulatorStub import active_emulator
 
+__roles__ = ("validates_program",)
+
 _ignored_texts: list[str] = []
 
 

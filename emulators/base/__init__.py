@@ -4,6 +4,7 @@ Start reading at `errors`.
 
 - `errors`: the exceptions for mistakes in student code, and the `Failure` report.
 - `source_locations`: who owns a source file, and which line a report should point to.
+- `module_roles`: what each module of the framework declares that it does.
 - `blame`: whether an exception is the fault of the framework or of the program.
 - `usage_error` and `input_limits`: invalid or oversized input from the user.
 - `cannot_tell`: the exception for a check that reaches no verdict.

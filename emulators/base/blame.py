@@ -6,7 +6,6 @@ passes an unusable argument. Any other exception inside the engine is a bug in t
 
 from __future__ import annotations
 
-import os
 from collections.abc import Callable, Collection, Iterable
 from math import inf
 from traceback import walk_tb
@@ -14,6 +13,7 @@ from types import CodeType, FrameType
 from typing import Any
 
 from emulators.base.errors import Failure, StudentError, UsageError, describe, location_of_error
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.base.source_locations import (
     SourceLocation,
     display_path,
@@ -21,7 +21,6 @@ from emulators.base.source_locations import (
     is_framework_file,
     is_library_file,
 )
-from emulators.bootstrap.file_locations import PACKAGE_DIR
 
 FRAMEWORK_BUG = "a bug in the framework, not in your program"
 REPORT_BUG_HINT = "please report it, with the command that you ran"
@@ -29,27 +28,6 @@ OLD_RELEASE_BUG_HINT = (
     "make a new run: the release that made this recording was at fault, not your program"
 )
 """The hint of an exception that a replay raises only because the recording contains it."""
-
-# The following paths are relative to the folder `emulators`.
-_PROGRAM_PATHS = ("monitor/", "scenarios/byzantine.py")
-"""Parts of the framework that run as devices, like a student's code."""
-_VALIDATING_PATHS = (
-    "Device.py",
-    "Medium.py",
-    "MessageStub.py",
-    "operations.py",
-    "requests.py",
-    "todo.py",
-    "bootstrap/",
-    "grading/isolation/access_rules.py",
-    "grading/isolation/confinement.py",
-    "grading/isolation/local_confinement.py",
-    "inspection/call_spelling.py",
-    "stand_ins/",
-)
-"""Parts that deliberately raise Python's own exceptions when a program does something wrong."""
-_ENTRY_POINT_PATHS = ("Device.py", "Medium.py", "simulation/port.py")
-"""Parts that a device calls, and whose arguments are checked there or by `_ARGUMENT_CHECKS`."""
 
 _callers_of_programs: set[CodeType] = set()
 """The code objects of the functions that are decorated with `calls_program`."""
@@ -92,8 +70,8 @@ def is_framework_fault(error: BaseException) -> bool:
     raising_frame = frames[-1]
     if is_caller_of_program(raising_frame.f_code):
         return False  # the call of the program's function has failed
-    if _framework_path(raising_frame).startswith(_VALIDATING_PATHS):
-        return False  # these files raise on purpose when a program does something wrong
+    if file_has_role(raising_frame.f_code.co_filename, ModuleRole.VALIDATES_PROGRAM):
+        return False
     is_argument_to_blame = _looks_like_argument_error(error) and _may_have_bad_argument(frames)
     return not is_argument_to_blame
 
@@ -168,11 +146,6 @@ def _is_never_framework_fault(error: BaseException) -> bool:
     return getattr(error, "hint", "") == OLD_RELEASE_BUG_HINT
 
 
-def _framework_path(frame: FrameType) -> str:
-    """Return the path of a frame's file relative to the folder `emulators`, with slashes."""
-    return os.path.relpath(frame.f_code.co_filename, PACKAGE_DIR).replace(os.sep, "/")
-
-
 def _engine_frames_after_program(error: BaseException) -> list[FrameType]:
     """Return the engine's frames between the program's last line and the point of the exception.
 
@@ -181,7 +154,7 @@ def _engine_frames_after_program(error: BaseException) -> list[FrameType]:
     frames: list[FrameType] = []
     for frame, _ in walk_tb(error.__traceback__):
         file = frame.f_code.co_filename
-        if is_engine_file(file) and not _framework_path(frame).startswith(_PROGRAM_PATHS):
+        if is_engine_file(file) and not file_has_role(file, ModuleRole.ACTS_AS_PROGRAM):
             frames.append(frame)
             continue
         has_no_file = file.startswith("<")  # as in "<string>"
@@ -223,7 +196,11 @@ def _may_have_bad_argument(frames: list[FrameType]) -> bool:
     A device enters the engine through methods such as those of its medium. The arguments of these
     calls are looked up by name in their frames, and tested for validity.
     """
-    entry_frames = [frame for frame in frames if _framework_path(frame) in _ENTRY_POINT_PATHS]
+    entry_frames = [
+        frame
+        for frame in frames
+        if file_has_role(frame.f_code.co_filename, ModuleRole.TAKES_DEVICE_CALLS)
+    ]
     if not entry_frames:
         return True  # it called something whose arguments we cannot check
     for frame in entry_frames:

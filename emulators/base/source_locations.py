@@ -18,6 +18,7 @@ from itertools import islice
 from types import CodeType, FrameType
 
 from emulators.base.file_cache import cached_while_files_unchanged
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.bootstrap.course_folders import declaration_folders
 from emulators.bootstrap.file_locations import (
     BUNDLED_COURSE_DIR,
@@ -27,10 +28,6 @@ from emulators.bootstrap.file_locations import (
 )
 
 _FRAMEWORK_PREFIX = PACKAGE_DIR + os.sep
-_DEVICE_RUNNER_PREFIXES = (
-    f"{_FRAMEWORK_PREFIX}simulation{os.sep}",
-    f"{_FRAMEWORK_PREFIX}kernel{os.sep}",
-)
 _STDLIB_PREFIX = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
 """The folder of the standard library. In a browser, it is an archive."""
 _SITE_FOLDER_NAMES = ("site-packages", "dist-packages")
@@ -121,11 +118,6 @@ def is_engine_file(file: str) -> bool:
     return not absolute_path(file).startswith(course_prefixes)
 
 
-def is_device_runner_file(file: str) -> bool:
-    """Return whether a file belongs to the code that runs devices, where their call stacks end."""
-    return absolute_path(file).startswith(_DEVICE_RUNNER_PREFIXES)
-
-
 def is_library_file(file: str) -> bool:
     """Return whether a source file belongs to Python or to an installed package."""
     if file.startswith(("<", _STDLIB_PREFIX)):  # "<" as in "<frozen os>" or "<string>"
@@ -161,7 +153,7 @@ def first_student_location(
     for code, line_number in lines:
         file = code.co_filename
         if is_framework_file(file):
-            if first_provided is not None and is_device_runner_file(file):
+            if first_provided is not None and file_has_role(file, ModuleRole.RUNS_DEVICES):
                 break  # the remaining frames are not the device's
             continue
         location = SourceLocation(display_path(file), line_number, code.co_name)

@@ -12,3 +12,5 @@ Start reading at `dependencies`, which is the first step of every command.
 - `status_line` and `progress`: showing on the terminal what a slow command is doing.
 - `version`: the version number.
 """
+
+__roles__ = ("validates_program",)

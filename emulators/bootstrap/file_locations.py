@@ -16,7 +16,18 @@ if TYPE_CHECKING:
 
 PACKAGE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 """The folder `emulators`."""
-BUNDLED_COURSE_DIR = os.path.join(PACKAGE_DIR, "course", "files")
+
+
+def framework_path(name: str) -> str:
+    """Return the absolute path of a file or folder of the framework.
+
+    `name` is written in full and with slashes, as in "emulators/Device.py", so that a search for
+    the path of a folder finds it.
+    """
+    return os.path.join(os.path.dirname(PACKAGE_DIR), *name.split("/"))
+
+
+BUNDLED_COURSE_DIR = framework_path("emulators/course/files")
 """The course files that come with an installed framework. A checkout has no such folder."""
 IS_INSTALLED = os.path.isdir(BUNDLED_COURSE_DIR)
 PROVIDED_COURSE_DIR = BUNDLED_COURSE_DIR if IS_INSTALLED else os.path.dirname(PACKAGE_DIR)

@@ -24,3 +24,5 @@ A growth rate holds only for the measured sizes, and the fit has these limits:
   a noisy n/(n + 4) like a logarithm. Unknown step functions, such as ⌈log₃ n⌉, count as noise.
 - A statistical test sometimes fails by chance, especially with one seed and small integers.
 """
+
+__roles__ = ("runs_program",)

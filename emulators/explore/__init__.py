@@ -15,3 +15,5 @@ Start with `run_search`, the entry point, and then read `explorer`, which carrie
 - The result: `answer` holds the verdict, `untried` lists what it does not cover, and `report`
   formats it as text or JSON.
 """
+
+__roles__ = ("runs_program", "suspends_devices", "holds_run")

@@ -8,3 +8,5 @@ with the recorder of `run_data`. From the resulting data, `html_page`, `svg_diag
 `notebook_cell` shows a run in a notebook. The folder site/ holds the built page and scripts of the
 website.
 """
+
+__roles__ = ("runs_program",)

@@ -20,3 +20,5 @@ program may do, and `reports` shows the result. A whole class is the job of `emu
 The suites of the lectures are in tests/lectures. The properties that they use are in
 emulators/properties and lectures.
 """
+
+__roles__ = ("takes_suite_calls",)

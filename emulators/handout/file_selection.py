@@ -16,7 +16,12 @@ from emulators.base.clutter import find_paths, is_clutter
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, declaration_lecture_number
-from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
+from emulators.bootstrap.file_locations import (
+    PACKAGE_DIR,
+    PROVIDED_COURSE_DIR,
+    RUNNER_SCRIPT,
+    framework_path,
+)
 from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE, Course
 from emulators.course.editor_settings import RUFF_FILE, RUFF_SETTINGS
@@ -41,7 +46,11 @@ _PROJECT_FILES = (
     "exercises/emulators.py",
 )
 _FRAMEWORK_SUFFIXES = (".py", ".toml", ".css", ".html", ".js", ".txt")
-_FRAMEWORK_FOLDERS_WITH_SOLUTIONS = ("monitor", "course/example", "course/files")
+_FRAMEWORK_FOLDERS_WITH_SOLUTIONS = (
+    "emulators/monitor",
+    "emulators/course/example",
+    "emulators/course/files",
+)
 """These contain the solution of some task, and no run needs them."""
 _MEDIA_FILE = re.compile(
     r"(?i).*\.(a?png|avif|bmp|gif|ico|jpe?g|svg|tiff?|webp|mp[34]|mov|ogg|webm)"
@@ -319,7 +328,7 @@ def _list_secret_paths(course: Course) -> Iterator[Path]:
 
 def _list_framework_files() -> Iterator[tuple[str, Path]]:
     """Yield the name in a handout and the path of each file of the package `emulators`."""
-    skipped_folders = {Path(PACKAGE_DIR, name) for name in _FRAMEWORK_FOLDERS_WITH_SOLUTIONS}
+    skipped_folders = {Path(framework_path(name)) for name in _FRAMEWORK_FOLDERS_WITH_SOLUTIONS}
     for parent, subfolders, names in os.walk(PACKAGE_DIR, followlinks=True):
         subfolders[:] = [name for name in subfolders if Path(parent, name) not in skipped_folders]
         for name in names:

@@ -19,6 +19,8 @@ from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.traversal import find_reachable
 from emulators.inspection.source import read_source, syntax_tree_or_empty
 
+__roles__ = ("validates_program",)
+
 _ACCESSORS = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
 """The attributes of `self` that a program may call."""
 _DISTINCTIVE_ACCESSORS = frozenset({"number_of_devices", "medium", "ids"})

@@ -26,10 +26,10 @@ if TYPE_CHECKING:
 _DEVICE_BASES = frozenset({"Device", "WorkerDevice"})
 _SYSTEM = "System"
 _BASES_BY_FRAMEWORK_MODULE = {
-    "": (_SYSTEM,),
-    "Device": _DEVICE_BASES,
-    "System": (_SYSTEM,),
-    "api.students": (*_DEVICE_BASES, _SYSTEM),
+    "emulators": (_SYSTEM,),
+    "emulators.Device": _DEVICE_BASES,
+    "emulators.System": (_SYSTEM,),
+    "emulators.api.students": (*_DEVICE_BASES, _SYSTEM),
 }
 """The base classes of devices that each module of the framework offers."""
 _LECTURES_PREFIX = "lectures."
@@ -193,9 +193,8 @@ def _devices_in_module(module: str, importers: tuple[str, ...]) -> Iterable[str]
     beside it. If it does not parse, it has no devices. `importers` is the chain of files whose
     imports have led here, starting with the exercise file. They are skipped, to break cycles.
     """
-    package, _, submodule = module.partition(".")
-    if package == "emulators" and submodule in _BASES_BY_FRAMEWORK_MODULE:
-        return _BASES_BY_FRAMEWORK_MODULE[submodule]
+    if module in _BASES_BY_FRAMEWORK_MODULE:
+        return _BASES_BY_FRAMEWORK_MODULE[module]
     exercise_file = importers[0]
     paths = [*candidate_files_of_module(module, exercise_file), *candidate_lecture_files(module)]
     for path in paths:

@@ -8,3 +8,5 @@ It knows nothing about devices, messages or networks. Start reading at `schedule
 - `drifting_clock`: hardware clocks that deviate from virtual time.
 - `thread_state`: which run is active in the calling thread.
 """
+
+__roles__ = ("runs_devices", "suspends_devices", "holds_run")

@@ -25,3 +25,5 @@ from emulators.monitor.zeromq_sockets import MonitorClosed as MonitorClosed
 from emulators.monitor.zeromq_sockets import MonitorError as MonitorError
 from emulators.monitor.zeromq_sockets import UpdateLost as UpdateLost
 from emulators.monitor.zeromq_sockets import import_zmq as import_zmq
+
+__roles__ = ("acts_as_program",)

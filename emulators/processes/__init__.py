@@ -27,3 +27,5 @@ Limits:
 - There are no partitions, because they would have to start everywhere at once.
 - `stable` attributes go to the supervisor before a message is sent, so a large log is slow.
 """
+
+__roles__ = ("holds_run",)

@@ -8,3 +8,5 @@ During a run, `guard` catches the exceptions of a property and computes its verd
 run. `run_watcher` adds the `change` and `quiet` events, by comparing `snapshots` of the devices.
 `describe_violations` turns the verdicts into text.
 """
+
+__roles__ = ("checks_properties",)

@@ -23,6 +23,8 @@ from emulators.properties.snapshots.device_copies import DeviceCopies
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
+__roles__ = ("checks_properties", "calls_suite")
+
 
 class GuardInterface(Protocol):
     """The part of a `PropertyGuard` that a dispatcher uses."""

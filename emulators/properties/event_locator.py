@@ -11,11 +11,11 @@ from collections.abc import Callable, Collection, Hashable
 from types import CodeType, FrameType
 from typing import TYPE_CHECKING
 
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.base.source_locations import (
     ProvidedCodeTest,
     SourceLocation,
     first_student_location,
-    is_device_runner_file,
     is_framework_file,
     is_library_file,
     never_provided,
@@ -94,7 +94,7 @@ class EventLocator(Observer):
 
     def _classify_file(self, file: str) -> str:
         """Return the role of a source file, and cache it."""
-        if is_device_runner_file(file):
+        if file_has_role(file, ModuleRole.RUNS_DEVICES):
             role = _DEVICE_RUNNER
         elif is_framework_file(file) or is_library_file(file):
             role = _OTHER

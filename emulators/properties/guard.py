@@ -73,6 +73,8 @@ if TYPE_CHECKING:  # These are imported where they are used: a run without prope
     from emulators.properties.run_watcher import RunWatcher
     from emulators.simulation.simulation import Simulation
 
+__roles__ = ("checks_properties", "calls_suite")
+
 _NEVER = 0
 """A call number that is never reached, because calls are counted from 1."""
 _BUG_HINT = "this is a bug in the property, not in the program: please report it"

@@ -34,6 +34,8 @@ from emulators.properties.snapshots.device_copies import (
 )
 from emulators.simulation.watchdog import Watchdog
 
+__roles__ = ("checks_properties", "calls_suite")
+
 HANDLER_NAMES = {
     kind: ("on_event", f"on_{kind}") if kind in EVENT_KINDS else (f"on_{kind}",)
     for kind in (*EVENT_KINDS, CALL, CHANGE, QUIET)

@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from emulators.properties.snapshots.value_snapshot import ValueSnapshot
     from emulators.simulation.simulation import Simulation
 
+__roles__ = ("checks_properties", "calls_suite")
+
 EventCallback = Callable[[RawEvent], object]
 _KINDS_WITHOUT_INSPECTION = CHANNEL_FAULT_KINDS | {"switch"}
 """No device takes part in a channel fault, and a thread that is switched out may be in the middle

@@ -12,3 +12,5 @@ The other kinds of run build on these. `recording_reader` and `replay` repeat a 
 subpackage `stepping` runs one step at a time, and `quiet_runs` says why such a run has stopped.
 `shared_memory` finds devices that share variables. `run` collects the names that scripts need.
 """
+
+__roles__ = ("runs_program",)

@@ -14,7 +14,7 @@ from emulators.base.errors import (
 )
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import closest_match
-from emulators.bootstrap.file_locations import users_folder
+from emulators.bootstrap.file_locations import PACKAGE_DIR, users_folder
 from emulators.course.catalog import current_course
 from emulators.course.declaration import NO_LECTURE, Lecture
 from emulators.course.roles import algorithms_and_parts
@@ -112,8 +112,7 @@ def _import_hint(error: BaseException) -> str:
     if not isinstance(error, ModuleNotFoundError) or not error.name:
         return ""
     # The modules that students import are those with a capital letter, such as `Device`.
-    framework_folder = Path(__file__).parents[1]
-    student_modules = [path.stem for path in framework_folder.glob("[A-Z]*.py")]
+    student_modules = [path.stem for path in Path(PACKAGE_DIR).glob("[A-Z]*.py")]
     missing_module = error.name.rpartition(".")[2]
     suggestion = closest_match(missing_module, student_modules)
     return f"did you mean emulators.{suggestion}?" if suggestion else ""

@@ -17,6 +17,8 @@ from emulators.kernel.thread_state import active_old_rules
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.faults import corrupt_value
 
+__roles__ = ("acts_as_program",)
+
 
 class Liar:
     """The base class of Byzantine behaviors, which alter what a student's device sends.

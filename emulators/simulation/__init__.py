@@ -18,3 +18,5 @@ which is the path of a message, and `timing.interface`, which decides when a mes
 The parts that `Simulation` creates do not import it. Each is either given just the objects that it
 uses, or declares what it needs of its run as a protocol.
 """
+
+__roles__ = ("runs_devices", "suspends_devices", "holds_run")

@@ -7,6 +7,7 @@ import sys
 import threading
 from types import CodeType, FrameType
 
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.inspection.frames import walk_stack
@@ -14,18 +15,8 @@ from emulators.inspection.frames import walk_stack
 CallStack = tuple[tuple[CodeType, int], ...]
 """The code and the line number of each of the student's frames, the innermost first."""
 
-_WAITING_MODULES = (
-    "emulators.stand_ins.built_ins",
-    "emulators.stand_ins.loader",
-    "pdb",
-    "bdb",
-    "cmd",
-    "code",
-    "pydevd",
-    "_pydevd",
-    "debugpy",
-)
-"""Prefixes of the names of modules that wait for the user or for an import."""
+_DEBUGGER_MODULES = ("pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy")
+"""Prefixes of the names of the debuggers' modules, which wait for the user."""
 _OUTPUT_DESCRIPTORS = (1, 2)
 
 
@@ -66,7 +57,9 @@ def waits_for_user(frame: FrameType | None) -> bool:
     `frame` is the thread's innermost frame. Only calls made since the student's last one count.
     """
     while frame is not None and not is_student_frame(frame):
-        if frame.f_globals.get("__name__", "").startswith(_WAITING_MODULES):
+        if file_has_role(frame.f_code.co_filename, ModuleRole.WAITS_FOR_USER):
+            return True
+        if frame.f_globals.get("__name__", "").startswith(_DEBUGGER_MODULES):
             return True
         frame = frame.f_back
     return False

@@ -13,6 +13,9 @@ from emulators.base.time_units import seconds, ticks
 from emulators.kernel.thread_state import thread_state
 from emulators.scenarios import corners
 
+# Unlike the rest of this package, its functions are a part of a device's state in a search.
+__roles__ = ("runs_devices", "holds_run")
+
 _EQUAL_TIMES_INTERVAL = ticks(0.5)
 """With `equal_times`, all clients act at multiples of this many ticks."""
 

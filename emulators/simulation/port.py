@@ -121,6 +121,9 @@ if TYPE_CHECKING:  # These parts import this module, so a port knows them only b
         def must_wait_for_pick(self, port: Port) -> bool: ...
 
 
+__roles__ = ("takes_device_calls", "runs_devices", "suspends_devices", "holds_run")
+
+
 Transmit = Callable[["Port", RawEnvelope], None]
 """A stage on the path of a message. It is called with the destination's port and the envelope."""
 _MAX_CALLS_AFTER_STOP = 10

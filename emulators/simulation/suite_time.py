@@ -19,13 +19,14 @@ from typing import Any, NamedTuple
 
 from emulators.base.blame import is_caller_of_program
 from emulators.base.clock import running_time
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.base.source_locations import (
     SourceLocation,
     is_engine_file,
     is_framework_file,
     is_program_file,
 )
-from emulators.bootstrap.file_locations import PACKAGE_DIR, TIME_LIMIT_FACTOR
+from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.simulation import memory
 
 MAX_SECONDS = 600.0 * TIME_LIMIT_FACTOR
@@ -39,27 +40,6 @@ _SLEEP_FACTOR = 3
 """A suite that sleeps uses no CPU time. It may take this many times as long in real time."""
 _MAX_ASLEEP_CPU_SHARE = 0.03
 """Below this share of a core, a suite is asleep rather than slowed down by a busy machine."""
-
-_CHECKING_PARTS = (
-    "properties/dispatcher.py",
-    "properties/guard.py",
-    "properties/guarded_calls.py",
-    "properties/run_watcher.py",
-    "explore/monitors/",
-    "grading/stories/",
-)
-"""The parts of the framework that call properties and stories."""
-_RUNNING_PARTS = (
-    "explore/",
-    "experiments/",
-    "export/",
-    "runs/",
-    "stress/",
-    "explanation/",
-    "grading/series/runs.py",
-    "stand_ins/loader.py",
-)
-"""The parts that a test case calls in order to run the program. Their time is not the suite's."""
 
 suite_totals = array("d", [0.0, 0.0])
 """The CPU time and the real time that suites have used in this process. It is an array, so that a
@@ -266,13 +246,17 @@ class SuiteTimer:
         return _SuiteCall(suite_frame, callee) if suite_frame else None
 
     def _role_of(self, frame: FrameType) -> _Role:
-        """Return the role of a frame: by the decorator of its function, or else by its file."""
+        """Return the role of a frame: by its function's decorator, its module, or else its file."""
         code = frame.f_code
         if code in _callers_of_suites:
             return _Role.CALLS_SUITE
         if code in _runners_of_programs or is_caller_of_program(code):
             return _Role.RUNS_PROGRAM
         file = code.co_filename
+        if file_has_role(file, ModuleRole.CALLS_SUITE):
+            return _Role.CALLS_SUITE
+        if file_has_role(file, ModuleRole.RUNS_PROGRAM):
+            return _Role.RUNS_PROGRAM
         if file not in self._roles_by_file:
             self._roles_by_file[file] = self._role_of_file(file)
         role = self._roles_by_file[file]
@@ -283,12 +267,9 @@ class SuiteTimer:
         return role
 
     def _role_of_file(self, file: str) -> _Role:
-        """Return the role that the functions of a file have, unless they are decorated."""
+        """Return the role that the functions of a file have, unless another one is declared."""
         if is_engine_file(file):
-            relative_path = os.path.relpath(file, PACKAGE_DIR).replace(os.sep, "/")
-            if relative_path.startswith(_CHECKING_PARTS):
-                return _Role.CALLS_SUITE
-            return _Role.RUNS_PROGRAM if relative_path.startswith(_RUNNING_PARTS) else _Role.NEUTRAL
+            return _Role.NEUTRAL
         if os.path.abspath(file).startswith(self._paths):
             return _Role.SUITE
         if is_framework_file(file):

@@ -39,6 +39,8 @@ from emulators.stand_ins.randomness import (
 from emulators.stand_ins.refusals import REFUSED_BY_MODULE, refusing_replacements
 from emulators.stand_ins.threads import threading_replacements
 
+__roles__ = ("validates_program", "holds_run")
+
 _REPLACEMENT_FACTORIES: dict[str, Callable[[], dict[str, Any]]] = {
     "time": time_replacements,
     "datetime": datetime_replacements,

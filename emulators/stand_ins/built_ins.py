@@ -18,6 +18,8 @@ from emulators.inspection.attributes import FROZEN_DICT_TYPES
 from emulators.stand_ins import debuggers
 from emulators.stand_ins.open_files import open_for_program
 
+__roles__ = ("validates_program", "waits_for_user", "holds_run")
+
 _HASH_OF_NONE = 0xFCA86420
 """The value of ``hash(None)`` in a 64-bit Python. In a 32-bit one, it is negative."""
 

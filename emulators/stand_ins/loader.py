@@ -52,6 +52,8 @@ from emulators.stand_ins.generated_code_cache import caching_generated_code
 from emulators.stand_ins.per_run_modules import lecture_module_for_run
 from emulators.stand_ins.shadowed_modules import merge_with_library
 
+__roles__ = ("validates_program", "runs_program", "waits_for_user", "holds_run")
+
 PROJECT_ROOT = Path(file_locations.PROJECT_DIR).resolve()
 """The folder that contains ``exercises``."""
 _EXERCISES_PACKAGE = "exercises"

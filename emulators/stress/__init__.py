@@ -57,3 +57,5 @@ Limits:
 - An uncapped back-off is missed if frequent heartbeats use up the long outage's budget of messages.
 - The time limits for one run and for the linearizability checker depend on the machine.
 """
+
+__roles__ = ("runs_program",)

@@ -35,6 +35,7 @@ _CHECKER_PREFIXES = (
     "emulators.grading.",
     "emulators.inspection.",
     "emulators.base.cannot_tell",
+    "emulators.base.module_roles",
     "emulators.events.envelopes",
     "emulators.events.model",
     "emulators.bootstrap.course_folders",
@@ -285,10 +286,12 @@ def _probe_namespace(
 ) -> Iterator[Probe]:
     """Yield a probe for each function and class in a namespace, and if `with_data` for its data.
 
-    Data with a name such as `__doc__` belongs to Python, and is left out.
+    Data with a name such as `__doc__` belongs to Python, and is left out. The roles of a module
+    decide blame, so they are always watched.
     """
     for key, value in list(namespace.items()):
-        if isinstance(value, _CODE_TYPES) or (with_data and not str(key).startswith("__")):
+        is_watched_data = key == "__roles__" or (with_data and not str(key).startswith("__"))
+        if isinstance(value, _CODE_TYPES) or is_watched_data:
             yield f"{name}.{key}", namespace.__getitem__, key, value
 
 

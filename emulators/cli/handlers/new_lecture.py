@@ -14,16 +14,16 @@ from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.course_folders import COURSE_SETTINGS_FILE, declarations_in
 from emulators.bootstrap.file_locations import (
     COURSE_VARIABLE,
-    PACKAGE_DIR,
     PROVIDED_COURSE_DIR,
     command,
+    framework_path,
 )
 from emulators.cli.options.parsed_options import print_unless_quiet
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.course.ignored_files import GITIGNORE, GITIGNORE_FILE
 from emulators.course.update.transaction import apply_file_changes
 
-EXAMPLE_FOLDER = Path(PACKAGE_DIR, "course", "example")
+EXAMPLE_FOLDER = Path(framework_path("emulators/course/example"))
 """The templates for the new lecture's files. They include its solution, so handouts omit them."""
 _CONFTEST = "conftest.py"
 _SHARED_FILES = (_CONFTEST, GITIGNORE_FILE)

@@ -27,7 +27,6 @@ import enum
 import inspect
 import io
 import itertools
-import os
 import re
 from array import array
 from collections.abc import Callable, Iterable
@@ -51,7 +50,7 @@ from types import (
 )
 from typing import Any
 
-from emulators.bootstrap.file_locations import PACKAGE_DIR
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.inspection.attributes import (
     FROZEN_DICT_TYPES,
     IMMUTABLE_TYPES,
@@ -68,12 +67,6 @@ EncodeFunction = Callable[["FingerprintEncoder", Any], None]
 """A function that appends the tokens of a value of a particular type to an encoder."""
 Tokens = list[Any]
 
-_SCHEDULING_FOLDERS = tuple(
-    os.path.join(PACKAGE_DIR, package, "") for package in ("explore", "kernel", "simulation")
-)
-"""The code that starts and suspends a device. Its frames are no part of the device's state."""
-_WORKLOAD_MIX = os.path.join(PACKAGE_DIR, "simulation", "mix.py")
-"""The one file in those folders whose functions are a part of the program."""
 _MAX_NESTING_DEPTH = 200
 _COROUTINE_FLAGS = inspect.CO_COROUTINE | inspect.CO_ITERABLE_COROUTINE | inspect.CO_ASYNC_GENERATOR
 
@@ -175,8 +168,7 @@ def program_frames(suspended: Iterable[FrameType], base: CodeType) -> list[Frame
 
 def _is_scheduling_code(code: CodeType) -> bool:
     """Return whether code belongs to the framework's part that starts and suspends devices."""
-    file = code.co_filename
-    return file.startswith(_SCHEDULING_FOLDERS) and file != _WORKLOAD_MIX
+    return file_has_role(code.co_filename, ModuleRole.SUSPENDS_DEVICES)
 
 
 def _is_function_of_timer(caller: FrameType, callee: FrameType) -> bool:

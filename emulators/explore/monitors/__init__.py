@@ -11,3 +11,5 @@ Start with `property_monitors`, which numbers the combined states of all propert
 - `device_snapshots`, for properties that inspect devices or wait for the network to be quiet;
 - `vacuity`, to find the properties that never had anything to check.
 """
+
+__roles__ = ("calls_suite", "suspends_devices", "holds_run")

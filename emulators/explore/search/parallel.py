@@ -34,6 +34,7 @@ from typing import Any, NoReturn
 
 from emulators.base.clock import counting_waits
 from emulators.bootstrap.dependencies import child_main_code
+from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.explore.search.strategies import NO_PARENT, SearchStrategy
 from emulators.explore.search.transition_table import (
     FIELD_MASK,
@@ -47,7 +48,7 @@ from emulators.explore.search.transition_table import (
 )
 from emulators.explore.transition import SearchStopped
 
-_PROJECT_ROOT = Path(__file__).resolve().parents[3]
+_PROJECT_ROOT = Path(PACKAGE_DIR).resolve().parent
 _WORKER_CODE = child_main_code("emulators.explore.search.parallel")
 
 EXPAND, EXCHANGE, ACCEPT, PARENT = range(4)

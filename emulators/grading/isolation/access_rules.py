@@ -29,6 +29,8 @@ from emulators.course.declaration import Lecture
 from emulators.course.manifest import MANIFEST_NAME
 from emulators.stand_ins.threads import Thread
 
+__roles__ = ("validates_program", "takes_suite_calls")
+
 NULL_DEVICE = os.path.realpath(os.devnull)
 _SYSTEM_FILES = ("/etc/localtime", "/etc/os-release", "/dev/urandom", os.devnull, sys.executable)
 """Files that the standard library reads, and that reveal nothing about any user."""

@@ -43,6 +43,8 @@ from emulators.grading.isolation.access_rules import (
 )
 from emulators.grading.isolation.audit_hook import FREQUENT_EVENTS, is_forwarding
 
+__roles__ = ("validates_program", "takes_suite_calls")
+
 _ALLOWED_DURING_IMPORT = (
     ("ctypes.", "winreg.Connect", "winreg.Open", "winreg.Query") if sys.platform == "win32" else ()
 )

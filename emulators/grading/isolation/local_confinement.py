@@ -35,6 +35,8 @@ from emulators.grading.outcome import CouldNotRun
 from emulators.stand_ins import loader
 from emulators.stand_ins.threads import Thread
 
+__roles__ = ("validates_program", "takes_suite_calls")
+
 _MODULES_THAT_CALL_FOR_PROGRAMS = (__name__, Thread.__module__, "threading")
 _active: Workspace | None = None
 

@@ -5,3 +5,5 @@ adversary that plays the story beside the devices. A `message_rule` loses, holds
 with the latencies in `network_conditions`. `situations` tracks what the stories of a case have
 brought about.
 """
+
+__roles__ = ("takes_suite_calls", "calls_suite")

@@ -20,10 +20,10 @@ from types import ModuleType
 from emulators.base.blame import FrameworkFault
 from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.base.errors import Unresponsive, describe, location_of_error
+from emulators.base.module_roles import ModuleRole, file_has_role
 from emulators.base.source_locations import display_path, is_engine_file, is_library_file
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import SUITES_FOLDER, course_roots
-from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.course.catalog import current_course
 from emulators.course.course_errors import (
     course_file_kind,
@@ -46,8 +46,6 @@ from emulators.simulation.suite_time import SuiteTooSlow
 
 FRAMEWORK_BUG_HINT = "this is a bug in the framework, not in the submission: please report it"
 
-_GRADING_FOLDER = Path(PACKAGE_DIR, "grading")
-_PROPERTIES_FOLDER = Path(PACKAGE_DIR, "properties")
 _BAD_VALUE_ERRORS = (
     ArithmeticError,
     AttributeError,
@@ -242,15 +240,15 @@ def _is_framework_bug(error: Exception) -> bool:
     if isinstance(error, FrameworkFault):
         return True
     raising_file = _list_traceback_files(error)[-1]
-    # Suites call this package directly, so a wrong call can raise anything in it.
-    is_in_grading = raising_file.is_relative_to(_GRADING_FOLDER.resolve())
-    is_in_lower_layer = is_engine_file(str(raising_file)) and not is_in_grading
-    return is_in_lower_layer and not isinstance(error, _BAD_ARGUMENT_ERRORS)
+    if file_has_role(raising_file, ModuleRole.TAKES_SUITE_CALLS):
+        return False
+    return is_engine_file(raising_file) and not isinstance(error, _BAD_ARGUMENT_ERRORS)
 
 
 def _has_passed_through_submission(error: BaseException, submission: Submission) -> bool:
     folder = submission.folder.resolve()
-    for file in _list_traceback_files(error):
+    for name in _list_traceback_files(error):
+        file = Path(name).resolve()
         if not file.is_relative_to(folder):
             continue
         # The student's folder may also contain the course or the framework.
@@ -260,13 +258,13 @@ def _has_passed_through_submission(error: BaseException, submission: Submission)
 
 
 def _has_passed_through_properties(error: BaseException) -> bool:
-    folder = _PROPERTIES_FOLDER.resolve()
-    return any(file.is_relative_to(folder) for file in _list_traceback_files(error))
+    files = _list_traceback_files(error)
+    return any(file_has_role(file, ModuleRole.CHECKS_PROPERTIES) for file in files)
 
 
-def _list_traceback_files(error: BaseException) -> list[Path]:
+def _list_traceback_files(error: BaseException) -> list[str]:
     """Return the file of each frame in an exception's traceback, the innermost last."""
-    return [Path(frame.filename).resolve() for frame in traceback.extract_tb(error.__traceback__)]
+    return [frame.filename for frame in traceback.extract_tb(error.__traceback__)]
 
 
 def list_suite_paths(case: Case) -> list[str]:

@@ -19,6 +19,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import StudentError, describe
+from emulators.base.module_roles import ModuleRole, module_has_role
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.model import Event
 from emulators.inspection.attributes import (
@@ -31,10 +32,6 @@ from emulators.inspection.attributes import (
 
 ClassTranslator = Callable[[Any], Any]
 """Maps a class, a function or an enum member to the one that a copy should use instead."""
-_ENGINE_PACKAGES = tuple(
-    f"emulators.{name}." for name in ("kernel", "simulation", "stand_ins", "processes", "explore")
-)
-"""A copy must not contain objects from these packages, because they could affect the run."""
 _MEDIUM_SHORTCUTS = frozenset({"send", "receive", "wait_for_next_round"})
 """Instance attributes of a medium that lead straight into the run, and so are never copied."""
 _MEDIUM_ATTRIBUTES = frozenset({"_id", "_emulator", "_in_seconds", "_clock", "_roles"})
@@ -238,12 +235,12 @@ class _SnapshotPickler(pickle.Pickler):
         if cls is _AlwaysShared:
             return self._share(value.target)
         if cls is MethodType:
-            if type(value.__self__).__module__.startswith(_ENGINE_PACKAGES):
+            if module_has_role(type(value.__self__).__module__, ModuleRole.HOLDS_RUN):
                 return Unseen, (f"method {value.__name__} of the run",)
             return MethodType, (_AlwaysShared(value.__func__), value.__self__)
         if issubclass(cls, EmulatorStub):
             return self._share(_ReadOnlyEmulator(value))
-        if cls.__module__.startswith(_ENGINE_PACKAGES):
+        if module_has_role(cls.__module__, ModuleRole.HOLDS_RUN):
             if issubclass(cls, Event):  # A search has its own kind, and a property may store one.
                 attributes = {name: _AlwaysShared(item) for name, item in vars(value).items()}
                 return tuple.__new__, (cls, tuple(value)), attributes
