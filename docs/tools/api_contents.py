@@ -20,12 +20,13 @@ TITLES = {
 """The entry modules. A name that several of them export is described on the first page."""
 
 RELATED = {
-    "students": "Medium.Timer",
-    "scripts": """runs.stepping.stepper.Stepper simulation.stepping_emulator.SteppingEmulator
-        events.statistics.Statistics base.errors.Failure explanation.answer.Why
-        kernel.drifting_clock.DriftingClock""",
-    "lectures": "properties.violation.Violation",
-    "suites": "grading.stories.message_rule.Rule",
+    "students": "emulators.Medium.Timer",
+    "scripts": """emulators.runs.stepping.stepper.Stepper
+        emulators.simulation.stepping_emulator.SteppingEmulator
+        emulators.events.statistics.Statistics emulators.base.errors.Failure
+        emulators.explanation.answer.Why emulators.kernel.drifting_clock.DriftingClock""",
+    "lectures": "emulators.properties.violation.Violation",
+    "suites": "emulators.grading.stories.message_rule.Rule",
 }
 """Types that users work with, but that the entry module does not export."""
 

@@ -122,7 +122,8 @@ class ApiIndex:
                     yield _Export("", f"{export.name}.{member.name}", member.definition)
         for path in RELATED[page].split():
             _, _, name = path.rpartition(".")
-            yield _Export("Related types, not exported by this module", name, self.package[path])
+            definition = self.package[path.removeprefix("emulators.")]
+            yield _Export("Related types, not exported by this module", name, definition)
 
 
 def _read_exports(module: griffe.Object) -> Iterator[_Export]:

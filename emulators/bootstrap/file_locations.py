@@ -15,7 +15,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
 PACKAGE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-"""The folder `emulators`."""
+"""The folder `emulators`. No other code depends on how deep below it a file lies."""
+FRAMEWORK_ROOT = os.path.dirname(PACKAGE_DIR)
+"""The folder that contains `emulators`."""
 
 
 def framework_path(name: str) -> str:
@@ -24,13 +26,13 @@ def framework_path(name: str) -> str:
     `name` is written in full and with slashes, as in "emulators/Device.py", so that a search for
     the path of a folder finds it.
     """
-    return os.path.join(os.path.dirname(PACKAGE_DIR), *name.split("/"))
+    return os.path.join(FRAMEWORK_ROOT, *name.split("/"))
 
 
 BUNDLED_COURSE_DIR = framework_path("emulators/course/files")
 """The course files that come with an installed framework. A checkout has no such folder."""
 IS_INSTALLED = os.path.isdir(BUNDLED_COURSE_DIR)
-PROVIDED_COURSE_DIR = BUNDLED_COURSE_DIR if IS_INSTALLED else os.path.dirname(PACKAGE_DIR)
+PROVIDED_COURSE_DIR = BUNDLED_COURSE_DIR if IS_INSTALLED else FRAMEWORK_ROOT
 """The folder with the provided `exercises`, `lectures`, `tests/lectures` and their data."""
 COURSE_VARIABLE = "TEACHING_FRAMEWORK_COURSE"
 """The environment variable that names a course, as ``--course`` does."""

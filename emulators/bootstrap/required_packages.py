@@ -6,7 +6,6 @@ Like dependencies.py, this file uses only syntax that Python 3.6 can parse.
 import os
 import sys
 
-FRAMEWORK_ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 MIN_PYTHON_VERSION = (3, 14)
 """That of Pyodide, in which the website runs the same code: see handout/site_python.py."""
 _DARWIN_NEEDED_BY_QT = {"6.8": (21, 0), "6.10": (22, 0), "6.12": (23, 4)}

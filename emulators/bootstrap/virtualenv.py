@@ -23,6 +23,7 @@ from typing import NoReturn
 
 from emulators.bootstrap import host, install_problems
 from emulators.bootstrap.file_locations import (
+    FRAMEWORK_ROOT,
     IS_INSTALLED,
     RUNNER_SCRIPT,
     chain_commands,
@@ -31,7 +32,6 @@ from emulators.bootstrap.file_locations import (
 from emulators.bootstrap.progress import Progress
 from emulators.bootstrap.required_packages import (
     ALL_PACKAGES,
-    FRAMEWORK_ROOT,
     MIN_PYTHON_VERSION,
     OPTIONAL_REQUIREMENTS,
     PACKAGE_GROUPS,

@@ -12,10 +12,9 @@ from typing import NamedTuple
 
 from emulators.base.source_locations import display_path
 from emulators.base.usage_error import UsageError
-from emulators.bootstrap.file_locations import PACKAGE_DIR
+from emulators.bootstrap.file_locations import FRAMEWORK_ROOT
 from emulators.inspection.source import parse_source
 
-_FRAMEWORK_ROOT = Path(PACKAGE_DIR).parent
 _PROVIDED_FOLDERS = ("emulators/", "lectures/")
 
 _ModulePath = tuple[str, ...]
@@ -138,7 +137,7 @@ def _locate_module(module: _ModulePath, course_roots: Sequence[Path]) -> tuple[s
     if not module:
         return None
     stem = "/".join(module)
-    roots = [_FRAMEWORK_ROOT] if _is_in_framework(module) else course_roots
+    roots = [Path(FRAMEWORK_ROOT)] if _is_in_framework(module) else course_roots
     for root in roots:
         for handout_path in (f"{stem}/__init__.py", f"{stem}.py"):
             if os.path.isfile(f"{root}/{handout_path}"):

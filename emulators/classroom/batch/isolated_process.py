@@ -27,7 +27,11 @@ from emulators.base.clock import run_up_to
 from emulators.base.clutter import find_paths
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import CHILD_PREAMBLE, child_main_code
-from emulators.bootstrap.file_locations import COURSE_VARIABLE, PACKAGE_DIR, PROVIDED_COURSE_DIR
+from emulators.bootstrap.file_locations import (
+    COURSE_VARIABLE,
+    FRAMEWORK_ROOT,
+    PROVIDED_COURSE_DIR,
+)
 from emulators.classroom.batch import suite_time_file, worker
 from emulators.classroom.batch.newer_python import find_error_of_older_python
 from emulators.classroom.batch.os_isolation import find_strongest_isolation, wrap_in_sandbox
@@ -349,7 +353,7 @@ def _run_worker(
 
 def _list_import_folders() -> list[str]:
     """Return the folders to add to a worker's `sys.path`, and last the one that is to lead it."""
-    return [os.path.dirname(PACKAGE_DIR), *find_package_folders(), PROVIDED_COURSE_DIR]
+    return [FRAMEWORK_ROOT, *find_package_folders(), PROVIDED_COURSE_DIR]
 
 
 def _build_request(job: GradingJob, course: Course, folder: Path, secret: str) -> bytes:

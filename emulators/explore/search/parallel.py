@@ -29,12 +29,11 @@ import sys
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from itertools import chain
-from pathlib import Path
 from typing import Any, NoReturn
 
 from emulators.base.clock import counting_waits
 from emulators.bootstrap.dependencies import child_main_code
-from emulators.bootstrap.file_locations import PACKAGE_DIR
+from emulators.bootstrap.file_locations import FRAMEWORK_ROOT
 from emulators.explore.search.strategies import NO_PARENT, SearchStrategy
 from emulators.explore.search.transition_table import (
     FIELD_MASK,
@@ -48,7 +47,6 @@ from emulators.explore.search.transition_table import (
 )
 from emulators.explore.transition import SearchStopped
 
-_PROJECT_ROOT = Path(PACKAGE_DIR).resolve().parent
 _WORKER_CODE = child_main_code("emulators.explore.search.parallel")
 
 EXPAND, EXCHANGE, ACCEPT, PARENT = range(4)
@@ -122,7 +120,7 @@ def _stop_search_if_worker_is_gone() -> Iterator[None]:
 def _run_worker(index: int, worker_count: int, layout: StateLayout) -> Iterator[_WorkerConnection]:
     """Start a worker process and provide the connection to it; kill the process afterward."""
     process = subprocess.Popen(
-        [sys.executable, "-c", _WORKER_CODE, str(_PROJECT_ROOT)],
+        [sys.executable, "-c", _WORKER_CODE, FRAMEWORK_ROOT],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         # Ctrl-C must reach only the main process, on POSIX and on Windows.

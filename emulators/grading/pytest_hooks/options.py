@@ -13,8 +13,8 @@ import pytest
 
 from emulators.base.errors import UsageError
 from emulators.base.usage_error import missing_folder_error
+from emulators.bootstrap.file_locations import FRAMEWORK_ROOT
 from emulators.bootstrap.hashing import fix_hashes
-from emulators.bootstrap.required_packages import FRAMEWORK_ROOT
 from emulators.bootstrap.restart import is_pytest_command
 from emulators.course.catalog import current_course, using_course
 from emulators.course.earlier_templates import TEMPLATE_KINDS

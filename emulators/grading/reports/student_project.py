@@ -17,7 +17,11 @@ from functools import cached_property
 from pathlib import PurePosixPath
 from typing import Any
 
-from emulators.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR, RUNNER_SCRIPT
+from emulators.bootstrap.file_locations import (
+    FRAMEWORK_ROOT,
+    PROVIDED_COURSE_DIR,
+    RUNNER_SCRIPT,
+)
 from emulators.course.catalog import current_course
 from emulators.explanation.answer import Why
 from emulators.grading.cases.case import Case
@@ -171,7 +175,7 @@ class StudentProject:
     @cached_property
     def _path_replacements(self) -> list[tuple[re.Pattern[str], str]]:
         """Patterns for the grader's paths with their replacements, to be applied in this order."""
-        project_roots = [PROVIDED_COURSE_DIR, os.path.dirname(PACKAGE_DIR), *current_course().roots]
+        project_roots = [PROVIDED_COURSE_DIR, FRAMEWORK_ROOT, *current_course().roots]
         project_folder = _build_path_pattern(project_roots)
         # The text of an error might also reveal these folders outside the project.
         system_folders = [sys.prefix, sys.base_prefix]

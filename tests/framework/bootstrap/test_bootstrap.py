@@ -389,7 +389,7 @@ def load_packages_on(monkeypatch, platform, release, machine):
         system = SimpleNamespace(release=release, machine=machine)
         patch.setattr(os, "uname", lambda: system, raising=False)
         source = (ROOT / "emulators/bootstrap/required_packages.py").read_text(encoding="utf-8")
-        names = {"__file__": "required_packages.py"}
+        names = {}
         exec(source, names)
     return names
 
