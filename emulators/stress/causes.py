@@ -6,10 +6,11 @@ faults of its network and of its attack, the actions of a user, and the cues of 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from emulators.explore.counterexample.delta_debugging import Minimizer
 from emulators.runs.config import RunConfig
 from emulators.scenarios.attack import Attack, MessageName
 from emulators.scenarios.network import FAULT_BY_TABLE, Network
@@ -72,12 +73,9 @@ def items_from(causes: list[Cause], source: str) -> tuple[Any, ...]:
     return tuple(cause.item for cause in causes if cause.source == source)
 
 
-def drop_all_causes(causes: list[Cause]) -> Iterator[list[Cause]]:
-    """Propose the run without any of its causes, in case it fails by itself.
-
-    Like every pass of the shrinker, this is given the current `causes`, but it does not need them.
-    """
-    yield [PLACEHOLDER_CAUSE]
+def drop_all_causes(minimizer: Minimizer[Cause]) -> None:
+    """Try the run without any of its causes, in case it fails by itself."""
+    minimizer.offer([PLACEHOLDER_CAUSE])
 
 
 def keep_only_causes(config: RunConfig, causes: list[Cause]) -> RunConfig:

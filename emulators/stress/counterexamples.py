@@ -145,7 +145,7 @@ def shrink_failure(
     original = Shrinker(model, attacker.program).reproduce(found.config)
     if original is None:
         return None
-    return _Minimizer(original, found.model, attacker, go_on).minimize(effort)
+    return _SmallestRunSearch(original, found.model, attacker, go_on).minimize(effort)
 
 
 def shrink_run(
@@ -177,7 +177,7 @@ def shrink_run(
     model = replace(model, faults=faults, rank=(config.devices, _LAST_RANK))
     alternatives = _alternative_models(config, model, original, bounds)
     runner = SeriesRunner([*alternatives, model])
-    return _Minimizer(original, model, runner, go_on, confirms).minimize(effort)
+    return _SmallestRunSearch(original, model, runner, go_on, confirms).minimize(effort)
 
 
 def model_of_run(config: RunConfig, **bounds: object) -> FailureModel:
@@ -241,7 +241,7 @@ def _without_decisions(config: RunConfig) -> RunConfig:
     )
 
 
-class _Minimizer:
+class _SmallestRunSearch:
     """Looks for the smallest run that fails as the `original` one does in its `model`.
 
     The other models to search are those of `runner`. `should_continue` and `confirms` are passed on

@@ -1,18 +1,15 @@
-"""The passes that propose shorter lists of moves to the shrinker.
+"""The passes that offer shorter lists of moves to a `Minimizer`.
 
-Each pass is a generator that gets the best list of moves so far, and yields variants of it. When a
-variant still fails, `minimize` replaces the contents of that very list before it resumes the
-generator. A pass therefore notices a success by `moves` having become shorter after a `yield`.
-
-The first move of the list is a placeholder for the construction of the devices, and always stays.
+The first move of a list is a placeholder for the construction of the devices, and always stays.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from operator import attrgetter
 
+from emulators.explore.counterexample.delta_debugging import Minimizer
 from emulators.stress.moves import Move
 
 _MESSAGE_GROUPINGS = (
@@ -48,51 +45,43 @@ def causal_past(moves: list[Move]) -> list[Move]:
     return kept_moves
 
 
-def keep_causal_past(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without the moves that cannot have influenced its violation."""
-    placeholder, *real_moves = moves
-    yield [placeholder, *causal_past(real_moves)]
+def keep_causal_past(minimizer: Minimizer[Move]) -> None:
+    """Try the run without the moves that cannot have influenced its violation."""
+    placeholder, *real_moves = minimizer.best
+    minimizer.offer([placeholder, *causal_past(real_moves)])
 
 
-def drop_switches(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without any thread switches."""
-    if any(move.switches for move in moves):
-        yield [move._replace(switches=()) for move in moves]
+def drop_switches(minimizer: Minimizer[Move]) -> None:
+    """Try the run without any thread switches."""
+    if any(move.switches for move in minimizer.best):
+        minimizer.offer([move._replace(switches=()) for move in minimizer.best])
 
 
-def drop_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without receipts of repeated messages, and then without timeouts.
+def drop_heartbeats(minimizer: Minimizer[Move]) -> None:
+    """Try the run without receipts of repeated messages, and then without timeouts.
 
     These are spread over the whole run, so removing chunks of a long run would use up the budget.
     """
-    yield from _drop_idle_moves(moves, lambda move: move.repeats_message)
-    yield from _drop_idle_moves(moves, lambda move: move.kind == "wake" and move.wait > 0)
+    _drop_idle_moves(minimizer, lambda move: move.repeats_message)
+    _drop_idle_moves(minimizer, lambda move: move.kind == "wake" and move.wait > 0)
 
 
-def _drop_idle_moves(moves: list[Move], is_idle: Callable[[Move], bool]) -> Iterator[list[Move]]:
-    """Yield shorter versions of a run that lack the moves for which `is_idle` is true.
+def _drop_idle_moves(minimizer: Minimizer[Move], is_idle: Callable[[Move], bool]) -> None:
+    """Try the run without the idle moves of all devices at once, or else of one at a time."""
+    original_length = len(minimizer.best)
+    idle_devices = sorted({move.device for move in minimizer.best if is_idle(move)})
 
-    The shrinker tries each version. If it accepts one, it shortens `moves` in place before this
-    generator resumes, so a shorter `moves` after a `yield` means that the version was accepted.
-    """
-    original_length = len(moves)
-    idle_devices = sorted({move.device for move in moves if is_idle(move)})
+    def shrinks_without_idle_moves(devices: list[int]) -> bool:
+        variant = _without_idle_moves(minimizer.best, is_idle, devices)
+        return len(variant) < len(minimizer.best) and minimizer.shrinks_to(variant)
 
-    # Try all devices at once. If that is rejected, try them one at a time.
-    variant = _without_idle_moves(moves, is_idle, idle_devices)
-    if len(variant) < len(moves):
-        yield variant
-    was_accepted = len(moves) < original_length
-    if not was_accepted:
+    if not shrinks_without_idle_moves(idle_devices):
         for device in idle_devices:
-            variant = _without_idle_moves(moves, is_idle, [device])
-            if len(variant) < len(moves):
-                yield variant
+            shrinks_without_idle_moves([device])
 
     # Other moves may have influenced the violation only through those that are now gone.
-    has_dropped_moves = len(moves) < original_length
-    if has_dropped_moves:
-        yield from keep_causal_past(moves)
+    if len(minimizer.best) < original_length:
+        keep_causal_past(minimizer)
 
 
 def _without_idle_moves(
@@ -115,21 +104,22 @@ def _without_idle_moves(
     return kept_moves
 
 
-def drop_waits(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run with time passing only where a device waits for a timeout."""
-    yield [move if move.kind == "wake" else move._replace(wait=0) for move in moves]
+def drop_waits(minimizer: Minimizer[Move]) -> None:
+    """Try the run with time passing only where a device waits for a timeout."""
+    variant = [move if move.kind == "wake" else move._replace(wait=0) for move in minimizer.best]
+    minimizer.offer(variant)
 
 
-def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without whole groups of receipts, such as all messages to one device.
+def drop_message_groups(minimizer: Minimizer[Move]) -> None:
+    """Try the run without whole groups of receipts, such as all messages to one device.
 
-    When the shrinker accepts a proposal, it shortens `moves` in place. The next proposal then drops
-    the moves that can no longer have influenced the violation.
+    After each success, the moves that can no longer have influenced the violation go too.
     """
     tried_groups = set()
     for group_of in _MESSAGE_GROUPINGS:
-        group_sizes = Counter(group_of(move.message) for move in moves if move.message)
+        group_sizes = Counter(group_of(move.message) for move in minimizer.best if move.message)
         for key, _ in group_sizes.most_common():
+            moves = minimizer.best
             group = [move for move in moves if move.message and group_of(move.message) == key]
             numbers = frozenset(move.number for move in group)
             shows_violation = any(move.shows_violation for move in group)
@@ -137,17 +127,15 @@ def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
             if shows_violation or not is_worth_trying:
                 continue
             tried_groups.add(numbers)
-            length_before = len(moves)
-            yield [move for move in moves if move.number not in numbers]
-            was_accepted = len(moves) < length_before
-            if was_accepted:
-                yield from keep_causal_past(moves)
+            if minimizer.shrinks_to([move for move in moves if move.number not in numbers]):
+                keep_causal_past(minimizer)
 
 
-def drop_single_faults(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without one crash or one thread switch at a time, starting at its end."""
-    for index in reversed(range(1, len(moves))):
-        if index >= len(moves):  # the shrinker shortens `moves` in place if it accepts a proposal
+def drop_single_faults(minimizer: Minimizer[Move]) -> None:
+    """Try the run without one crash or one thread switch at a time, starting at its end."""
+    for index in reversed(range(1, len(minimizer.best))):
+        moves = minimizer.best
+        if index >= len(moves):  # an earlier variant has shortened the run
             continue
         before = moves[:index]
         move = moves[index]
@@ -157,9 +145,9 @@ def drop_single_faults(moves: list[Move]) -> Iterator[list[Move]]:
             restart = next((later for later in after if later.device == move.device), None)
             without_restart = [later for later in after if later is not restart]
             if move.crash_after_sends:
-                yield [*before, move._replace(crash_after_sends=0), *without_restart]
+                minimizer.offer([*before, move._replace(crash_after_sends=0), *without_restart])
             else:
-                yield before + without_restart
+                minimizer.offer(before + without_restart)
         for switch in move.switches:
             other_switches = tuple(other for other in move.switches if other != switch)
-            yield [*before, move._replace(switches=other_switches), *after]
+            minimizer.offer([*before, move._replace(switches=other_switches), *after])

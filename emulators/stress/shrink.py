@@ -14,17 +14,18 @@ run. The budget is counted in scheduler steps, so the result is the same on ever
 
 from __future__ import annotations
 
-from collections.abc import Callable, Hashable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.explore.counterexample.delta_debugging import (
+    Pass,
+    drop_items,
     minimize,
-    regrouped_variants,
-    shorter_variants,
+    regroup_by_device,
 )
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, Task
@@ -62,21 +63,19 @@ _SETUP_COST = 40
 """The cost, in such steps, of loading a program and constructing its devices."""
 FailurePredicate = Callable[[RunConfig], bool]
 """An additional test that a variant must pass to count as failing, such as a suite's own check."""
-_Reduction = Callable[[list[Any]], Iterator[list[Any]]]
-"""Proposes smaller variants of a list of moves or causes."""
-_LOOSE_PASSES: list[_Reduction] = [
+_LOOSE_PASSES: list[Pass[Move]] = [
     keep_causal_past,
     drop_switches,
     drop_heartbeats,
     drop_waits,
     drop_message_groups,
-    shorter_variants,
+    drop_items,
     keep_causal_past,
     drop_single_faults,
-    shorter_variants,
+    drop_items,
 ]
 """The passes over a list of moves, those that remove the most per variant first."""
-_EXACT_PASSES = [*_LOOSE_PASSES, regrouped_variants]
+_EXACT_PASSES = [*_LOOSE_PASSES, regroup_by_device]
 """If moves are replayed exactly, a last pass regroups them by device, which is easier to read."""
 
 
@@ -307,17 +306,6 @@ class Shrinker:
     def _may_continue(self) -> bool:
         return self._budget > 0 and self._should_continue()
 
-    def _within_budget(self, reduction: _Reduction) -> _Reduction:
-        """Return a reduction that stops proposing variants once the shrinker has to stop."""
-
-        def limited_reduction(best: list[Any]) -> Iterator[list[Any]]:
-            for variant in reduction(best):
-                if not self._may_continue():
-                    return
-                yield variant
-
-        return limited_reduction
-
     # -- with a clock for each device
 
     def _remove_moves(self, config: RunConfig) -> _Reproduction | None:
@@ -364,8 +352,8 @@ class Shrinker:
             moves_so_far = original.moves if best is None else best.moves
             start = replay([_PLACEHOLDER_MOVE, *moves_so_far], loose=loose)
             if start is not None:
-                reductions = map(self._within_budget, passes)
-                minimize(start, partial(replay, loose=loose), reductions, self._effort)
+                replay_moves = partial(replay, loose=loose)
+                minimize(start, replay_moves, passes, self._effort, self._may_continue)
         return best
 
     # -- with a shared clock
@@ -398,8 +386,7 @@ class Shrinker:
             return best.size_in_causes, list_causes(best.run.config, best.faulty_messages)
 
         start = (best.size_in_causes, list_causes(best.run.config, best.faulty_messages))
-        reductions = [self._within_budget(drop_all_causes), self._within_budget(shorter_variants)]
-        minimize(start, replay, reductions, self._effort)
+        minimize(start, replay, [drop_all_causes, drop_items], self._effort, self._may_continue)
         return best
 
 

@@ -20,16 +20,16 @@ necessarily the shortest.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from contextlib import suppress
 from itertools import pairwise
 
 from emulators.explore.answer import Counterexample
 from emulators.explore.counterexample.delta_debugging import (
+    Minimizer,
     Trial,
+    drop_items,
     minimize,
-    regrouped_variants,
-    shorter_variants,
+    regroup_by_device,
 )
 from emulators.explore.counterexample.policies import ReplayPolicy
 from emulators.explore.counterexample.schedule_replay import ScheduledRun
@@ -85,9 +85,9 @@ def shrink_path(
         path.append(next(move for move, successor in system.edges(source) if successor == target))
     # A single state does not show a violation of `can_finish`, so `replay` could not confirm one.
     if name != CAN_FINISH:
-        changes = [regrouped_variants] if is_shortest else [shorter_variants, regrouped_variants]
+        passes = [regroup_by_device] if is_shortest else [drop_items, regroup_by_device]
         original_size = (len(path),)
-        shrunk = minimize((original_size, path), replay, changes, _MAX_PATH_TRIALS)
+        shrunk = minimize((original_size, path), replay, passes, _MAX_PATH_TRIALS)
         if shrunk != path:
             path, last_state = _follow_variant(system, initial_state, shrunk)
     # Replace the placeholder at the start by the real transitions that construct the devices.
@@ -136,12 +136,10 @@ def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
     with suppress(KeyboardInterrupt):
         if in_rounds:
             # No step can be left out, because every device takes its turn in every round.
-            steps = minimize(
-                _as_trial(run), replay, [_variants_without_draws], _MAX_SHRINK_RUNS_IN_ROUNDS
-            )
+            steps = minimize(_as_trial(run), replay, [_reset_draws], _MAX_SHRINK_RUNS_IN_ROUNDS)
         else:
-            changes = (shorter_variants, _variants_without_draws, regrouped_variants)
-            steps = minimize(_as_trial(run), replay, changes, MAX_SHRINK_RUNS)
+            passes = (drop_items, _reset_draws, regroup_by_device)
+            steps = minimize(_as_trial(run), replay, passes, MAX_SHRINK_RUNS)
     # Without a length, a run ends at its first violation. The construction step is not a move.
     length = None if in_rounds else len(steps) - 1
     return ScheduledRun(config, checks, ReplayPolicy(config, steps), length, record=True)
@@ -153,13 +151,16 @@ def _as_trial(run: ScheduledRun) -> Trial[ScheduleStep]:
     return size, run.schedule.steps
 
 
-def _variants_without_draws(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
-    """Yield variants of `best` in which the draws of one step all take their first alternative."""
-    for index, step in enumerate(best):
+def _reset_draws(minimizer: Minimizer[ScheduleStep]) -> None:
+    """Let the draws of one step after another all take their first alternative."""
+    index = 0
+    while index < len(minimizer.best):
+        step = minimizer.best[index]
         if any(step.draws):
-            variant = list(best)
+            variant = list(minimizer.best)
             variant[index] = step._replace(draws=())
-            yield variant
+            minimizer.offer(variant)
+        index += 1
 
 
 def shortest_counterexample(name: str, *examples: Counterexample | None) -> Counterexample:
