@@ -102,7 +102,7 @@ class StressResult(CommandResult):
     def format_lines(self, is_brief: bool = False, in_full: bool = False) -> list[str]:
         """Return the report on the counterexample, followed by advice on what to do next.
 
-        With `is_brief`, it names only the violation. With `in_full`, it has every step of the run.
+        With `is_brief`, it names only the violation. With `in_full`, it has every event of the run.
         """
         example = self.counterexample
         if example is None:

@@ -135,12 +135,17 @@ class LostEnvelope(Envelope):
     """The envelope of a lost message, with the `reason` for the loss as text."""
 
     reason: str = ""
+    is_due_to_outage: bool = False
+    """Whether the loss only follows from a partition, or from a crash of the destination."""
 
 
-def lost_envelope(envelope: RawEnvelope, reason: str) -> RawEnvelope:
+def lost_envelope(
+    envelope: RawEnvelope, reason: str, is_due_to_outage: bool = False
+) -> RawEnvelope:
     """Return a copy of an envelope that says why its message was lost."""
     lost = new_tuple(LostEnvelope, envelope)
     lost.reason = reason
+    lost.is_due_to_outage = is_due_to_outage
     return lost
 
 

@@ -22,7 +22,7 @@ from emulators.events.envelopes import DESTINATION, SENDER, DuplicateEnvelope, F
 from emulators.events.log_files import format_log_line
 from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
 from emulators.events.value_text import format_message, format_unquoted, format_value
-from emulators.events.wording import WORDINGS, sentence_template
+from emulators.events.wording import RECEIVED, RECEIVED_COPY, WORDINGS, sentence_template
 
 MAX_TEXT_LENGTH = 300
 NO_SENTENCES: Mapping[str, str] = MappingProxyType({})
@@ -128,6 +128,13 @@ class EventDescriber:
         if template.startswith("{device}'s "):
             template = template.replace("{device}'s", "its", 1)
         return template.removeprefix("{device} ").format_map(parts)
+
+    def received_message(self, event: RawEvent) -> str:
+        """Describe what a "receive" event receives, as in "Vote from server 2"."""
+        _, _, _, envelope = event
+        _, parts = self._template_and_parts(event)
+        template = RECEIVED_COPY if isinstance(envelope, DuplicateEnvelope) else RECEIVED
+        return template.format_map(parts)
 
     def _template_and_parts(self, event: RawEvent) -> tuple[str, dict[str, str]]:
         """Return the template of an event's sentence, and the text for each of its placeholders."""

@@ -42,11 +42,14 @@ class Wording(NamedTuple):
     """What is said of the message or the device in retrospect."""
 
 
+RECEIVED = "{message} from {from}"
+RECEIVED_COPY = f"a copy of {RECEIVED}"
+
 WORDINGS = {
     # Messages.
     "send": Wording("send", "{device} sends {message} to {to}"),
-    "receive": Wording("receive", "{device} receives {message} from {from}", past="was received"),
-    "receive:copy": Wording("receive", "{device} receives a copy of {message} from {from}"),
+    "receive": Wording("receive", "{device} receives " + RECEIVED, past="was received"),
+    "receive:copy": Wording("receive", "{device} receives " + RECEIVED_COPY),
     "undeliverable": Wording("undeliverable", "{message} from {from} is addressed to nobody"),
     # What a device does.
     "ask": Wording("ask", "{device} wants to enter the critical section", note="asks"),

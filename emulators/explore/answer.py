@@ -14,8 +14,8 @@ from emulators.base import outcomes
 from emulators.base.device_names import Names, with_names
 from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN, UNDECIDED
 from emulators.base.phrases import listed
-from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
+from emulators.explore.counterexample.event_list import EventLine
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
 from emulators.kernel.decisions import Decision
@@ -33,15 +33,6 @@ REACHED = "reached"
 
 STATE_LIMITS = ("states", "work")
 """The values of `ExploreAnswer.stop_reason` that a higher limit on states would avoid."""
-
-
-@dataclass(frozen=True)
-class EventLine:
-    """One event of a counterexample in words, with the line of the student's code behind it."""
-
-    text: str
-    location: SourceLocation | None = None
-    round: int = 0
 
 
 @dataclass
@@ -86,6 +77,10 @@ class Counterexample:
     is_seen_by_run: bool = True
     """Whether the run's own checks have found the violation, and not only the search."""
     fingerprint: RunFingerprint | None = None
+    goal: str | None = None
+    """The goal that the run reaches, as the user has written it, if it is about one."""
+    violates_condition: bool = False
+    """Whether it violates a condition that the user has required of every state."""
 
     @property
     def one_line_reason(self) -> str:
@@ -111,7 +106,7 @@ class Counterexample:
     @property
     def is_goal(self) -> bool:
         """Whether the run reaches a goal that the user asked for, which is not a failure."""
-        return self.violation.property.startswith("goal ")
+        return self.goal is not None
 
     @property
     def schedule(self) -> str:
@@ -172,6 +167,8 @@ class ExploreAnswer:
     """The properties that had something to check in a random run."""
     unevaluated: dict[str, UnevaluatedCondition] = field(default_factory=dict)
     """By name, the conditions that could not be evaluated in any state."""
+    uncheckable: dict[str, str] = field(default_factory=dict)
+    """By name, a property that has stopped the search because it cannot be checked, and why."""
     missed_goals: list[str] = field(default_factory=list)
     """The goals of a search that has reached none of them, and has found nothing wrong."""
     unchecked_note: str = ""
@@ -219,8 +216,11 @@ class ExploreAnswer:
         """Whether the verdict says that no property was violated."""
         return self.verdict in (HOLDS, BOUNDED, UNVIOLATED)
 
-    def weaken_if_incomplete(self) -> None:
-        """Weaken a positive verdict if the exercise is unfinished or the search saw too little."""
+    def weaken_if_incomplete(self, stop_description: str | None) -> None:
+        """Weaken a positive verdict if the exercise is unfinished or the search saw too little.
+
+        `stop_description` is the `stop_reason` in words, if there is one.
+        """
         if not self.holds:
             return
         was_aborted = self.stop_reason in ("interrupted", "gone")  # by Ctrl-C, or a killed process
@@ -228,10 +228,8 @@ class ExploreAnswer:
         if self.todos:
             self.give_up_as_unfinished()
         elif was_aborted and not self.moves and not self.walks:
-            # The first reason reads "<cause>: all schedules of 0 moves".
-            cause, _, _ = self.because[0].partition(":")
             self.verdict = UNKNOWN
-            self.because[0] = f"nothing was searched: {cause}"
+            self.because[0] = f"nothing was searched: {stop_description}"
         elif ran_out_of_resources and self.depth <= 1:
             # The search did not even cover all schedules of one move.
             if self.walks:

@@ -38,6 +38,7 @@ from emulators.explore.counterexample.single_schedule import answer_for_schedule
 from emulators.explore.fault_model import FaultModel
 from emulators.explore.monitors.conditions import describe_condition_bounds
 from emulators.explore.monitors.missing_values import UnevaluatedCondition
+from emulators.explore.monitors.property_caller import Doubt
 from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.monitors.vacuity import always_exempt_devices
 from emulators.explore.search.default_search import (
@@ -71,6 +72,7 @@ from emulators.explore.transition import (
     SearchInconclusive,
     SearchStopped,
     Transition,
+    UncheckableProperty,
 )
 from emulators.explore.untried import list_untried
 from emulators.properties.property import Property
@@ -249,6 +251,10 @@ class Explorer:
             except SearchStopped as stop:  # The limit was reached before the first state.
                 reason = str(stop)
                 answer = ExploreAnswer(BOUNDED, [_STOP_DESCRIPTIONS[reason]], stop_reason=reason)
+            except UncheckableProperty as error:
+                answer = ExploreAnswer(
+                    UNKNOWN, [str(error)], uncheckable={error.name: error.reason}
+                )
             except SearchInconclusive as error:
                 answer = ExploreAnswer(UNKNOWN, [str(error)])
             else:
@@ -395,10 +401,10 @@ class Explorer:
         answer.asked = [*(options.property_names or options.quiescent_checks), NoFailure.name]
         if options.usual_delays:  # Only delays that the exercise's checks allow count.
             answer.dismiss_if_too_delayed()
-        answer.weaken_if_incomplete()
+        answer.weaken_if_incomplete(_STOP_DESCRIPTIONS.get(answer.stop_reason))
         answer.weaken_if_doubtful([str(reason.error) for reason in answer.unevaluated.values()])
 
-        doubts: list[str] = []
+        doubts: list[Doubt] = []
         properties: list[Property] = []
         if self.system is not None:
             doubts = self.system.monitors.doubts()
@@ -408,7 +414,7 @@ class Explorer:
         # A property that the user has not asked for changes the verdict only by a violation.
         is_asked = not options.unasked
         if is_asked:
-            answer.weaken_if_doubtful(doubts)
+            answer.weaken_if_doubtful([doubt.sentence for doubt in doubts])
         answer.weaken_if_no_run_ended(options.end_property_names(properties), is_asked)
         if is_asked:
             answer.weaken_if_vacuous(options.skipped_properties)
@@ -416,7 +422,9 @@ class Explorer:
             goals = [condition for condition in options.conditions() if condition.role == "goal"]
             answer.missed_goals = [goal.text for goal in goals]
 
-    def _property_verdicts(self, answer: ExploreAnswer, doubts: list[str]) -> list[PropertyVerdict]:
+    def _property_verdicts(
+        self, answer: ExploreAnswer, doubts: list[Doubt]
+    ) -> list[PropertyVerdict]:
         """Return the verdict on each property, after a search that has found no violation."""
         properties: dict[str, Property] = {}
         vacuity_reasons: dict[str, str] = {}
@@ -425,19 +433,22 @@ class Explorer:
             properties = {checker.name: checker for checker in monitors.chosen_properties}
             vacuity_reasons = monitors.vacuity.reasons()
 
+        goals = {
+            condition.name for condition in self.options.conditions() if condition.role == "goal"
+        }
         verdicts = []
         for name in answer.asked:
             checker = properties.get(name)  # None for a condition, or a check of the search itself
             sentence = checker.sentence if checker is not None else ""
-            doubt = _find_doubt_about(name, doubts)
+            doubt = next((doubt for doubt in doubts if doubt.property == name), None)
             if doubt is not None:
-                verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, doubt))
+                verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, doubt.reason))
             elif name in self.options.graph_checks and answer.stop_reason:
                 verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, _NEEDS_ALL_STATES))
             elif name in vacuity_reasons and name not in answer.checked_in_walks:
                 reason = vacuity_reasons[name]
                 verdicts.append(PropertyVerdict(name, sentence, NOTHING_TO_JUDGE, reason))
-            elif not name.startswith("goal "):
+            elif name not in goals:
                 exempt = always_exempt_devices(checker) if checker is not None else {}
                 verdicts.append(PropertyVerdict(name, sentence, PROPERTY_HOLDS, exempt=exempt))
         skipped = self.options.skipped_properties
@@ -492,15 +503,3 @@ def _find_unevaluated(system: TransitionSystem) -> dict[str, UnevaluatedConditio
         if reason is not None and not is_harmless:
             unevaluated[condition.name] = reason
     return unevaluated
-
-
-def _find_doubt_about(name: str, doubts: list[str]) -> str | None:
-    """Return the first reason why a search is inconclusive for the property `name`, or None.
-
-    Each text in `doubts` says why finding no violation proves nothing. A text about a particular
-    property reads "<name> is not checked: <reason>" or "<name> <reason>".
-    """
-    for doubt in doubts:
-        if doubt.startswith(f"{name} "):
-            return doubt.removeprefix(f"{name} ").removeprefix("is not checked: ")
-    return None

@@ -51,16 +51,17 @@ def search_checkable_promises(
         try:
             answer = search(options)
             obstacle = _describe_obstacle(answer)
+            uncheckable = answer.uncheckable
         except UsageError as error:
             if not promises:
                 raise
             obstacle = str(error)
+            uncheckable = {}
         if not obstacle or not promises:
             break
-        # If the obstacle reads "<promise>: <reason>", only that promise is skipped. Else all are.
-        blamed = [name for name in promises if obstacle.startswith(f"{name}: ")]
-        for name in blamed or promises:
-            skipped[name] = obstacle.removeprefix(f"{name}: ")
+        # If no particular promise is to blame, all are skipped.
+        blamed = {name: reason for name, reason in uncheckable.items() if name in promises}
+        skipped |= blamed or dict.fromkeys(promises, obstacle)
     if answer.todos:
         answer.give_up_as_unfinished()
     if answer.holds:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 from emulators.base.device_names import capitalize_first, with_names
@@ -29,9 +28,9 @@ from emulators.explore.answer import (
     UNKNOWN,
     VIOLATED,
     Counterexample,
-    EventLine,
     ExploreAnswer,
 )
+from emulators.explore.counterexample.event_list import format_events
 from emulators.properties.property_verdict import (
     PropertyVerdict,
     describe_exemptions,
@@ -39,10 +38,7 @@ from emulators.properties.property_verdict import (
 )
 from emulators.properties.violation import Violation
 from emulators.runs.replay_hint import replay_hint_lines
-from emulators.scenarios.takeover import TAKEOVER_NOTE
 
-_MAX_EVENT_WIDTH = 60
-"""The text of an event is padded to at most this width, so that the source lines form a column."""
 _VIOLATION_HEADINGS = {"deadlock": "Deadlock", "no_failure": "Failed"}
 _VIOLATION_NOUNS = {"deadlock": "deadlock", "no_failure": "failure"}
 _REASON_NAMES_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
@@ -96,7 +92,7 @@ def _format_counterexample(
     lists_events = in_full or is_livelock or not has_chain(example.why)
     if has_events and lists_events:
         yield "The run:"
-        yield from _format_events(example.lines, example.lines_before_search)
+        yield from format_events(example.lines, example.lines_before_search)
     yield from _format_violation(verdict, example, example.why if with_run else None)
     if has_events and not lists_events:
         length = plural(len(example.lines), "event")
@@ -107,27 +103,12 @@ def _format_counterexample(
         yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
 
 
-def _format_events(events: list[EventLine], events_before_search: int) -> Iterator[str]:
-    """Yield a numbered line for each event, and a heading where a round or the search begins."""
-    longest = max((len(event.text) for event in events), default=0)
-    width = min(longest, _MAX_EVENT_WIDTH)
-    current_round = 0
-    for number, event in enumerate(events, start=1):
-        if events_before_search and number == events_before_search + 1:
-            yield f"## {TAKEOVER_NOTE} ##"
-        if event.round != current_round:
-            current_round = event.round
-            yield f"## ROUND {current_round} ##"
-        source = format_source_line(event.location)
-        yield f"  {number:3}  {event.text:{width}}  {source}".rstrip()
-
-
 def _format_violation(verdict: str, example: Counterexample, why: Why | None) -> Iterator[str]:
     """Yield the steps that led to a violation, and then what is wrong."""
     violation = example.violation
     if why is not None:
         yield from format_failure_chain(why)
-    for line in _format_headline(verdict, violation):
+    for line in _format_headline(verdict, example):
         yield with_names(line, example.names)
     failure = _device_failure(violation)
     chain_shows_source = why is not None and bool(why.lines)
@@ -141,17 +122,18 @@ def _format_violation(verdict: str, example: Counterexample, why: Why | None) ->
         yield f"This does not happen {with_names(example.prevention, example.names)}."
 
 
-def _format_headline(verdict: str, violation: Violation) -> list[str]:
+def _format_headline(verdict: str, example: Counterexample) -> list[str]:
     """Return the one or two lines that name a violation, or a goal, and give its reason."""
+    violation = example.violation
     name = violation.property
     reason = violation.reason
     if verdict == REACHED:
-        return [f"Reached: {name.removeprefix('goal ')}", f"  {reason}"]
+        return [f"Reached: {example.goal}", f"  {reason}"]
     if name == "deadlock":
         return [f"Found a deadlock: {reason}"]
     if name in _REASON_NAMES_DEVICES:
         return [f"Found a run in which {reason}"]
-    if violation.sentence.startswith("In every state: "):
+    if example.violates_condition:
         # The sentence of a user's condition would only repeat its name.
         return [f"Found a run that violates {name}", f"  {reason}"]
     return [f"Found a run that violates {name}: {violation.sentence}", f"  {reason}"]
@@ -163,13 +145,6 @@ def _device_failure(violation: Violation) -> Failure | None:
         return None
     _, _, _, subject = violation.events[-1]
     return subject if isinstance(subject, Failure) else None
-
-
-def format_source_line(place: SourceLocation | None) -> str:
-    """Return a location in the student's code as ``file.py:12  source``, or "" for None."""
-    if place is None:
-        return ""
-    return f"{Path(place.file).name}:{place.line}  {place.source}"
 
 
 def format_verdict(answer: ExploreAnswer, with_names: bool = True) -> str:
@@ -201,7 +176,7 @@ def _format_verdict_with_example(
     """Return the verdict line of a search that has found a violation or reached a goal."""
     name = example.violation.property
     if answer.verdict == REACHED:
-        return f"The goal is reached: {name.removeprefix('goal ')}"
+        return f"The goal is reached: {example.goal}"
     if answer.todos:
         line = format_not_implemented(*answer.todos)
     else:

@@ -212,6 +212,15 @@ class SearchInconclusive(Exception):
     """Raised for a program that a search cannot check. The message is the reason in the answer."""
 
 
+class UncheckableProperty(SearchInconclusive):
+    """Raised if the property with this `name` cannot be checked in a search, though others can."""
+
+    def __init__(self, name: str, reason: str) -> None:
+        super().__init__(f"{name}: {reason}")
+        self.name = name
+        self.reason = reason
+
+
 class Unsupported(SearchInconclusive):
     """Raised when a device does something that the search cannot model."""
 

@@ -253,6 +253,7 @@ class ReplayedTiming(ProcessTiming):
                 port,
                 f"device {port.index} is down",
                 lambda envelope: not now < envelope[ARRIVES] < NEVER,  # not for its next process
+                is_due_to_outage=True,
             )
             for other in self.simulation.ports.values():
                 self._lose(
@@ -262,13 +263,19 @@ class ReplayedTiming(ProcessTiming):
                 )
         self.simulation.lifecycle.stop_if_all_ended()
 
-    def _lose(self, port: Port, reason: str, is_lost: Callable[[RawEnvelope], bool]) -> None:
+    def _lose(
+        self,
+        port: Port,
+        reason: str,
+        is_lost: Callable[[RawEnvelope], bool],
+        is_due_to_outage: bool = False,
+    ) -> None:
         """Remove some of the messages on their way to a device, and report their loss."""
         lost = sorted(filter(is_lost, port.inbox))
         port.inbox[:] = [envelope for envelope in port.inbox if not is_lost(envelope)]
         heapify(port.inbox)
         for envelope in lost:
-            self.simulation.record_loss(port.index, envelope, reason)
+            self.simulation.record_loss(port.index, envelope, reason, is_due_to_outage)
 
     def _restart(self, port: Port, incarnation: _RecordedIncarnation) -> None:
         """Replay the restart of a device, with the stable storage that it had in the real run."""
@@ -402,7 +409,9 @@ class ReplayedTiming(ProcessTiming):
         self._encoded_messages[serial] = (self.codecs[decoder], self.outgoing_bytes)
         is_following = not self._has_left_recording and not self._is_old_recording
         if is_following and arrives >= NEVER and target.index in self._down:
-            self.simulation.record_loss(target.index, decoded, f"device {target.index} is down")
+            self.simulation.record_loss(
+                target.index, decoded, f"device {target.index} is down", is_due_to_outage=True
+            )
         else:
             self.simulation.transmit(target, decoded)
 

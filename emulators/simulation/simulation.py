@@ -575,9 +575,11 @@ class Simulation(EmulatorStub):
         """Return the messages in transit as plain tuples, which is faster than `in_transit`."""
         return self.transport.in_transit()
 
-    def record_loss(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
+    def record_loss(
+        self, device: Any, envelope: RawEnvelope, reason: str = "", is_due_to_outage: bool = False
+    ) -> None:
         """Report that a message to `device` will never arrive."""
-        self.transport.record_loss(device, envelope, reason)
+        self.transport.record_loss(device, envelope, reason, is_due_to_outage)
 
     def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
         """Report that a message to `device` is duplicated. Return the copy, for you to send."""

@@ -166,7 +166,9 @@ class Transport:
 
     # -- losses and duplicates
 
-    def record_loss(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
+    def record_loss(
+        self, device: Any, envelope: RawEnvelope, reason: str = "", is_due_to_outage: bool = False
+    ) -> None:
         """Report that a message to `device` will never arrive.
 
         `reason` says why, if it is not empty, and is added to the envelope that observers see.
@@ -174,7 +176,7 @@ class Transport:
         self._lost += 1
         self.due_rounds.pop(as_envelope(envelope).serial, None)
         if reason:
-            envelope = lost_envelope(envelope, reason)
+            envelope = lost_envelope(envelope, reason, is_due_to_outage)
         self._observers.emit("lose", device, envelope)
 
     def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:

@@ -40,7 +40,7 @@ Shrinking and reporting:
     causes                    the removable faults and cues of a run with a shared clock
     replayable_draws          keeps random draws attached to their steps
     repetition                truncates a liveness counterexample where it starts to repeat
-    narrative, report         the text of a run, and of the outcome of a search
+    narrative, report         the events of a run, and the text of the outcome of a search
 
 Two failures count as the same if they violate the same property or raise an exception in the same
 line. A liveness counterexample is only truncated, because removing messages would make a correct

@@ -109,7 +109,6 @@ class StressCounterexample(NamedTuple):
         if narrate_run(config).fingerprint != narrative.fingerprint:
             return None
         if defect.violation.property == NO_FAILURE_PROPERTY:
-            assert narrative.fingerprint is not None
             has_defect = narrative.fingerprint.first_failure is not None
         else:
             has_defect = strip_incidentals(defect.violation.reason) in narrative.reasons

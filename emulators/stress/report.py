@@ -25,6 +25,7 @@ from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
 from emulators.explanation.report_helpers import format_failure_chain, get_device_names, has_chain
+from emulators.explore.counterexample.event_list import EventLine, format_events
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.stuck_code import describe_stuck_code
@@ -32,7 +33,7 @@ from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import NO_MIX, describe_mix, format_mix
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.stress.counterexamples import StressCounterexample
-from emulators.stress.narrative import LOCAL_WAIT_TEXT, RunNarrative
+from emulators.stress.narrative import RunNarrative
 from emulators.stress.repetition import REPETITION_NOTE
 from emulators.stress.search import StressOutcome
 from emulators.stress.series import Extremes, FoundFailure
@@ -44,6 +45,10 @@ NOT_BROKEN = "not broken"
 UNKNOWN = UNDECIDED
 SEVERITY_BY_VERDICT = {BROKEN: BAD, NOT_BROKEN: GOOD, UNKNOWN: OPEN}
 _MAX_LISTED_FAULTS = 3
+_HEAD_LINES = 20
+_TAIL_LINES = 50
+_MIN_OMITTED_LINES = 10
+"""Of a long run, only the head and the tail are shown, if that saves at least this many lines."""
 _KEPT_WHOLE_NOTE = (
     "; it is kept whole, because a search has already shrunk its end, which needs this beginning"
 )
@@ -182,17 +187,17 @@ def describe_counterexample(
 ) -> Iterator[str]:
     """Yield the lines that describe the counterexample `find`: its run, and then its violation.
 
-    `story` has the steps of the run. If it is None, the run is not described. `why` is the chain of
-    causes that leads to the violation. If there is such a chain, it takes the place of the steps,
-    unless `in_full` is set.
+    `story` has the events of the run. If it is None, the run is not described. `why` is the chain
+    of causes that leads to the violation. If there is such a chain, it takes the place of the
+    events, unless `in_full` is set.
     """
     violation = find.run.defect.violation
-    shows_steps = in_full or not has_chain(why)
+    lists_events = in_full or not has_chain(why)
     if story is not None:
-        yield from _describe_run(find.run.config, story, in_full, shows_steps)
+        yield from _describe_run(find.run.config, story, in_full, lists_events)
         # Shrinking leaves only faults that matter, so a chain that names none would mislead.
         chain_has_fault = why is not None and any(step.is_fault for step in why.steps)
-        if find.shrink_summary and not shows_steps and not chain_has_fault:
+        if find.shrink_summary and not lists_events and not chain_has_fault:
             yield from story.format_fault_lines()[:_MAX_LISTED_FAULTS]
     if why is not None:
         yield from format_failure_chain(why)
@@ -209,32 +214,42 @@ def describe_counterexample(
 
 
 def _describe_run(
-    config: RunConfig, narrative: RunNarrative, in_full: bool, shows_steps: bool
+    config: RunConfig, narrative: RunNarrative, in_full: bool, lists_events: bool
 ) -> Iterator[str]:
-    """Yield the lines that describe a run: its setup, its timing, and its steps.
+    """Yield the lines that describe a run: its setup, its timing, and its events.
 
-    Without `shows_steps`, only the number of turns is given. `in_full` keeps the middle of a long
+    Without `lists_events`, only the number of events is given. `in_full` keeps the middle of a long
     run from being omitted.
     """
-    if shows_steps:
-        yield f"The run, with {_format_setup(config)}:"
+    setup = _format_setup(config)
+    if not narrative.lines:
+        yield f"The run, with {setup}, has no events."
+    elif lists_events:
+        yield f"The run, with {setup}:"
     else:
-        steps = plural(len(narrative.lines), "turn")
-        yield f"The run, with {_format_setup(config)}, has {steps} (see --show-all)."
+        length = plural(len(narrative.lines), "event")
+        yield f"The run, with {setup}, has {length} (see --show-all)."
     if config.has_own_clocks:
         yield "  (each device has its own clock, and a message may take any time)"
     yield from _describe_timing(config.attack or Attack())
 
-    if shows_steps:
-        yield from narrative.format_lines(in_full)
+    if lists_events:
+        lines = list(format_events(narrative.lines))
+        yield from lines if in_full else _omit_middle(lines)
 
-    if config.has_own_clocks and any(LOCAL_WAIT_TEXT in line.text for line in narrative.lines):
+    if narrative.has_long_wait:
         yield (
             "  If the algorithm may assume bounded delays and clocks that do not drift: "
             "--longest-delay"
         )
-    if narrative.unreceived and shows_steps:
-        yield f"  Messages not received in this run: {narrative.unreceived:,}"
+
+
+def _omit_middle(lines: list[str]) -> list[str]:
+    omitted_count = len(lines) - _HEAD_LINES - _TAIL_LINES
+    if omitted_count < _MIN_OMITTED_LINES:
+        return lines
+    omission = f"       ... {omitted_count:,} more lines (--show-all prints them)"
+    return [*lines[:_HEAD_LINES], omission, *lines[-_TAIL_LINES:]]
 
 
 def _format_setup(config: RunConfig) -> str:
@@ -246,7 +261,7 @@ def _format_setup(config: RunConfig) -> str:
 
 
 def _describe_timing(attack: Attack) -> Iterator[str]:
-    """Yield notes on the parts of an attack that no step shows: fixed latency and recovery time."""
+    """Yield notes on the parts of an attack that no event shows: fixed latency, recovery time."""
     if attack.healed is None:
         return
     healed = f"{seconds(attack.healed):.2f} s"
@@ -426,7 +441,7 @@ def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
 
 
 def counterexample_to_json(find: StressCounterexample, story: RunNarrative) -> dict[str, Any]:
-    """Return the counterexample `find` and its steps, `story`, as a dictionary for JSON."""
+    """Return the counterexample `find` and its events, `story`, as a dictionary for JSON."""
     violation = find.run.defect.violation
     return {
         "property": violation.property,
@@ -437,7 +452,17 @@ def counterexample_to_json(find: StressCounterexample, story: RunNarrative) -> d
         "own_clocks": find.run.config.has_own_clocks,
         "before": _size_to_json(find.original_size),
         "size": _size_to_json(find.run.size),
-        "steps": [line._asdict() for line in story.lines],
+        "steps": [_event_to_json(line) for line in story.lines],
+    }
+
+
+def _event_to_json(line: EventLine) -> dict[str, Any]:
+    return {
+        "when": f"round {line.round}" if line.round else line.time_text,
+        "device": line.device,
+        "text": line.text_with_note,
+        "state": line.state,
+        "has_fault": line.is_fault,
     }
 
 

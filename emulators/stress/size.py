@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import listed, plural
-from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope
+from emulators.events.envelopes import SENDER, SERIAL, LostEnvelope, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.fault_kinds import FAULT_KINDS
 
@@ -83,9 +83,7 @@ class SizeObserver(Observer):
     def on_lose(self, event: RawEvent) -> None:
         """Count a loss, unless it results from a partition or a crash, which is already counted."""
         _, _, _, envelope = event
-        reason = getattr(envelope, "reason", "")
-        is_due_to_outage = reason == "partition" or reason.endswith("is down")
-        if not is_due_to_outage:
+        if not (isinstance(envelope, LostEnvelope) and envelope.is_due_to_outage):
             self._count_message_fault("loss", envelope)
 
     def on_duplicate(self, event: RawEvent) -> None:

@@ -96,7 +96,7 @@ def _build_stress_parser() -> CommandParser:
         parser,
         StressRequest,
         title="the adversary",
-        show_all_help="print every turn of a counterexample",
+        show_all_help="print every event of a counterexample",
     )
     return parser
 

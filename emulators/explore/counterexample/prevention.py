@@ -116,14 +116,10 @@ def _receive_indices(steps: Sequence[ScheduleStep]) -> list[int]:
 def _describe_received_messages(example: Counterexample) -> dict[int, str]:
     """Return how the counterexample describes each received message, by the index of its step.
 
-    The descriptions come from event lines of the form "<device> receives <message>". These lines
-    are in the same order as the steps that receive a message.
+    The events of receipts are in the same order as the steps that receive a message.
     """
-    descriptions = []
-    for event in example.lines[example.lines_before_search :]:
-        _, _, description = event.text.partition(" receives ")
-        if description:
-            descriptions.append(description)
+    lines = example.lines[example.lines_before_search :]
+    descriptions = [line.received for line in lines if line.received is not None]
     indices = _receive_indices(example.parsed_schedule.steps)
     return dict(zip(indices, descriptions, strict=False))
 

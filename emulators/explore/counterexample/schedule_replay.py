@@ -7,21 +7,17 @@ with the real devices and properties. That run supplies the events that the repo
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
-from emulators.base.source_locations import SourceLocation, location_of_method
-from emulators.course.templates.unchanged import UnchangedCode
-from emulators.events.event_text import EventDescriber
 from emulators.events.header_schema import StoredViolation
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
-from emulators.explore.answer import Counterexample, EventLine
+from emulators.explore.answer import Counterexample
+from emulators.explore.counterexample.event_list import EventLog
 from emulators.explore.counterexample.policies import EndOfSchedule, ReplayPolicy, SchedulingPolicy
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.monitors.conditions import DevicesByIndex, StateCondition
@@ -40,7 +36,6 @@ from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.recording_header import recordable_checks
 from emulators.runs.verdict import is_deadlock
-from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 from emulators.scenarios.schedule_options import ScheduleOptions
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.schedule_takeover import ScheduleTakeover
@@ -49,11 +44,6 @@ from emulators.stand_ins.output_capture import suppress_output
 
 DEFAULT_MAX_ROUNDS = 200
 """The limit for a synchronous run whose length is not specified."""
-
-_KINDS_WITHOUT_LINE = ("round", "end", "fail")
-"""The kinds of events that have no line of their own in a report."""
-_KINDS_WITHOUT_SOURCE_LINE = {*FAULT_BY_EVENT, "end", "fail"}
-"""The kinds of events that are not caused by a line of the student's code."""
 
 
 class ScheduledRun(Observer):
@@ -90,10 +80,9 @@ class ScheduledRun(Observer):
         self._policy = policy
         self._record = record
         self._rounds = 0
-        self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
+        self._events = EventLog(config)
         self._lines_before_policy = 0
         self._violated_before_policy: list[str] = []
-        self._is_provided_code = UnchangedCode(config.lecture).is_provided
         self._condition_violations: dict[str, Violation] = {}
 
         source = BoundedDecisions(policy.decide, policy.bounds.most)
@@ -146,8 +135,7 @@ class ScheduledRun(Observer):
         if schedule_takeover.takeover is self._takeover:
             schedule_takeover.decide_by(self._source)
             self._lost = schedule_takeover.lost
-            kinds = [kind for (kind, _, _, _), _ in self._trace]
-            self._lines_before_policy = sum(kind not in _KINDS_WITHOUT_LINE for kind in kinds)
+            self._lines_before_policy = len(self._events)
             violations = self._violations_so_far()
             self._violated_before_policy = [violation.property for violation in violations]
             self._attach_policy()
@@ -183,15 +171,11 @@ class ScheduledRun(Observer):
 
     def on_event(self, event: RawEvent) -> None:
         """Count an event and, if requested, record it with the line of code that caused it."""
-        kind, _, device, _ = event  # Hot path: this is called for every event of a random run.
+        kind, _, _, _ = event  # Hot path: this is called for every event of a random run.
         if kind in MESSAGE_KINDS:
             self.message_event_count += 1
-        if not self._record:
-            return
-        location = None
-        if device is not None and kind not in _KINDS_WITHOUT_SOURCE_LINE:
-            location = location_of_method(sys._getframe(1), self._is_provided_code)
-        self._trace.append((event, location))
+        if self._record:
+            self._events.add(event)
 
     def on_round(self, event: RawEvent) -> None:
         """Check the conditions when a round begins, and count the rounds up to a violation."""
@@ -277,12 +261,13 @@ class ScheduledRun(Observer):
         emulator = self._emulator
         with suppress_output():
             names = read_device_names(emulator, self.config.declared_lecture.picture)
-        lines = self._describe_events(names)
+        conditions = {condition.name: condition for condition in self.checks.conditions}
+        condition = conditions.get(violation.property)
         return Counterexample(
             violation,
             self.schedule,
             self._config_with_losses(),
-            lines=lines,
+            lines=self._events.describe(names),
             lines_before_search=self._lines_before_policy,
             precedes_search=violation.property in self._violated_before_policy,
             names=names,
@@ -293,6 +278,8 @@ class ScheduledRun(Observer):
             is_seen_by_run=self.violation_of(violation.property) is not None,
             replay_config=replace(self.replay_config(), checks=self.checks.checks),
             fingerprint=take_fingerprint(emulator, is_over=False),
+            goal=condition.text if condition and condition.role == "goal" else None,
+            violates_condition=condition is not None and not condition.role,
         )
 
     def _with_events_of_this_run(self, violation: Violation) -> Violation:
@@ -311,20 +298,6 @@ class ScheduledRun(Observer):
             subject for subject in violation.about if subject.kind not in (MESSAGE, IGNORED)
         )
         return replace(violation, events=(), notes=(), about=remaining_subjects)
-
-    def _describe_events(self, names: Names) -> list[EventLine]:
-        """Return the recorded events as lines of a report."""
-        describer = EventDescriber(names, self.config.declared_lecture.picture.sentences)
-        lines = []
-        current_round = 0
-        for event, location in self._trace:
-            kind, _, _, subject = event
-            if kind == "round":
-                current_round = subject
-            elif kind not in _KINDS_WITHOUT_LINE:
-                text = describer.clause(event)
-                lines.append(EventLine(text, location, current_round))
-        return lines
 
 
 def _config_for_policy(config: RunConfig, length: int | None) -> RunConfig:

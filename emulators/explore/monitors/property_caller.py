@@ -14,7 +14,7 @@ from collections import deque
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
 from types import FunctionType, ModuleType
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import describe
@@ -75,6 +75,16 @@ class _TimelessEvent(Event):
         return subject
 
 
+class Doubt(NamedTuple):
+    """Why finding no violation of a `property` proves nothing."""
+
+    property: str
+    reason: str
+    """The text for the verdict on that property."""
+    sentence: str
+    """The text for the verdict of the whole search, which names the property."""
+
+
 class PropertyCaller:
     """Makes every call to a property in a search. In its methods, `judge` is that property."""
 
@@ -87,7 +97,7 @@ class PropertyCaller:
         """The number of guarded calls so far, by which the watchdog sees progress."""
         self.is_in_user_code = False
         """Whether a user's property is running right now."""
-        self._doubts: dict[str, None] = {}  # an ordered set
+        self._doubts: dict[Doubt, None] = {}  # an ordered set
         self._notes: dict[str, Callable[[str], None]] = {}
         """Each property's events share one `note`, so that equal ones have equal snapshots."""
         self._initial_external_states = [
@@ -139,7 +149,8 @@ class PropertyCaller:
 
     def _note_missing_value(self, name: str, description: str) -> None:
         """Record a warning that a property has read a time or a round number during a search."""
-        self._doubts[f"{name} reads {description}, which a search does not have"] = None
+        reason = f"reads {description}, which a search does not have"
+        self._doubts[Doubt(name, reason, sentence=f"{name} {reason}")] = None
 
     def call(
         self,
@@ -161,8 +172,8 @@ class PropertyCaller:
         try:
             return call_guarded(judge, method, devices, *arguments)
         except CannotTell as reason:
-            raise transition.SearchInconclusive(
-                f"{judge.name}: {reason}; try: {reason.hint}"
+            raise transition.UncheckableProperty(
+                judge.name, f"{reason}; try: {reason.hint}"
             ) from None
         finally:
             self.is_in_user_code = False
@@ -208,7 +219,7 @@ class PropertyCaller:
             ) from None
         return state, _private_keys(judge)
 
-    def doubts(self) -> list[str]:
+    def doubts(self) -> list[Doubt]:
         """Return the reasons, if any, why finding no violation would prove nothing."""
         return list(self._doubts)
 

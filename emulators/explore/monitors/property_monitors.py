@@ -21,7 +21,7 @@ from emulators.explore.monitors.conditions import (
     StateCondition,
 )
 from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT, SnapshotTable, VisibleState
-from emulators.explore.monitors.property_caller import PropertyCaller
+from emulators.explore.monitors.property_caller import Doubt, PropertyCaller
 from emulators.explore.monitors.vacuity import VacuityTracker
 from emulators.explore.transition import Abstraction, Observations, UnhashableSubject
 from emulators.properties.guarded_calls import handlers_for, interrupt_endless_loop, run_view_for
@@ -256,12 +256,13 @@ class PropertyMonitors:
             self.vacuity.update_at_end(checker, devices or {})
         return _first_violation(properties)
 
-    def doubts(self) -> list[str]:
+    def doubts(self) -> list[Doubt]:
         """Return the reasons, if any, why finding no violation would prove nothing."""
         doubts = self.caller.doubts()
         if QUIET not in self.vacuity.seen_kinds:
+            reason = "the network was never quiet"
             doubts += [
-                f"{name} is not checked: the network was never quiet"
+                Doubt(name, reason, sentence=f"{name} is not checked: {reason}")
                 for name in self._quiet_listeners
             ]
         return doubts

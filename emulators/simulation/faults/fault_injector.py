@@ -74,7 +74,13 @@ if TYPE_CHECKING:
         @property
         def liars(self) -> set[int]: ...
         def is_fifo_channel(self, source: int, destination: int) -> bool: ...
-        def record_loss(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None: ...
+        def record_loss(
+            self,
+            device: Any,
+            envelope: RawEnvelope,
+            reason: str = "",
+            is_due_to_outage: bool = False,
+        ) -> None: ...
         def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope: ...
         def count_step(self, receiver: Port | None) -> None: ...
         def log(self, index: int, text: str) -> None: ...
@@ -433,10 +439,10 @@ class FaultInjector:
                 if partition.holds_messages:
                     self._held_by_partitions.append((envelope, target))
                 else:
-                    self.lose(envelope, "partition")
+                    self.lose(envelope, "partition", is_due_to_outage=True)
                 return
         if arrives < self._down_until.get(target.index, 0):
-            self.lose(envelope, f"device {target.index} is down")
+            self.lose(envelope, f"device {target.index} is down", is_due_to_outage=True)
         else:
             self.simulation.timing.put(target, envelope)
 
@@ -445,10 +451,10 @@ class FaultInjector:
         is_separated = any(split.separates(sender, destination) for split in self._partitions)
         return is_separated or destination in self._down_until
 
-    def lose(self, envelope: RawEnvelope, reason: str) -> None:
+    def lose(self, envelope: RawEnvelope, reason: str, is_due_to_outage: bool = False) -> None:
         """Report that a message is lost, with the reason."""
         destination = as_envelope(envelope).destination
-        self.simulation.record_loss(int(destination), envelope, reason)
+        self.simulation.record_loss(int(destination), envelope, reason, is_due_to_outage)
 
     # -- scheduling faults
 
@@ -751,7 +757,7 @@ class FaultInjector:
         for envelope in list(port.inbox):
             if as_envelope(envelope).arrives < self.simulation.scheduler.now:
                 port.inbox.remove(envelope)
-                self.lose(envelope, f"device {port.index} is down")
+                self.lose(envelope, f"device {port.index} is down", is_due_to_outage=True)
         heapify(port.inbox)
 
     def recover(self, port: Port, stable: bool = True) -> None:

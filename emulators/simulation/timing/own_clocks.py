@@ -380,7 +380,7 @@ class StepTiming(EventTiming):
         self.simulation.lifecycle.crash(port)
         reason = f"device {port.index} is down"
         while port.inbox:
-            self.simulation.record_loss(port.index, port.inbox.pop(), reason)
+            self.simulation.record_loss(port.index, port.inbox.pop(), reason, is_due_to_outage=True)
 
 
 def _is_possible(step: AttackStep, port: Port) -> bool:

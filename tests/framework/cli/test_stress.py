@@ -86,14 +86,12 @@ CHECK = ("--check", "ballot.py:one_leader")
 RUN = ("--file", "variants.py", "--algorithm")
 FINDS = {
     "Ballot --faults delay,restart": "each device has its own clock",
-    "Hasty --faults restart": "crashes right after that",
-    "Impatient --faults partition": "(lost: partition)",
-    "Impatient --faults delay --longest-delay 5": "(held back)",
-    "Toggling --faults duplicate": "(again)",
-    "StableBallot --faults byzantine --most-liars 1 --victims 2 --seed 1": (
-        "(a lie: granted was False)"
-    ),
-    "Hasty --faults restart --type sync": "round 2  device 2",
+    "Hasty --faults restart": "device 2 crashes",
+    "Impatient --faults partition": "is lost (partition)",
+    "Impatient --faults delay --longest-delay 5": "is delayed",
+    "Toggling --faults duplicate": "receives a copy of Ask",
+    "StableBallot --faults byzantine --most-liars 1 --victims 2 --seed 1": "is changed in transit",
+    "Hasty --faults restart --type sync": "## ROUND 2 ##",
 }
 
 
@@ -178,7 +176,7 @@ def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
         lambda find, original: Why(problem="no"),
     )
     folded, whole = (stress("Late --runs 1", *more).out for more in ([], ["--show-all"]))
-    assert re.search(r"\n +20 .*\n +\.\.\. \d+ more turns", folded)
+    assert re.search(r"\n +20 .*\n +\.\.\. \d+ more lines", folded)
     assert folded.splitlines()[-10:-2] == whole.splitlines()[-10:-2]
     assert folded.count("\n") < 90 < whole.count("\n")
 

@@ -44,7 +44,7 @@ def find_of(algorithm):
 def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
     find = find_of(algorithm)
     assert find.run.size.faults == {"byzantine": 1}
-    assert "(a lie: made up)" in narrate_run(find.run.config).format_fault_lines()[0]
+    assert " makes up " in narrate_run(find.run.config).format_fault_lines()[0]
 
 
 @pytest.mark.slow
