@@ -32,6 +32,7 @@ if TYPE_CHECKING:
         CouldNotRun,
         Failed,
         NotAsked,
+        NothingToCheck,
         NotPassed,
         NotYetImplemented,
     )
@@ -64,6 +65,7 @@ __all__ = [
     "Failed",
     "NotYetImplemented",
     "CouldNotRun",
+    "NothingToCheck",
     "NotAsked",
     "NotPassed",
     # Helpers

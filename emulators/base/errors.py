@@ -181,6 +181,8 @@ class Failure:
     """
     is_in_print_result: bool = False
     """Whether it happened after the run, while a device printed its result."""
+    error_name: str | None = None
+    """The name of the class of the exception that a device has raised, such as "KeyError"."""
 
     @property
     def headline(self) -> str:

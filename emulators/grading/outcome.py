@@ -143,6 +143,9 @@ class NotPassed(Exception):
     shown_instead: NotPassed | None = None
     """Another failure that says more, and is reported if this one ends the case. The framework
     sets it."""
+    error_name: str | None = None
+    """The name of the class of the exception, if a device has failed with one. The framework sets
+    it."""
 
     def __init__(
         self,
@@ -198,10 +201,9 @@ class CouldNotRun(NotPassed):
 
 
 class NothingToCheck(CouldNotRun):
-    """Ends a case in whose runs a check had nothing to examine, for the given `reason`."""
+    """Ends a case in whose runs a check had nothing to examine."""
 
     def __init__(self, reason: str) -> None:
-        # Suites recognize this exception by the beginning of `happened`, so that must not change.
         super().__init__(f"{NOTHING_TO_JUDGE}: {reason}")
         self.reason = reason
 

@@ -646,7 +646,7 @@ class Submission(StudentProgram):
             run = runs.observe()
         except UsageError:  # The real runs of the case will report it.
             return False
-        if any(failure.problem.startswith(("KeyError", "IndexError")) for failure in run.failures):
+        if any(failure.error_name in ("KeyError", "IndexError") for failure in run.failures):
             return True
         return any(run.trace.of("undeliverable"))
 

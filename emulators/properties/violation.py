@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from emulators.base.errors import FailureKind
+from emulators.base.source_locations import SourceLocation
 from emulators.events.model import Event
 from emulators.properties.subjects import Subject
 
@@ -37,3 +38,5 @@ class Violation:
     """The kind of the failure that it stands for, if that failure is not among its `events`."""
     is_timeout: bool = False
     """Whether it says only that a story has waited in vain."""
+    place: SourceLocation | None = None
+    """The line of the failure that it stands for in a graded run."""

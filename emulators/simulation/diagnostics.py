@@ -165,6 +165,7 @@ class Diagnostics:
             when=when,
             is_in_print_result=where == IN_PRINT_RESULT,
             kind=kind_of_error(error),
+            error_name=type(error).__name__,
             problem=format_error(error),
             recorded_problem=RECORDED_STALL if isinstance(error, Unresponsive) else describe(error),
             place=student_line or location_of_function(misnamed_method) or default_location,

@@ -132,7 +132,9 @@ def _convert_to_violation(failure: Failure, run: GradedRun) -> Violation:
     reason = failure.headline
     if failure.place:
         reason += f", at {failure.place}"
-    return Violation(NO_FAILURE_CHECK, NO_FAILURE, reason, events, failure.hint)
+    return Violation(
+        NO_FAILURE_CHECK, NO_FAILURE, reason, events, failure.hint, place=failure.place
+    )
 
 
 # -- which violation comes first

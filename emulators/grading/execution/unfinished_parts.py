@@ -87,7 +87,7 @@ def _list_not_implemented_errors(failures: Sequence[Failure]) -> list[_Unfinishe
     parts = [
         _UnfinishedPart(f"{failure.problem} ({failure.place})", failure.problem, failure.place)
         for failure in failures
-        if failure.problem.startswith("NotImplementedError")
+        if failure.error_name == "NotImplementedError"
     ]
     return list(dict.fromkeys(parts))
 

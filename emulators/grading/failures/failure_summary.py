@@ -23,8 +23,14 @@ from emulators.properties.violation import Violation
 
 _WAITING_PROPERTIES = ("termination", "deadlock")
 """The properties that a waiting device violates. Their own hints are the same for every run."""
-_EMPTY_INPUT_ERRORS = ("IndexError", "KeyError", "ValueError", "ZeroDivisionError", "Statistics")
-"""How the exceptions begin that Python raises if a program computes with an empty collection."""
+_EMPTY_INPUT_ERRORS = (
+    "IndexError",
+    "KeyError",
+    "ValueError",
+    "ZeroDivisionError",
+    "StatisticsError",
+)
+"""The exceptions that Python raises if a program computes with an empty collection."""
 
 
 def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
@@ -49,14 +55,16 @@ def build_failure(run: GradedRun, evidence: Evidence | None) -> Failed:
         check=violation.property,
     )
     failure.failure_kind = classify_failed_case(run)
-    if device_failure := _find_device_failure(violation):
+    if device_failure := find_device_failure(violation):
         culprit = "the run" if device_failure.device is None else f"device {device_failure.device}"
         failure.gist = device_failure.summary or f"{culprit} fails: {device_failure.problem}"
         failure.place = device_failure.place
+        failure.error_name = device_failure.error_name
     return failure
 
 
-def _find_device_failure(violation: Violation) -> Failure | None:
+def find_device_failure(violation: Violation) -> Failure | None:
+    """Return the failure that a violation stands for, or None if it is that of another check."""
     if violation.property != NO_FAILURE_CHECK:
         return None
     for event in map(as_event, violation.events):
@@ -94,7 +102,7 @@ def _diagnose_reading_too_early(run: GradedRun, violation: Violation) -> str | N
     if run.config.type != "sync" or not violation.events:
         return None
     _, failure_time, device, failure = violation.events[0]
-    if device is None or not failure.problem.startswith(_EMPTY_INPUT_ERRORS):
+    if device is None or failure.error_name not in _EMPTY_INPUT_ERRORS:
         return None
     if _has_received_anything(device, run):
         return None

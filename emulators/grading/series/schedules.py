@@ -33,6 +33,7 @@ from emulators.grading.execution.run_execution import graded_run
 from emulators.grading.execution.unfinished_parts import is_todo_of_case
 from emulators.grading.failures.evidence import build_page_data
 from emulators.grading.failures.failure_order import classify_property, is_stall
+from emulators.grading.failures.failure_summary import find_device_failure
 from emulators.grading.failures.failure_tracing import add_story_note
 from emulators.grading.failures.replay_commands import format_recording_command
 from emulators.grading.outcome import (
@@ -249,7 +250,8 @@ class Schedules:
         self._raise_for_todos(answer.todos)
         example = answer.counterexample
         if example is not None:
-            is_unwritten = "NotImplementedError" in example.violation.reason
+            failure = find_device_failure(example.violation)
+            is_unwritten = failure is not None and failure.error_name == "NotImplementedError"
             if is_unwritten or may_be_abandoned(exercise_file(self.config), self.config.algorithm):
                 # This raises `NotYetImplemented` if the failing run needs the missing part.
                 self._build_ordinary_runs().run_without_adversary(example.config, ())

@@ -121,7 +121,7 @@ def satisfy_despite_early_routing(usual_runs, delayed_runs, checks, rules):
         usual_runs.satisfy(*checks, rules=rules)
         delayed_runs.satisfy(*checks, rules=rules)
     except Failed as failure:
-        if "KeyError" not in failure.happened:
+        if failure.error_name != "KeyError":
             raise
         # Check again, without the runs that fail for that reason.
         all_runs = usual_runs + delayed_runs
@@ -140,7 +140,7 @@ def routes_too_early(config, repair):
         return False
     failure = failures[0]
     is_outside_merge = failure.place is not None and failure.place.function != "merge_tables"
-    return failure.problem.startswith("KeyError") and is_outside_merge
+    return failure.error_name == "KeyError" and is_outside_merge
 
 
 def require_routes_from_messages(submission, limits, repair=None):

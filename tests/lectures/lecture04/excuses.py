@@ -9,13 +9,13 @@ from tests.lectures.lecture04.checks import everyone_works, late_messages_undo_n
 from tests.lectures.lecture04.ring import RING, choose_ring_class
 from tests.lectures.lecture04.runs import ASYNC
 
-LIVENESS_SENTENCES = (
-    textbook.EveryoneEnters.sentence,
-    textbook.Fairness.sentence,
-    everyone_works.__doc__,
-    late_messages_undo_nothing.__doc__,
+LIVENESS_CHECKS = (
+    textbook.EveryoneEnters.name,
+    textbook.Fairness.name,
+    everyone_works.__name__,
+    late_messages_undo_nothing.__name__,
 )
-"""What a failure says was expected, if a device has merely waited too long."""
+"""The checks that fail if a device has merely waited too long."""
 
 
 @contextmanager
@@ -29,7 +29,7 @@ def excusing_timing_failures(submission):
     try:
         yield
     except Failed as failure:
-        if failure.expected in LIVENESS_SENTENCES and is_only_slow(submission):
+        if failure.check in LIVENESS_CHECKS and is_only_slow(submission):
             raise NotYetImplemented(
                 f"{submission.algorithm} is unchanged, but too slow to check"
             ) from None

@@ -182,7 +182,7 @@ def require_attempt_at_fifo(submission):
     except CouldNotRun:
         return
     except Failed as failure:
-        if failure.expected == textbook.Fifo.sentence:
+        if failure.check == textbook.Fifo.name:
             raise
 
 

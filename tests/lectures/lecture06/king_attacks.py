@@ -137,7 +137,7 @@ def require_agreement_despite_pretender(submission):
 
 def convert_pretender_failure(failure, liar):
     """Return the exception to raise instead of `failure`, given that `liar` spoke out of turn."""
-    if failure.expected != consensus.Agreement.sentence:
+    if failure.check != consensus.Agreement.name:
         return NotAsked(
             "the original course expects one vote per device, and these devices get "
             "stuck when they receive other messages"

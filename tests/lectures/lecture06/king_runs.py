@@ -4,7 +4,7 @@ from contextlib import suppress
 from enum import Enum, auto
 
 from emulators.api.lectures import Limits, consensus
-from emulators.api.suites import CouldNotRun
+from emulators.api.suites import CouldNotRun, NothingToCheck
 from lectures.lecture06_consensus import original_properties
 from tests.lectures.lecture06.king_checks import (
     SIDES,
@@ -89,11 +89,9 @@ def check_original_king(submission, guarantees, sizes, faulty, other_checks, **o
         try:
             runs = build_sync_runs(submission, devices=(size,), **options)
             runs.satisfy(*other_checks, *properties)
-        except CouldNotRun as error:
-            if not error.happened.startswith("nothing to judge"):
-                raise
-        else:
-            has_checked_any = True
+        except NothingToCheck:
+            continue
+        has_checked_any = True
     return has_checked_any
 
 

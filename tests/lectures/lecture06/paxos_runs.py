@@ -197,7 +197,7 @@ def excusing_single_attempt(submission):
     try:
         yield
     except Failed as failure:
-        if not submission.is_original or failure.expected != consensus.Decision.sentence:
+        if not submission.is_original or failure.check != consensus.Decision.name:
             raise
         crash_at_start = {"crash": [{"device": 2, "at": "0r"}]}
         runs = build_deciding_runs(submission, devices=(5,), seeds=8, network=crash_at_start)

@@ -111,7 +111,7 @@ def excuse_exceptions(run):
     # A `NotImplementedError` stays, so that an unfinished program is still recognized.
     if not run.hangs:
         run.failures = [
-            failure for failure in run.failures if "NotImplementedError" in failure.problem
+            failure for failure in run.failures if failure.error_name == "NotImplementedError"
         ]
 
 
