@@ -235,12 +235,8 @@ def format_grouped_failures(failures: Iterable[Failure]) -> list[str]:
 
     If several devices failed in the same way, the first device's report lists the others.
     """
-    groups: dict[tuple[str, SourceLocation | None], list[Failure]] = {}
-    for failure in failures:
-        groups.setdefault(_grouping_key(failure), []).append(failure)
-
     reports = []
-    for first, *others in groups.values():
+    for first, *others in group_failures(failures):
         # A device that goes on after a failure may repeat it.
         indices = dict.fromkeys(other.device for other in others if other.device != first.device)
         other_devices = [index for index in indices if index is not None]
@@ -249,6 +245,14 @@ def format_grouped_failures(failures: Iterable[Failure]) -> list[str]:
         else:
             reports.append(first.text)
     return reports
+
+
+def group_failures(failures: Iterable[Failure]) -> list[list[Failure]]:
+    """Return a list of the failures for each distinct mistake, in the order of their first ones."""
+    groups: dict[tuple[str, SourceLocation | None], list[Failure]] = {}
+    for failure in failures:
+        groups.setdefault(_grouping_key(failure), []).append(failure)
+    return list(groups.values())
 
 
 def _grouping_key(failure: Failure) -> tuple[str, SourceLocation | None]:
@@ -278,23 +282,35 @@ def describe(error: BaseException) -> str:
     return f"{name}: {text}" if text else name
 
 
-def explain_missing_package(error: BaseException) -> str:
+@dataclass(frozen=True)
+class MissingPackage:
+    """Says which package is missing, and what to try. `str` joins the two."""
+
+    problem: str
+    advice: str
+
+    def __str__(self) -> str:
+        return f"{self.problem}. try: {self.advice}"
+
+
+def explain_missing_package(error: BaseException) -> MissingPackage | None:
     """Explain which package an exception says is missing, and what to try.
 
-    Return an empty string if the exception is about something else, such as a part of a package.
+    Return None if the exception is about something else, such as a part of a package.
     """
     if not isinstance(error, ModuleNotFoundError) or not error.name or "." in error.name:
-        return ""
+        return None
     name = error.name
     if IN_BROWSER and name in AUTO_INSTALLED_PACKAGES:
-        return (
-            f"the browser does not have the package {name!r}. try: do without it here, or work on "
-            "a computer where the course is installed"
+        return MissingPackage(
+            f"the browser does not have the package {name!r}",
+            "do without it here, or work on a computer where the course is installed",
         )
     if IN_BROWSER:
-        return (
-            f"there is no module {name!r} in the browser. try: check its spelling, or do without "
-            "it: the browser has only the framework and most of Python's standard library"
+        return MissingPackage(
+            f"there is no module {name!r} in the browser",
+            "check its spelling, or do without it: the browser has only the framework and most of "
+            "Python's standard library",
         )
     from emulators.bootstrap.virtualenv import format_pip_command, relative_to_cwd
 
@@ -307,7 +323,7 @@ def explain_missing_package(error: BaseException) -> str:
             "other people's packages, see docs/how-to/install.md"
         )
     environment = relative_to_cwd(Path(sys.prefix))
-    return f"there is no package {name!r} in {environment}, where this runs. try: {advice}"
+    return MissingPackage(f"there is no package {name!r} in {environment}, where this runs", advice)
 
 
 def find_file_shadowing_stdlib(error: BaseException) -> str:

@@ -9,7 +9,6 @@ from emulators.checklists.verdicts import to_student_place
 from emulators.checklists.wording import to_sentence, to_sentences
 from emulators.grading.grader import Grader
 from emulators.grading.outcome import Outcome
-from emulators.grading.verdicts.leftover_todos import LEFTOVER_HINT
 from emulators.grading.verdicts.provided_changes import runs_only_provided_code
 from emulators.grading.verdicts.verdict import Verdict
 
@@ -94,7 +93,7 @@ def _choose_todo_hint(verdict: Verdict, ungraded_classes: Sequence[str]) -> str:
     `ungraded_classes` are the student's classes that no case tests. One of them may be the missing
     class under another name.
     """
-    if verdict.place and verdict.hint != LEFTOVER_HINT:
+    if verdict.place and not verdict.has_leftover_todo:
         return "Write this part and remove its todo."
     # The case's standard hint is about a failure, so it would mislead here.
     if verdict.hint and verdict.hint != verdict.case.hint:

@@ -24,7 +24,6 @@ from emulators.classroom.batch.os_isolation import (
 )
 from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
 from emulators.classroom.batch.submitted_files import Entry
-from emulators.classroom.batch.worker_answer import has_suite_load_error
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.class_results import ClassGrader
 from emulators.classroom.gradebook.history import GradeHistory
@@ -238,7 +237,7 @@ class _GradingSession:
         ):
             for record in records:
                 progress.update()
-                if has_suite_load_error(record):
+                if record.is_suite_unloadable:
                     raise UsageError(record.trouble)  # Every other submission would fail too.
                 if record.trouble:
                     failed_records[record.name] = record

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, format_grouped_failures
+from emulators.base.errors import Failure, format_grouped_failures, group_failures
 from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, format_not_implemented
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
 from emulators.course.catalog import current_course
@@ -216,7 +216,8 @@ class RunResult(CommandResult):
         if has_explained_failure:
             reports = reports[1:]  # The first is about the failure that the cause explains.
             if not show_all:
-                reports = [_abbreviate_failure_report(report) for report in reports]
+                other_groups = group_failures(self.run.failures)[1:]
+                reports = [_abbreviate_failure(group[0]) for group in other_groups]
 
         lines = []
         if reports:
@@ -335,11 +336,11 @@ def _format_todo_lines(run: Result) -> list[str]:
     return [format_not_implemented(part) for part in parts]
 
 
-def _abbreviate_failure_report(report: str) -> str:
-    headline, *details = report.split("\n")
-    lines = [f"Also: {headline}"]
-    if details and details[0].startswith("  at "):
-        lines.append(details[0])
+def _abbreviate_failure(failure: Failure) -> str:
+    first_line, _, _ = failure.headline.partition("\n")
+    lines = [f"Also: {first_line}"]
+    if failure.place is not None:
+        lines.append(f"  at {failure.place}")
     return "\n".join(lines)
 
 

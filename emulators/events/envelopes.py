@@ -31,6 +31,10 @@ new_tuple = tuple.__new__
 
 ADDRESS_ATTRIBUTES = ("_source", "_destination")
 
+LOST_IN_TRANSIT = "on its way"
+"""The reason of a loss with no special cause. Recordings store it and a replay compares it, so it
+never changes, and is reworded for display."""
+
 
 RawEnvelope = tuple[int, int, int, Any, type[MessageStub], dict[str, Any], bool, int]
 """An `Envelope` as a plain tuple, which is eight times as fast to create."""

@@ -276,6 +276,7 @@ def _build_verdict_for_violation(violation: Violation, run_verdict: RunVerdict) 
         judgements=[violated_property, *other_properties],
         outcome_text=run_verdict.outcome_text or "The run is over",
         is_from_report=True,
+        completion=run_verdict.completion,
     )
 
 

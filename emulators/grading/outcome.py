@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 from enum import IntEnum, StrEnum
 from pathlib import Path
@@ -189,6 +189,20 @@ class NotYetImplemented(NotPassed):
     """
 
     outcome = Outcome.NOT_YET_IMPLEMENTED
+
+
+class TodoReached(NotYetImplemented):
+    """Ends a case whose runs have called `todo` with each of the texts in `todos`."""
+
+    def __init__(
+        self,
+        happened: str,
+        todos: Iterable[str] = (),
+        gist: str = "",
+        place: SourceLocation | None = None,
+    ) -> None:
+        super().__init__(happened, gist=gist, place=place)
+        self.todos = tuple(todos)
 
 
 class CouldNotRun(NotPassed):

@@ -161,4 +161,4 @@ def _describe_error(error: BaseException) -> str:
         attribute_names = list(vars(device)) + dir(type(device))
         advice = format_suggestion(error.name, attribute_names, _MIN_TYPO_SIMILARITY)
         return f"device {device._id} has no attribute {error.name!r}{advice}"
-    return explain_missing_package(error) or describe(error)
+    return str(explain_missing_package(error) or describe(error))

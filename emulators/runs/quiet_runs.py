@@ -16,6 +16,7 @@ from emulators.inspection.read_only import beside_run
 from emulators.simulation.live.requests import accepted_requests
 from emulators.simulation.live.timeouts import running_timeouts
 from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.simulation.timing.interface import A_MESSAGE
 
 
 class _Obstacle(NamedTuple):
@@ -145,8 +146,8 @@ def _describe_waiting_devices(run: SteppingEmulator, awaits_request: bool) -> st
     waiting = [port.index for port in ports]
     is_everyone = len(waiting) == len(run.ports) > 2
     subject = "all devices" if is_everyone else devices(waiting)
-    reasons = {port.main_task.wait_reason or "a message" for port in ports if port.main_task}
-    awaited = reasons.pop() if len(reasons) == 1 else "a message"
+    reasons = {port.main_task.wait_reason or A_MESSAGE for port in ports if port.main_task}
+    awaited = reasons.pop() if len(reasons) == 1 else A_MESSAGE
     return f"{subject} {wait_or_waits(waiting)} for {'a request' if awaits_request else awaited}"
 
 

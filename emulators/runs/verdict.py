@@ -15,6 +15,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
+from enum import Enum, auto
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
@@ -58,6 +59,24 @@ if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
 
 
+class Completion(Enum):
+    """What a verdict's `outcome_text` says about the work of the run."""
+
+    FINISHED = auto()
+    UNFINISHED = auto()
+    """The run should have finished, but has not."""
+    UNSTATED = auto()
+    """It says something else, such as that the run was stopped or has ended with an error."""
+
+
+class HeadlineForm(Enum):
+    """Whether a verdict's headline begins with the `outcome_text`, and what follows it."""
+
+    OUTCOME_ONLY = auto()
+    OUTCOME_AND_PROBLEM = auto()
+    OTHER = auto()
+
+
 @dataclass(frozen=True)
 class RunVerdict:
     """The verdict of a run. `str(verdict)` joins the headline and the notes into one sentence."""
@@ -98,12 +117,16 @@ class RunVerdict:
     """Whether the headline lists the parts that are not implemented yet."""
     is_from_report: bool = False
     """Whether the first of the `judgements` is the violation that a report on the run names."""
+    completion: Completion = Completion.UNSTATED
+    headline_form: HeadlineForm = HeadlineForm.OTHER
+    violation_notes: Sequence[str] = ()
+    """Those of the notes that list the names of violated properties."""
 
     def __str__(self) -> str:
         if not self.notes:
             return self.headline
         # A colon introduces the notes, unless the headline is a problem or has a colon already.
-        is_problem = self.tone == BAD and self.headline != self.outcome_text
+        is_problem = self.tone == BAD and self.headline_form is not HeadlineForm.OUTCOME_ONLY
         separator = "; " if is_problem or ": " in self.headline else ": "
         sentence = f"{self.headline}{separator}{'; '.join(self.notes)}"
         if self.property_notes and not sentence.endswith((".", "?")):
@@ -115,13 +138,18 @@ class RunVerdict:
         """The tone whose color the verdict has."""
         return OPEN if self.tone == GOOD and self.caveat else self.tone
 
+    def reword_outcome(self, outcome_text: str) -> RunVerdict:
+        """Return the verdict with another `outcome_text`, with which its headline must begin."""
+        assert self.headline_form is not HeadlineForm.OTHER
+        headline = outcome_text + self.headline[len(self.outcome_text) :]
+        return replace(self, headline=headline, outcome_text=outcome_text)
+
     def without_property_names(self) -> RunVerdict:
         """Return the verdict as a window or a page shows it, with the properties only counted.
 
         A name is meant for ``--check``, and may not fit into a sentence.
         """
-        name_lists = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
-        notes = [note for note in self.notes if not note.startswith(name_lists)]
+        notes = [note for note in self.notes if note not in self.violation_notes]
         notes = [self.shown_excuse if note == self.excuse else note for note in notes]
         if not self.property_notes or self.property_notes[0] not in notes:
             return replace(self, notes=notes)
@@ -145,6 +173,7 @@ def verdict_of(result: Result, judgements: Sequence[PropertyVerdict] | None = No
         verdict,
         headline=name_devices(verdict.headline),
         notes=[name_devices(note) for note in verdict.notes],
+        violation_notes=[name_devices(note) for note in verdict.violation_notes],
         setback_notes=[name_devices(note) for note in verdict.setback_notes],
         property_notes=[name_devices(note) for note in verdict.property_notes],
         counted_property_notes=[name_devices(note) for note in verdict.counted_property_notes],
@@ -173,8 +202,8 @@ def _with_open_work(verdict: RunVerdict, result: Result) -> RunVerdict:
     if not notes or verdict.tone == BAD or is_blocked:
         return replace(verdict, notes=[*verdict.notes, *notes])
     is_over = result.outcome == "done"
-    if is_over and verdict.outcome_text:
-        verdict = replace(verdict, headline=NOT_FINISHED, outcome_text=NOT_FINISHED)
+    if is_over and verdict.headline_form is HeadlineForm.OUTCOME_ONLY:
+        verdict = replace(verdict.reword_outcome(NOT_FINISHED), completion=Completion.UNFINISHED)
     # A request that a limit has cut off might still have been answered.
     tone = _tone_of_unfinished_run(result) if clients or is_over else OPEN
     return replace(verdict, tone=tone, notes=[*notes, *verdict.notes])
@@ -200,7 +229,7 @@ def _with_remedy(
         for judgement in violated
     )
     is_blocked = any(judgement.outcome == BLOCKED for judgement in verdict.judgements)
-    is_unfinished = _should_have_ended(result) or verdict.outcome_text == NOT_FINISHED
+    is_unfinished = _should_have_ended(result) or verdict.completion is Completion.UNFINISHED
     has_waited = is_blocked or is_unfinished or is_deadlock(result)
     if not has_waited or has_error or has_done_wrong:
         return verdict
@@ -257,9 +286,15 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
 
     if result.outcome == "interrupted":
         headline = "Interrupted: these are the results so far"
-        return RunVerdict(BAD if violated else OPEN, headline, violation_notes, judgements)
+        tone = BAD if violated else OPEN
+        return RunVerdict(
+            tone, headline, violation_notes, judgements, violation_notes=violation_notes
+        )
     if result.departure:
-        return RunVerdict(BAD, "The replay departs from its recording", violation_notes, judgements)
+        headline = "The replay departs from its recording"
+        return RunVerdict(
+            BAD, headline, violation_notes, judgements, violation_notes=violation_notes
+        )
     recorded = _recorded_violation(result, judgements)
     if todos and (recorded is None or recorded.name == "deadlock"):
         return _unfinished_verdict(result, judgements, todos, violation_notes)
@@ -272,15 +307,18 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
         verdict = _violation_verdict(result, judgements)
     elif result.failures and result.failures[0].kind != "deadlock":
         headline = _describe_failure(result)
-        verdict = RunVerdict(BAD, headline, violation_notes, judgements, "Ended with an error")
+        verdict = RunVerdict(
+            BAD,
+            headline,
+            violation_notes,
+            judgements,
+            "Ended with an error",
+            violation_notes=violation_notes,
+        )
     elif result.failures or is_deadlock(result):
         verdict = _deadlock_verdict(result, judgements, violation_notes)
     elif flood := find_flood(result):
-        outcome = _describe_outcome(result)
-        unread = f"{result.statistics.in_flight:,} messages are still unread"
-        notes = [unread, *violation_notes]
-        headline = f"{outcome}; {flood.reason}"
-        verdict = RunVerdict(BAD, headline, notes, judgements, outcome, flood=flood)
+        verdict = _flood_verdict(result, judgements, flood, violation_notes)
     elif violated:
         verdict = _violation_verdict(result, judgements)
     elif failure := result.outdated_failure:
@@ -291,7 +329,7 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
 
     verdict = _with_missed_faults(_with_open_work(verdict, result), result)
     verdict = _with_remedy(verdict, result, violated)
-    has_failed = verdict.tone == BAD or verdict.outcome_text.startswith(NOT_FINISHED)
+    has_failed = verdict.tone == BAD or verdict.completion is Completion.UNFINISHED
     if has_failed and (phrases := _list_excuses(result.config, result, violated)):
         excuse = _word_excuse(phrases)
         notes = [*verdict.notes, excuse]
@@ -316,7 +354,10 @@ def _unfinished_verdict(
     elif is_deadlock(result) and not result.excuses_deadlock:
         notes.insert(0, _describe_waiting_devices(result))
     headline = format_not_implemented(*todos)
-    return RunVerdict(BAD if notes else OPEN, headline, notes, judgements, is_about_todos=True)
+    tone = BAD if notes else OPEN
+    return RunVerdict(
+        tone, headline, notes, judgements, is_about_todos=True, violation_notes=violation_notes
+    )
 
 
 def _deadlock_verdict(
@@ -330,7 +371,36 @@ def _deadlock_verdict(
     else:
         headline = f"Deadlock: {_describe_waiting_devices(result)}"
         notes = setbacks
-    return RunVerdict(BAD, headline, notes, judgements, "No device can continue", setbacks)
+    return RunVerdict(
+        BAD,
+        headline,
+        notes,
+        judgements,
+        "No device can continue",
+        setbacks,
+        violation_notes=violation_notes,
+    )
+
+
+def _flood_verdict(
+    result: Result,
+    judgements: Sequence[PropertyVerdict],
+    flood: Violation,
+    violation_notes: Sequence[str],
+) -> RunVerdict:
+    outcome, completion = _describe_outcome(result)
+    unread = f"{result.statistics.in_flight:,} messages are still unread"
+    return RunVerdict(
+        tone=BAD,
+        headline=f"{outcome}; {flood.reason}",
+        notes=[unread, *violation_notes],
+        judgements=judgements,
+        outcome_text=outcome,
+        flood=flood,
+        completion=completion,
+        headline_form=HeadlineForm.OUTCOME_AND_PROBLEM,
+        violation_notes=violation_notes,
+    )
 
 
 def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) -> RunVerdict:
@@ -338,8 +408,8 @@ def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) ->
     violated = _violated_properties(judgements)
     main_judgement = _recorded_violation(result, judgements) or violated[0]
     reason = main_judgement.detail.splitlines()[0] if main_judgement.detail else ""
-    outcome = _describe_outcome(result)
-    if _should_have_ended(result) or outcome == NOT_FINISHED:
+    outcome, completion = _describe_outcome(result)
+    if completion is Completion.UNFINISHED:
         conjunction = ", and"
     elif ", but " in reason:
         conjunction = ". However,"
@@ -353,14 +423,23 @@ def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) ->
         setbacks = _describe_setbacks(result, devices_mentioned_in(reason))
         notes = setbacks + _describe_cut_off_messages(result)
     other_names = [judgement.name for judgement in violated if judgement is not main_judgement]
-    if other_names:
-        notes.append(f"also {VIOLATED}: {listed(other_names)}")
+    violation_notes = [f"also {VIOLATED}: {listed(other_names)}"] if other_names else []
+    notes += violation_notes
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
         setbacks.append(exemptions)
 
-    headline = f"{_with_limit_hint(outcome, result)}{conjunction} {reason}"
-    return RunVerdict(BAD, headline, notes, judgements, outcome, setbacks)
+    return RunVerdict(
+        tone=BAD,
+        headline=f"{_with_limit_hint(outcome, result)}{conjunction} {reason}",
+        notes=notes,
+        judgements=judgements,
+        outcome_text=outcome,
+        setback_notes=setbacks,
+        completion=completion,
+        headline_form=HeadlineForm.OUTCOME_AND_PROBLEM,
+        violation_notes=violation_notes,
+    )
 
 
 def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) -> RunVerdict:
@@ -387,7 +466,7 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
             counted_property_notes=counted_notes,
         )
 
-    outcome = _describe_outcome(result)
+    outcome, completion = _describe_outcome(result)
     is_unfinished = _should_have_ended(result)
     setbacks = _describe_setbacks(result) if is_unfinished else []
     property_notes = summarize_verdicts(judgements)
@@ -415,6 +494,8 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
         counted_property_notes=summarize_verdicts(judgements, with_names=False),
         limit_hint="" if is_unfinished else _limit_hint(result),
         caveat=_describe_caveat(result, judgements),
+        completion=completion,
+        headline_form=HeadlineForm.OUTCOME_ONLY,
     )
 
 
@@ -766,22 +847,23 @@ def untouched_parts(config: RunConfig) -> list[str]:
     return [str(stub) for stub in stubs]
 
 
-def _describe_outcome(result: Result) -> str:
+def _describe_outcome(result: Result) -> tuple[str, Completion]:
     """Return how a run without a failure ended, such as "Finished" or "Stopped after ..."."""
     if is_cut_short(result):
-        return "Stopped where the recording ends"
+        return "Stopped where the recording ends", Completion.UNSTATED
     if _has_stalled(result) and not result.failures[0].is_in_print_result:
-        return NOT_FINISHED
+        return NOT_FINISHED, Completion.UNFINISHED
     if result.outcome != "limit":
-        return FINISHED
+        return FINISHED, Completion.FINISHED
 
     amount, unit = result.describe_limit()
     if amount.isdecimal():
         amount = f"{int(amount):,}"
     if amount == "1":
         unit = unit.removesuffix("s")
-    prefix = f"{NOT_FINISHED}: stopped" if _should_have_ended(result) else "Stopped"
-    return f"{prefix} after {amount} {unit}"
+    if _should_have_ended(result):
+        return f"{NOT_FINISHED}: stopped after {amount} {unit}", Completion.UNFINISHED
+    return f"Stopped after {amount} {unit}", Completion.UNSTATED
 
 
 def _has_stalled(result: Result) -> bool:

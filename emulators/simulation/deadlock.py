@@ -22,6 +22,7 @@ from emulators.Device import WorkerDevice, serves
 from emulators.events.envelopes import as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
+from emulators.simulation.timing.interface import A_MESSAGE
 
 if TYPE_CHECKING:
     from emulators.simulation.critical_section import CriticalSection
@@ -55,8 +56,6 @@ if TYPE_CHECKING:
 _SNAPSHOT_GAP = ticks(0.2)
 """The least number of ticks between two snapshots that are compared."""
 _MAX_DESCRIBED_WAITS = 20
-_A_MESSAGE = "a message"
-"""What a device waits for, unless its task names something else."""
 
 _WaitingDevices = dict[tuple[str, SourceLocation | None], list[int]]
 """The indices of waiting devices, grouped by what they wait for and the line at which they wait."""
@@ -374,7 +373,7 @@ def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:
         details += run.critical_section.requests.describe_waits()
 
     hint = "find the device that should have sent or released what the others are waiting for"
-    if _A_MESSAGE in reasons:
+    if A_MESSAGE in reasons:
         summary += ", and none is in transit"
         if run.transport.sent == 0 and len(run.ports) > 1:
             details.append("no message was sent at all")
@@ -396,7 +395,7 @@ def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:
             # While the frames still exist, prefer the student's own line to one in provided code.
             location = port.waiting_location(run.diagnostics.is_provided)
         task = None if port.ended else port.main_task
-        reason = _A_MESSAGE
+        reason = A_MESSAGE
         if task is not None and task.wait_reason:
             reason = task.wait_reason
         groups.setdefault((reason, location), []).append(index)

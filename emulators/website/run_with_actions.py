@@ -29,7 +29,7 @@ from emulators.runs.config import exercise_file
 from emulators.runs.fingerprint import take_fingerprint
 from emulators.runs.prepared_run import Result, Run, prepared
 from emulators.runs.stepping.action_syntax import describe_action
-from emulators.runs.verdict import RunVerdict, verdict_of
+from emulators.runs.verdict import Completion, HeadlineForm, RunVerdict, verdict_of
 from emulators.scenarios.actions import Action, begins_with_fault
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.untimed import UntimedTiming
@@ -234,11 +234,10 @@ def _reword_for_open_run(verdict: RunVerdict, last_step: Step, status: str) -> R
     An open run has only been computed up to `last_step`, so the verdict claims nothing beyond that
     step. A verdict whose headline does not begin with how the run has ended is returned unchanged.
     """
-    if not verdict.outcome_text or not verdict.headline.startswith(verdict.outcome_text):
+    if verdict.headline_form is HeadlineForm.OTHER:
         return verdict
     if verdict.tone == BAD:
-        failure_text = verdict.headline.removeprefix(verdict.outcome_text)
-        return replace(verdict, headline=status + failure_text)
+        return replace(verdict.reword_outcome(status), headline_form=HeadlineForm.OTHER)
 
     headline = status
     if verdict.judgements:
@@ -248,7 +247,14 @@ def _reword_for_open_run(verdict: RunVerdict, last_step: Step, status: str) -> R
     indicator_labels = list_indicator_labels(last_step.lights, has_ended=False)
     is_good = not notes and any(label.tone == GOOD for label in indicator_labels)
     tone = GOOD if is_good else verdict.tone
-    return replace(verdict, tone=tone, headline=headline, notes=notes, property_notes=())
+    return replace(
+        verdict,
+        tone=tone,
+        headline=headline,
+        notes=notes,
+        property_notes=(),
+        headline_form=HeadlineForm.OTHER,
+    )
 
 
 def _add_assumption_hint(
@@ -291,12 +297,10 @@ class ContinuationGuard:
         verdict = verdict_of(result)
         if result.outcome == "interrupted":
             return replace(verdict, headline=f"{NOT_FINISHED}: stopped after {BUDGET_SECONDS:g} s")
-        old_outcome = verdict.outcome_text
-        starts_with_outcome = bool(old_outcome) and verdict.headline.startswith(old_outcome)
+        starts_with_outcome = verdict.headline_form is not HeadlineForm.OTHER
         if self._emulator.stopped_by == "moves" and starts_with_outcome:
-            new_outcome = f"{NOT_FINISHED}: stopped after {self._emulator.steps:,} steps"
-            headline = new_outcome + verdict.headline.removeprefix(old_outcome)
-            return replace(verdict, headline=headline, outcome_text=new_outcome)
+            outcome = f"{NOT_FINISHED}: stopped after {self._emulator.steps:,} steps"
+            return replace(verdict.reword_outcome(outcome), completion=Completion.UNFINISHED)
         return verdict
 
     def _stop_if_late(self) -> bool:

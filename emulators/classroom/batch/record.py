@@ -90,6 +90,8 @@ class GradingRecord:
     """The names of the grader's exercise files that the program has imported or opened."""
     solved_template: str | None = None
     """One of these that would earn points, so that the work may not be the student's."""
+    is_suite_unloadable: bool = False
+    """Whether the `trouble` is that the suite does not load in the sandbox. It is not stored."""
 
     @property
     def harness_shortcuts(self) -> list[str]:
@@ -118,7 +120,7 @@ class GradingRecord:
         """Write the result to a file. `load_record` accepts it only with the same `key`."""
         path.parent.mkdir(parents=True, exist_ok=True)
         contents = {"version": FORMAT_VERSION, "key": key, **asdict(self)}
-        del contents["recordings"]
+        del contents["recordings"], contents["is_suite_unloadable"]
         text = json.dumps(contents, indent=1, ensure_ascii=False)
         write_atomically(path, f"{text}\n".encode())
 

@@ -108,7 +108,8 @@ def _apply_message(record: GradingRecord, kind: str, value: Any) -> None:  # noq
             record.missing_classes = missing_classes
         case "load_error":
             record.load_error = value
-        case "unloadable":  # It is the suite that does not load.
+        case "unloadable":
+            record.is_suite_unloadable = True
             record.trouble = f"{value}; {ISOLATION_HINT}"
             record.done = True
         case "uses":
@@ -150,13 +151,6 @@ def _add_explanation(record: GradingRecord, value: Any, folder: Path) -> None:
             if not why.lines:  # Keep the line of the program that the verdict already names.
                 fields["lines"] = verdict["why"]["lines"]
             verdict["why"] = fields
-
-
-def has_suite_load_error(record: GradingRecord) -> bool:
-    """Return whether the worker has reported that the test suite does not load in the sandbox."""
-    # A record has no field for this, because its fields are the keys of stored results. The only
-    # other error that gets this hint comes with a verdict (see `_add_verdict`).
-    return record.trouble.endswith(ISOLATION_HINT) and not record.verdicts
 
 
 def read_recordings(folder: Path, record: GradingRecord) -> dict[str, str]:

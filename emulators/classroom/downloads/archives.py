@@ -126,6 +126,10 @@ def _replace_undecodable(name: str) -> str:
     return os.fsencode(name).decode("utf-8", "replace")
 
 
+class Damaged(Unreadable):
+    """Raised if the contents of an archive are at fault, rather than the disk."""
+
+
 @contextlib.contextmanager
 def _translate_read_errors() -> Iterator[None]:
     """Turn any error of a disk or a damaged archive into `Unreadable`."""
@@ -136,8 +140,9 @@ def _translate_read_errors() -> Iterator[None]:
     except NotImplementedError:  # `zipfile` does not know the compression method.
         raise Unreadable("is packed in a way that cannot be read here: unpack it") from None
     except Exception as error:
-        reason = getattr(error, "strerror", None)
-        raise Unreadable(f"cannot be read: {reason}" if reason else "is damaged") from None
+        if reason := getattr(error, "strerror", None):
+            raise Unreadable(f"cannot be read: {reason}") from None
+        raise Damaged("is damaged") from None
 
 
 # -- archives

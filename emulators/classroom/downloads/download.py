@@ -15,6 +15,7 @@ from pathlib import Path, PurePosixPath
 from emulators.base.errors import UsageError
 from emulators.classroom.batch.submitted_files import Unreadable
 from emulators.classroom.downloads.archives import (
+    Damaged,
     DownloadFile,
     DownloadFolder,
     DownloadItem,
@@ -117,7 +118,7 @@ def _open_download(path: Path, exit_stack: contextlib.ExitStack) -> list[Downloa
             return root.list_items()
         return open_archive(root, exit_stack)
     except Unreadable as error:
-        advice = ": download it again" if str(error) == "is damaged" else ""
+        advice = ": download it again" if isinstance(error, Damaged) else ""
         raise UsageError(f"{path} {error}{advice}") from None
 
 

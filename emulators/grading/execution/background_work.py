@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from emulators.events.model import Observer
+from emulators.simulation.timing.interface import A_MESSAGE
 
 if TYPE_CHECKING:
     from emulators.Device import Device
@@ -50,7 +51,7 @@ class WorkBeside(Observer):
         _, _, device, _ = event
         port = self._simulation.ports[device]
         main_task = port.main_task
-        if main_task is not None and main_task.wait_reason == "a message":
+        if main_task is not None and main_task.wait_reason == A_MESSAGE:
             self.goes_on = True
 
         entry_time = self._entry_times.pop(main_task, None)

@@ -27,7 +27,7 @@ from emulators.Device import Device
 from emulators.events.model import CALL, MESSAGE_KINDS, Event, Trace, as_event
 from emulators.events.statistics import Statistics
 from emulators.grading.dropped_results import require_use
-from emulators.grading.stories.situations import StoryFault
+from emulators.grading.stories.situations import StoryFault, StoryStep
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
 from emulators.properties.mistakes import mistake_in_frame
@@ -105,8 +105,8 @@ class GradedRun:
     """The indices of the devices that the scenario makes Byzantine."""
     stopped_by: str = ""
     """The limit that stopped the run: `"rounds"`, `"time"`, `"messages"`, or an empty string."""
-    story: list[str] = field(default_factory=list)
-    """The story of the case as text, with a line for each step."""
+    story: list[StoryStep] = field(default_factory=list)
+    """The last steps of the story of the case."""
     clocks: dict[int, DriftingClock] = field(default_factory=dict)
     """The clocks of the devices, if the scenario lets them drift."""
     judgements: Sequence[Judgement] = ()

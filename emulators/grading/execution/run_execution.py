@@ -305,7 +305,7 @@ def _add_story(run: GradedRun, runner: StoryRunner) -> None:
     _record_check(run, STORY, runner.idle_reason)
 
     run.violations = [runner.add_illustration(violation) for violation in violations]
-    run.story = runner.format_steps()
+    run.story = runner.list_last_steps()
     run.story_faults = runner.faults
     run.reached = dict(runner.reached)
     run.expects_since = runner.expects_since

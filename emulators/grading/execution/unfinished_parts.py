@@ -21,7 +21,7 @@ from emulators.course.templates.unedited import provided_template_path
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.execution.run_execution import Repair, graded_run
-from emulators.grading.outcome import NotYetImplemented
+from emulators.grading.outcome import NotYetImplemented, TodoReached
 from emulators.runs.config import RunConfig, exercise_file
 
 
@@ -50,9 +50,12 @@ def raise_if_unfinished(
     an earlier template's stub that a failed run has called. Finding that out repeats the run, which
     needs the same `repair` function as the original run.
     """
-    parts = _list_todos(run, case)
-    if not parts:
-        parts = _list_not_implemented_errors(failures)
+    if todos := _list_todos(run, case):
+        text = "; ".join(todo.text for todo in todos)
+        gists = [todo.gist for todo in todos]
+        raise TodoReached(text, gists, gist=gists[0], place=todos[0].location)
+
+    parts = _list_not_implemented_errors(failures)
     is_provided_class = case is not None and case.given
     if not parts and run.violations and not is_provided_class:
         parts = _find_stubs_to_blame(run.config, repair)

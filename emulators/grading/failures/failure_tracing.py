@@ -15,6 +15,7 @@ from emulators.base.device_names import with_names
 from emulators.explanation.answer import Why
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.execution.run_execution import Repair, graded_run
+from emulators.grading.stories.situations import StoryStep
 from emulators.properties import subjects
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation
@@ -47,7 +48,7 @@ def _trace_run(
     violation: Violation,
     judgements: Sequence[Judgement],
     repair: Repair | None,
-    story: Sequence[str],
+    story: Sequence[StoryStep],
     fingerprint: RunFingerprint,
     has_flooded: bool,
 ) -> Why:
@@ -72,17 +73,10 @@ def _trace_run(
     return add_story_note(why, story)
 
 
-def add_story_note(why: Why, story: Sequence[str]) -> Why:
-    """Return an explanation whose first note has the last steps of a story, if there are any.
-
-    `story` has the lines that `StoryRunner.format_steps` returns.
-    """
-    steps = []
-    for line in story:
-        _time, _, step = line.partition(" s  ")
-        is_failure = step.startswith("but ")  # The verdict already says that.
-        if step and not is_failure:
-            steps.append(step)
+def add_story_note(why: Why, story: Sequence[StoryStep]) -> Why:
+    """Return an explanation whose first note has the last steps of a story, if there are any."""
+    # The verdict already says how the story has failed.
+    steps = [step.text for step in story if step.text and not step.is_failure]
     if not steps:
         return why
     note = with_names(f"The case so far: {'; '.join(steps[-_MAX_STORY_STEPS:])}.", why.device_names)

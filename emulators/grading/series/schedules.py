@@ -42,7 +42,7 @@ from emulators.grading.outcome import (
     Failed,
     FailureKind,
     NothingToCheck,
-    NotYetImplemented,
+    TodoReached,
 )
 from emulators.grading.series.coverage import Coverage
 from emulators.grading.series.idle_checks import has_demands
@@ -272,7 +272,7 @@ class Schedules:
     def _raise_for_todos(self, reached_todos: Sequence[str]) -> None:
         todos = [text for text in reached_todos if is_todo_of_case(text, self.case)]
         if todos:
-            raise NotYetImplemented("; ".join(todos), gist=todos[0])
+            raise TodoReached("; ".join(todos), todos, gist=todos[0])
 
     def _report_unevaluated(self, condition: UnevaluatedCondition, is_complete: bool) -> None:
         """Handle a goal or an invariant that could not be evaluated in any state of a search.
@@ -325,7 +325,7 @@ class Schedules:
         origin = "in an order of events found by search"
         recording = counterexample.recording
         replay = format_recording_command(recording, config) if recording is not None else ""
-        story = [] if ending is None else ending.lines
+        story = [] if ending is None else ending.steps
         # If a rule is already broken, the report shows the run of that rule instead.
         needs_page = self.pages and self.coverage.rules.broken is None
         return Evidence(

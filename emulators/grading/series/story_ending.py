@@ -10,16 +10,17 @@ from emulators.explore.situation import Situation
 from emulators.grading.execution.graded_run import GradedRun
 from emulators.grading.outcome import NothingToCheck
 from emulators.grading.series.runs import Runs
+from emulators.grading.stories.situations import StoryStep
 from emulators.grading.stories.story_runner import StoryRunner
 from emulators.runs.config import RunConfig
 from emulators.simulation.faults.adversary import Adversary
 
 
 class StoryEnding(NamedTuple):
-    """The situation at the end of a story, and the story's steps as text."""
+    """The situation at the end of a story, and the story's last steps."""
 
     situation: Situation
-    lines: list[str]
+    steps: list[StoryStep]
 
 
 def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:

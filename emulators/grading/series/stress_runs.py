@@ -15,7 +15,7 @@ from emulators.base.phrases import listed
 from emulators.grading.execution.graded_run import GradedRun, Judgement
 from emulators.grading.failures.closeness import FurtherRuns
 from emulators.grading.failures.short_runs import MAX_SHRINKABLE_MESSAGES
-from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
+from emulators.grading.outcome import CouldNotRun, Failed, TodoReached
 from emulators.grading.series.coverage import (
     explain_lack_of_checks,
     format_run_count,
@@ -139,7 +139,7 @@ class Stress:
             calm_config = replace(models[0].config, checks=(), seed=1)
             replace(self.plain, configs=[calm_config]).satisfy(*properties, each=each)
         if tally.todos:
-            raise NotYetImplemented("; ".join(tally.todos))
+            raise TodoReached("; ".join(tally.todos), tally.todos)
         coverage = self.plain.coverage
         coverage.note(
             f"{format_run_count(tally.runs)} of {format_size_range(tally.sizes)} devices "

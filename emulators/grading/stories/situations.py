@@ -14,6 +14,16 @@ _SEED_STRIDE = 1_000
 """The seeds of those runs are this far apart, so that they differ from all regular ones."""
 
 
+class StoryStep(NamedTuple):
+    """Something that a story has told."""
+
+    seconds: float
+    """The time of the run, to a hundredth of a second."""
+    text: str
+    is_failure: bool
+    """Whether the step says how the story has failed."""
+
+
 class StoryFault(NamedTuple):
     """A fault that a story has ordered, with the devices or messages that it has hit so far."""
 

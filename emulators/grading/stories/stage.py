@@ -284,7 +284,7 @@ class Stage:
         )
         self._runner.is_silent = False  # The failure is reported even inside `told_as`.
         first_line = _to_clause(reason).splitlines()[0]
-        self.tell(f"but {first_line}")
+        self._runner.report_step(_to_clause(f"but {first_line}"), is_failure=True)
         self._runner.stop(violation)
 
     def nothing_to_judge(self, reason: str) -> NoReturn:

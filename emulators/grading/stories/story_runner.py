@@ -19,7 +19,7 @@ from emulators.base.source_locations import location_of_frame
 from emulators.base.time_units import seconds
 from emulators.Device import Device
 from emulators.events.model import Event, RawEvent, as_event
-from emulators.grading.stories.situations import StoryFault
+from emulators.grading.stories.situations import StoryFault, StoryStep
 from emulators.inspection.check_code import returns_only_truth_values
 from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.thread_state import thread_state
@@ -88,7 +88,7 @@ class StoryRunner(Adversary):
         """Whether the steps are left out of the report for the moment."""
         self.illustration: Callable[[list[Device]], str] = lambda devices: ""
         self._illustration_text = ""
-        self._steps: list[str] = []
+        self._steps: list[StoryStep] = []
 
         # The state of the coroutine.
         self.is_in_condition = False
@@ -167,7 +167,7 @@ class StoryRunner(Adversary):
         self.violation = replace(violation, property=STORY, sentence=_ASSERTIONS_HOLD)
         self.is_silent = False
         first_line, _, _ = violation.reason.partition("\n")
-        self.report_step(f"but {first_line}")
+        self.report_step(f"but {first_line}", is_failure=True)
 
     def _play_story(self) -> None:
         """Call the story, and end the run afterward. This is the body of the coroutine."""
@@ -249,10 +249,11 @@ class StoryRunner(Adversary):
         line = f" in line {location.line} of {Path(location.file).name}" if location else ""
         self.faults.append(StoryFault(f"story.{method}{line}", hits, rule))
 
-    def report_step(self, words: str) -> None:
+    def report_step(self, words: str, is_failure: bool = False) -> None:
         """Add a line to the story in the report, unless the story `is_silent` for the moment."""
         if not self.is_silent:
-            self._steps.append(f"  {seconds(self.run.scheduler.now):7.2f} s  {words}")
+            time = round(seconds(self.run.scheduler.now), 2)
+            self._steps.append(StoryStep(time, words, is_failure))
 
     def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
         """End the story and its run at once, by raising `Killed`.
@@ -314,11 +315,9 @@ class StoryRunner(Adversary):
             return violation
         return replace(violation, reason=f"{violation.reason}\n{self._illustration_text}")
 
-    def format_steps(self) -> list[str]:
-        """Return the last steps of the story as text, one line for each."""
-        if len(self._steps) > _MAX_REPORTED_STEPS:
-            return ["  …", *self._steps[-_MAX_REPORTED_STEPS:]]
-        return list(self._steps)
+    def list_last_steps(self) -> list[StoryStep]:
+        """Return the last steps of the story, the oldest first."""
+        return self._steps[-_MAX_REPORTED_STEPS:]
 
 
 def _apply_newest_match(rules: list[SendHandler], event: Event) -> None:

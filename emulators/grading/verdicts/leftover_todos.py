@@ -14,8 +14,6 @@ from emulators.grading.verdicts.verdict import Verdict
 from emulators.inspection.syntax_trees import find_nodes, parse_file
 from emulators.todo import ignoring_todos
 
-LEFTOVER_HINT = "a case earns no points while its runs call todo"
-
 
 def name_leftover_todos(
     verdict: Verdict, submission: Submission, passes_task: Callable[[], bool]
@@ -37,7 +35,7 @@ def name_leftover_todos(
                 if not template.is_provided_line(str(file), call.lineno):
                     text_by_line[call.lineno] = text
 
-    lines = sorted(line for line, text in text_by_line.items() if text in verdict.happened)
+    lines = sorted(line for line, text in text_by_line.items() if text in verdict.todos)
     if not lines:
         return verdict
     with ignoring_todos(text_by_line.values()):
@@ -45,4 +43,5 @@ def name_leftover_todos(
             return verdict
     calls = "call to todo in line" if len(lines) == 1 else "calls to todo in lines"
     advice = f"delete the {calls} {listed(map(str, lines))} of {file.name}: the task then passes"
-    return replace(verdict, happened=advice, gist=advice, hint=LEFTOVER_HINT)
+    hint = "a case earns no points while its runs call todo"
+    return replace(verdict, happened=advice, gist=advice, hint=hint, has_leftover_todo=True)

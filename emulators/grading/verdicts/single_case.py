@@ -41,6 +41,7 @@ from emulators.grading.outcome import (
     NothingToCheck,
     NotPassed,
     Outcome,
+    TodoReached,
 )
 from emulators.grading.submission import Submission
 from emulators.grading.verdicts.error_verdicts import (
@@ -261,6 +262,7 @@ def _build_verdict(case: Case, error: NotPassed) -> Verdict:
         gist=error.gist,
         place=error.place,
         failure_kind=error.failure_kind,
+        todos=error.todos if isinstance(error, TodoReached) else (),
     )
 
 

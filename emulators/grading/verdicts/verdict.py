@@ -54,6 +54,10 @@ class Verdict:
     notes: tuple[str, ...] = ()
     """Remarks about the program that cost no points. Several cases may make the same remark."""
     failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)
+    todos: tuple[str, ...] = field(default=(), compare=False)
+    """The texts of the calls of `todo` that have ended the case."""
+    has_leftover_todo: bool = field(default=False, compare=False)
+    """Whether the task of the case would pass if those calls were deleted."""
 
     def __post_init__(self) -> None:
         """Make the texts safe to display, because they quote the student's values and output."""

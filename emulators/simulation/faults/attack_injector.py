@@ -23,6 +23,7 @@ from emulators.base.time_units import NEVER, ROUND, seconds, ticks
 from emulators.events.envelopes import (
     CLASS,
     DESTINATION,
+    LOST_IN_TRANSIT,
     SENDER,
     SERIAL,
     ForgedEnvelope,
@@ -474,7 +475,7 @@ class AttackInjector:
         if name in self._faults_by_message and self._may_attack(name):
             self._apply_message_faults(name, envelope)
         elif self._is_lost is not None and self._is_lost(envelope):
-            self._fault_injector.lose(envelope, "on its way")
+            self._fault_injector.lose(envelope, LOST_IN_TRANSIT)
         elif self._held.queues:  # it may have to wait behind a held message
             self._held.forward(envelope)
         else:
@@ -505,7 +506,7 @@ class AttackInjector:
         if numbers_by_kind["lose"]:
             self._record_start(numbers_by_kind["lose"][0])
             is_byzantine = name.sender in self._simulation.liars
-            reason = "a liar omits it" if is_byzantine else "on its way"
+            reason = "a liar omits it" if is_byzantine else LOST_IN_TRANSIT
             self._fault_injector.lose(envelope, reason)
         else:
             for fault_number in numbers_by_kind["change"] + numbers_by_kind["shorten"]:

@@ -24,6 +24,7 @@ from emulators.base.time_units import NEVER, ROUND, Limits
 from emulators.events.envelopes import (
     ARRIVES,
     DESTINATION,
+    LOST_IN_TRANSIT,
     SENDER,
     SERIAL,
     RawEnvelope,
@@ -170,7 +171,7 @@ class Channel:
             self.transmit(duplicate, is_copied=True)
             return
         if behavior.loss and draw_random() < behavior.loss:
-            injector.lose(envelope, "on its way")
+            injector.lose(envelope, LOST_IN_TRANSIT)
             return
         if behavior.corruptions:
             envelope = self._apply_corruptions(envelope)

@@ -15,7 +15,15 @@ from inspect import signature
 
 from emulators.base.errors import UsageError
 from emulators.base.time_units import NEVER, ROUND, ticks
-from emulators.events.envelopes import ARRIVES, SENT, SERIAL, Envelope, RawEnvelope, as_envelope
+from emulators.events.envelopes import (
+    ARRIVES,
+    LOST_IN_TRANSIT,
+    SENT,
+    SERIAL,
+    Envelope,
+    RawEnvelope,
+    as_envelope,
+)
 from emulators.events.message_selectors import MessageRule
 from emulators.events.model import RawEvent
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
@@ -315,7 +323,7 @@ class Interventions:
         """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""
         matching_rules = self.rules_for(raw)
         if any(rule.kind == "lose" for rule in matching_rules):
-            self._injector.lose(raw, "on its way")
+            self._injector.lose(raw, LOST_IN_TRANSIT)
         elif matching_rules:  # all other rules are "hold" rules
             self._hold_message(matching_rules[0], raw)
             self._on_hold()

@@ -32,10 +32,8 @@ def _hint_from_environment(error: BaseException) -> str:
     """Return a hint for an error that is caused by files, packages or the browser, or ""."""
     if shadowing_file := find_file_shadowing_stdlib(error):
         return f"rename {shadowing_file}: Python has a module with the same name"
-    if explanation := explain_missing_package(error):
-        # The explanation has the form "<problem> try: <advice>".
-        _, _, advice = explanation.partition("try: ")
-        return advice
+    if missing_package := explain_missing_package(error):
+        return missing_package.advice
     if IN_BROWSER and (hint := _hint_for_browser_limit(error)):
         return hint
     if isinstance(error, FileNotFoundError):

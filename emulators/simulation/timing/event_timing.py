@@ -21,7 +21,7 @@ from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
-from emulators.simulation.timing.interface import Timing, with_arrival_time, zero_latency
+from emulators.simulation.timing.interface import A_MESSAGE, Timing, with_arrival_time, zero_latency
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -213,7 +213,7 @@ class EventTiming(Timing):
         """Suspend the running task until a new message arrives, or at most until time `until`."""
         port.waiters.append(task)
         timer = None if until is None else self.scheduler.call_at(until, port.wake)
-        self.scheduler.park("a message")
+        self.scheduler.park(A_MESSAGE)
         if timer is not None:
             timer.cancel()
 

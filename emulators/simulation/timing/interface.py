@@ -26,6 +26,9 @@ from emulators.kernel.scheduler import Scheduler, Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 
+A_MESSAGE = "a message"
+"""The `wait_reason` of a task that waits for its inbox."""
+
 if TYPE_CHECKING:
 
     class _TimedRun(Protocol):

@@ -16,7 +16,14 @@ from math import ceil
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.time_units import seconds, ticks
-from emulators.events.envelopes import ARRIVES, DESTINATION, SENDER, SERIAL, RawEnvelope
+from emulators.events.envelopes import (
+    ARRIVES,
+    DESTINATION,
+    LOST_IN_TRANSIT,
+    SENDER,
+    SERIAL,
+    RawEnvelope,
+)
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
@@ -371,7 +378,7 @@ class StepTiming(EventTiming):
         for earlier in port.arriving[:position]:
             if earlier[SENDER] == sender:
                 port.arriving.remove(earlier)
-                self.simulation.record_loss(port.index, earlier, "on its way")
+                self.simulation.record_loss(port.index, earlier, LOST_IN_TRANSIT)
 
     def _crash(self, port: Port) -> None:
         """Crash a running device. It loses its inbox, but messages in transit stay in transit."""

@@ -26,7 +26,7 @@ from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.diagnostics import describe_last_message, describe_last_received
 from emulators.simulation.port import Port
-from emulators.simulation.timing.interface import Timing
+from emulators.simulation.timing.interface import A_MESSAGE, Timing
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -587,7 +587,7 @@ class RoundTiming(Timing):
         if task is port.main_task:
             self.devices_still_working -= 1
         self._listeners.append((port, task))
-        self.scheduler.park("a message")
+        self.scheduler.park(A_MESSAGE)
 
     def _wake_listeners(self) -> None:
         """Wake the tasks that await a message, if their device has one and is not paused."""

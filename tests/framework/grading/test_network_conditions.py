@@ -195,7 +195,7 @@ def test_the_report_tells_the_conditions(file, kind, latency):
         story.set_loss(0.1, to_device_2, "the words for device 2").end()
         story.set_loss(0)
 
-    assert [line.partition(" s  ")[2] for line in play(file, story, kind).story] == [
+    assert [step.text for step in play(file, story, kind).story] == [
         f"from now on, messages take {latency}",
         f"messages no longer take {latency}",
         "from now on, the words for device 2 are lost with a probability of 10%",

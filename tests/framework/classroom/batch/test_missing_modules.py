@@ -83,11 +83,11 @@ def test_autograder_says_that_a_missing_module_needs_a_look(tmp_path):
 
 @pytest.mark.parametrize(("module", "package"), [("yaml", "PyYAML"), ("numpy", "numpy")])
 def test_advice_installs_a_package_that_we_list(module, package):
-    advice = explain_missing_package(ModuleNotFoundError(name=module))
+    advice = str(explain_missing_package(ModuleNotFoundError(name=module)))
     assert "pip install" in advice
     assert advice.endswith(f" {package}")
 
 
 @pytest.mark.parametrize("module", ["utils", "numpy.utils"])
 def test_advice_installs_no_other_name(module):
-    assert "pip" not in explain_missing_package(ModuleNotFoundError(name=module)).split()
+    assert "pip" not in str(explain_missing_package(ModuleNotFoundError(name=module))).split()
