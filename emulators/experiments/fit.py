@@ -40,7 +40,6 @@ from emulators.experiments.growth_curves import (
     CONSTANT,
     DISTANT_DECOY_LEVEL,
     GROWS_FASTER,
-    GROWS_LIKE,
     GROWTH_SYMBOLS,
     HIGHER_TERMS,
     LINEAR,
@@ -51,6 +50,7 @@ from emulators.experiments.growth_curves import (
     SQUARE_ROOT,
     Array,
     Decoy,
+    DecoyShape,
     curve_family,
     decoy_curves,
     lower_term,
@@ -258,10 +258,10 @@ def _best_power_decoy(sample: NoisyMeans) -> Decoy:
 
     exponent = optimize.minimize_scalar(misfit, bounds=_EXPONENT_BOUNDS).x
     if exponent < 0:
-        return Decoy("a curve that levels off", "it levels off", -(sizes**exponent))
+        return Decoy("a curve that levels off", DecoyShape.LEVELS_OFF, -(sizes**exponent))
     symbol = f"#^{exponent:.2f}".rstrip("0").rstrip(".")
-    reason = GROWS_FASTER if exponent > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}"
-    return Decoy(symbol, reason, sizes**exponent)
+    shape = DecoyShape.STEEPER if exponent > MAX_QUADRATIC_POWER else DecoyShape.BETWEEN_RATES
+    return Decoy(symbol, shape, sizes**exponent)
 
 
 def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDecoy) -> str | None:
@@ -280,7 +280,7 @@ def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDeco
     is_perfect = np.allclose(
         closest.curve.values, sample.weighted_means, rtol=PERFECT_FIT_TOLERANCE, atol=EPSILON
     )
-    lies_between_rates = reason.startswith(GROWS_LIKE)
+    lies_between_rates = closest.decoy.shape is DecoyShape.BETWEEN_RATES
     if not reason or (lies_between_rates and not is_perfect):
         return None
     # No rate is the favorite here. Passing `CONSTANT` gives each rate its widest family.
@@ -307,7 +307,7 @@ def _report_contenders(
     If the `closest` decoy is steeper than n² and fits much better, it is named as the rival.
     """
     is_much_closer = STEEPER_MISFIT_RATIO * closest.curve.misfit < contenders[favorite].misfit
-    if closest.decoy.rejection_reason == GROWS_FASTER and is_much_closer:
+    if closest.decoy.shape is DecoyShape.STEEPER and is_much_closer:
         # With such steep growth, larger sizes would be expensive to run.
         advice = "use more seeds" if sample.is_noisy else "measure more sizes"
         doubt = f"{GROWTH_SYMBOLS[favorite]} from {closest.decoy.symbol}: {advice}"

@@ -9,6 +9,7 @@ being assigned to the nearest one.
 from __future__ import annotations
 
 from collections.abc import Callable
+from enum import Enum, auto
 from typing import NamedTuple
 
 import numpy as np
@@ -151,21 +152,46 @@ def rival_family(rate: int, favorite: int, sizes: Array) -> list[Array]:
     return family
 
 
+class DecoyShape(Enum):
+    """How a decoy differs from the growth rates."""
+
+    STEEPER = auto()
+    BETWEEN_RATES = auto()
+    LEVELS_OFF = auto()
+    JUMP = auto()
+    SHORT_STEP = auto()
+    """A jump that may be one step of a rounded logarithm."""
+
+
 class Decoy(NamedTuple):
     """A curve that has none of the six growth rates.
 
     - `symbol`: How messages refer to it.
-    - `rejection_reason`: Why no growth rate fits if this curve does, or an empty string if one
-      still might.
+    - `shape`: How it differs from the rates.
     - `curve`: Its values at the measured sizes.
     - `significance`: The level at which it must be rejected before a growth rate is reported. At 1,
       it need not be rejected, and matters only if it fits better.
     """
 
     symbol: str
-    rejection_reason: str
+    shape: DecoyShape
     curve: Array
     significance: float = 1.0
+
+    @property
+    def rejection_reason(self) -> str | None:
+        """Why no growth rate fits if this curve does, or None if one still might."""
+        match self.shape:
+            case DecoyShape.STEEPER:
+                return GROWS_FASTER
+            case DecoyShape.BETWEEN_RATES:
+                return f"it grows like {self.symbol}"
+            case DecoyShape.LEVELS_OFF:
+                return "it levels off"
+            case DecoyShape.JUMP:
+                return "it jumps"
+            case DecoyShape.SHORT_STEP:
+                return None
 
 
 DISTANT_DECOY_LEVEL = 0.002
@@ -173,7 +199,6 @@ DISTANT_DECOY_LEVEL = 0.002
 CLOSE_DECOY_LEVEL = 0.1
 """The significance level for a decoy so close to a rate that noise would defeat a stricter test."""
 GROWS_FASTER = "it grows faster than #²"
-GROWS_LIKE = "it grows like"
 MAX_STEP_RATIO = 4
 """A flat stretch next to a jump may be one step of a logarithm if it spans at most this ratio."""
 MAX_DECOY_POSITIONS = 24
@@ -197,14 +222,14 @@ def decoy_curves(n: Array) -> list[Decoy]:
         ("# log² #", n * clamped_log2(n) ** 2),
     ]
     decoys = [
-        Decoy("#^1.5", f"{GROWS_LIKE} #^1.5", n**1.5, DISTANT_DECOY_LEVEL),
-        Decoy("#³", GROWS_FASTER, n**3, DISTANT_DECOY_LEVEL),
-        Decoy("2^#", GROWS_FASTER, np.exp2(n - n[-1]), DISTANT_DECOY_LEVEL),
-        Decoy("a curve that levels off", "it levels off", -1 / n, DISTANT_DECOY_LEVEL),
-        Decoy("#² log #", GROWS_FASTER, n * n * clamped_log2(n), CLOSE_DECOY_LEVEL),
-        Decoy("#² log #", GROWS_FASTER, n * n * np.ceil(clamped_log2(n))),
+        Decoy("#^1.5", DecoyShape.BETWEEN_RATES, n**1.5, DISTANT_DECOY_LEVEL),
+        Decoy("#³", DecoyShape.STEEPER, n**3, DISTANT_DECOY_LEVEL),
+        Decoy("2^#", DecoyShape.STEEPER, np.exp2(n - n[-1]), DISTANT_DECOY_LEVEL),
+        Decoy("a curve that levels off", DecoyShape.LEVELS_OFF, -1 / n, DISTANT_DECOY_LEVEL),
+        Decoy("#² log #", DecoyShape.STEEPER, n * n * clamped_log2(n), CLOSE_DECOY_LEVEL),
+        Decoy("#² log #", DecoyShape.STEEPER, n * n * np.ceil(clamped_log2(n))),
     ]
-    decoys += [Decoy(symbol, f"{GROWS_LIKE} {symbol}", curve) for symbol, curve in between_rates]
+    decoys += [Decoy(symbol, DecoyShape.BETWEEN_RATES, curve) for symbol, curve in between_rates]
 
     # A plateau rises linearly up to its knee, and is flat from there on. With a knee beyond two
     # thirds of the logarithmic range, too little of it is flat to reject it.
@@ -212,13 +237,15 @@ def decoy_curves(n: Array) -> list[Decoy]:
     for knee in breakpoints:
         significance = DISTANT_DECOY_LEVEL if knee <= last_testable_knee else 1
         plateau = np.minimum(n, knee)
-        decoys.append(Decoy("a curve that levels off", "it levels off", plateau, significance))
+        decoys.append(
+            Decoy("a curve that levels off", DecoyShape.LEVELS_OFF, plateau, significance)
+        )
 
     # If both flat stretches are short, a jump may be one step of a rounded logarithm. It is then no
     # reason to reject all growth rates.
     for threshold in (n[0], *breakpoints):
         longest_flat_ratio = max(threshold / n[0], n[-1] / threshold)
-        rejection_reason = "it jumps" if longest_flat_ratio > MAX_STEP_RATIO else ""
+        shape = DecoyShape.JUMP if longest_flat_ratio > MAX_STEP_RATIO else DecoyShape.SHORT_STEP
         jump = (n > threshold).astype(float)
-        decoys.append(Decoy("a jump", rejection_reason, jump, DISTANT_DECOY_LEVEL))
+        decoys.append(Decoy("a jump", shape, jump, DISTANT_DECOY_LEVEL))
     return decoys
