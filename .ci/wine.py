@@ -33,6 +33,7 @@ WHEELS = (
     "greenlet",
     "msgspec",
     "psutil",
+    "charset-normalizer",
     "tqdm",
     "colorama",
     "markdown-it-py",

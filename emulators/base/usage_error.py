@@ -5,7 +5,6 @@ This module is separate from `errors`, and imports little, so that the command l
 
 from __future__ import annotations
 
-import codecs
 import os
 import sys
 from collections.abc import Iterable, Iterator
@@ -72,8 +71,9 @@ def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
 
 def decode_text(content: bytes) -> str:
     """Decode the bytes of a text file: UTF-8, or UTF-16 as PowerShell writes it."""
-    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return content.decode("utf-16" if is_utf16 else "utf-8-sig")
+    import json
+
+    return content.decode(json.detect_encoding(content))
 
 
 def missing_folder_error(folder: object) -> UsageError:

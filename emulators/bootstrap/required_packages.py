@@ -37,6 +37,7 @@ AUTO_INSTALLED_PACKAGES = {
     "cryptography": (_cryptography_requirement(), 5, "this program"),
     "tqdm": ("tqdm>=4.70", 0, "this program"),
     "openpyxl": ("openpyxl>=3.1", 1, "workbooks"),
+    "charset_normalizer": ("charset-normalizer>=3.5", 0, "sheets and submitted files"),
     "yaml": ("PyYAML>=6.0.5", 1, "Gradescope exports"),
     "markdown_it": ("markdown-it-py>=4.4", 1, "lecture texts"),
     "mdit_py_plugins": ("mdit-py-plugins>=0.8", 0, "lecture texts"),
@@ -66,6 +67,7 @@ PACKAGE_GROUPS = {
     "real": ["zmq"],
     "grading": [
         *("pytest", "openpyxl", "yaml", "markdown_it", "mdit_py_plugins", "psutil"),
+        "charset_normalizer",
         *("tqdm", "cryptography"),  # Exercises import these, and pytest installs nothing on import.
     ],
     "laws": ["numpy", "scipy"],

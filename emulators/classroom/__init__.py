@@ -4,6 +4,7 @@
 - `batch` has `emulators.grading` grade each of them in a sandbox.
 - `gradebook` stores the results, and applies the instructor's weights and decisions.
 - `sheets` enters the grades into the files that a course system imports.
+- `decoding` turns the sheets and the submitted files into text.
 
 The pages about a student and about the class are in `emulators.grading.reports`.
 """

@@ -17,7 +17,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from emulators.base.input_limits import MAX_MERGE_BYTES, MAX_PROVIDED_FILES, check_limit
-from emulators.base.usage_error import UsageError, decode_text
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap.version import __version__
 
 MANIFEST_NAME = ".given.json"
@@ -141,7 +141,7 @@ def decode_manifest(content: bytes, file: object, remedy: str) -> Manifest:
     Raises `UsageError` with a message that names the `file` and, if it is damaged, the `remedy`.
     """
     try:
-        data = json.loads(decode_text(content))
+        data = json.loads(content)
         if data["format"] > MANIFEST_FORMAT:
             raise UsageError(
                 f"{file} was written by a newer version of Exercise Runner: upgrade this one, or "

@@ -60,8 +60,8 @@ class SubmissionContents:
         """The files by their paths, the shallowest first."""
         self.obstacles: list[str] = []
         """A sentence about each thing that could not be read."""
-        self.notebooks_without_program: list[PurePosixPath] = []
-        """They could be read, so they matter only if there is no program elsewhere."""
+        self.doubts: list[str] = []
+        """Why some files may hold a program after all. This matters only if no other file does."""
         self.unopened_files: list[DownloadFile] = []
         self.is_verbatim = True
         """Whether the files are exactly those handed in, with nothing unpacked or skipped."""

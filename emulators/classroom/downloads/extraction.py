@@ -72,12 +72,17 @@ def extract_programs(
         try:
             program = _load_program(contents, path, template)
         except Unreadable as error:
-            contents.obstacles.append(f"{path} {error}")
+            may_be_data = isinstance(error, sources.Undecodable) and not is_python(path)
+            problems = contents.doubts if may_be_data else contents.obstacles
+            problems.append(f"{path} {error}")
             continue
         if is_blank(program.source):
             has_cells = _is_notebook(path) and not is_blank(contents.read(path))
             if has_cells and not contents.has_written_files(path):
-                contents.notebooks_without_program.append(path)
+                contents.doubts.append(f"no program was found in the cells of {path}")
+            elif is_python(path) and b"\0" in contents.read(path):
+                # UTF-16 without a byte order mark looks the same.
+                contents.doubts.append(f"{path} is not text, despite its name")
         elif is_python(path) or _is_device_program(program, template):
             yield program
 
@@ -144,14 +149,14 @@ def _read_text(contents: SubmissionContents, path: PurePosixPath) -> bytes:
 
 
 def _extract_text(path: PurePosixPath, content: bytes) -> bytes:
-    """Return the text of a file of any kind in UTF-8. The result is empty for a binary file."""
+    """Return the text of a file of any kind in UTF-8. The result is empty for a binary file.
+
+    Raises `Undecodable` if the encoding is unknown.
+    """
     suffix = path.suffix.lower()
     if suffix in _DOCUMENT_SUFFIXES:
         return sources.extract_document_text(content)
-    try:
-        text = sources.convert_to_utf8(content)
-    except Unreadable:
-        return b""
+    text = sources.convert_to_utf8(content)
     return sources.extract_html_text(text) if suffix in HTML_SUFFIXES else text
 
 
@@ -173,10 +178,10 @@ def find_files_quoting_code(
         if is_project and (path.stem.upper() == "README" or template.path.name in path.name):
             continue
         try:
-            content = contents.files[path].read()
+            text = _extract_text(path, contents.files[path].read())
         except Unreadable:
             continue
-        quotation = SubmittedProgram(path, _extract_text(path, content))
+        quotation = SubmittedProgram(path, text)
         if template.find_device_classes(quotation.text):
             yield path
 

@@ -11,7 +11,6 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from emulators.base.input_limits import MAX_TEXT_BYTES
-from emulators.base.usage_error import decode_text
 from emulators.classroom.batch.submitted_files import Unreadable
 from emulators.classroom.downloads.archives import DownloadFile, DownloadFolder, DownloadItem
 from emulators.grading.grades import Student
@@ -81,15 +80,11 @@ def list_folder_items(item: DownloadItem) -> list[DownloadItem]:
         return []
 
 
-def read_text_leniently(item: DownloadItem) -> str:
-    """Return the text of a file, or ``""`` if it is a folder, too large, or unreadable."""
+def read_small_file(item: DownloadItem) -> bytes:
+    """Return the content of a file, or ``b""`` if it is a folder, too large, or unreadable."""
     if not isinstance(item, DownloadFile) or item.size > MAX_TEXT_BYTES:
-        return ""
+        return b""
     try:
-        content = item.read()
+        return item.read()
     except Unreadable:
-        return ""
-    try:
-        return decode_text(content)
-    except UnicodeError:
-        return content.decode("cp1252", "replace")
+        return b""

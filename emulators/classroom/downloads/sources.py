@@ -6,14 +6,13 @@ It may be in any common encoding, typed into a web form, or pasted into a docume
 from __future__ import annotations
 
 import ast
-import codecs
-import contextlib
 import io
 import re
 import zipfile
 from html.parser import HTMLParser
 
 from emulators.classroom.batch.submitted_files import Unreadable
+from emulators.classroom.decoding import UNKNOWN_ENCODING_PROBLEM, UnknownEncoding, decode_file
 from emulators.inspection.source import first_undecodable_line, parse_source
 
 _MAX_PARSED_BYTES = 500_000
@@ -27,32 +26,28 @@ _IGNORED_TAGS = frozenset({"title", "script", "style", "h1"})
 """The elements of a page that hold nothing that a student has typed."""
 
 
+class Undecodable(Unreadable):
+    """Raised for a submitted text in an unknown encoding."""
+
+
 def convert_to_utf8(content: bytes) -> bytes:
     """Return a text file in UTF-8, unless Python can already read it in the encoding it declares.
 
-    Raises `Unreadable` if the file is not text.
+    The result is empty for a binary file. Raises `Undecodable` if the encoding is unknown.
     """
-    if encoding := _detect_utf16(content):
-        with contextlib.suppress(UnicodeError):
-            text = content.decode(encoding)
-            # A declaration of the old encoding would now be wrong, so it becomes an empty comment.
-            return _ENCODING_DECLARATION.sub(r"\1#", text).encode()
-    if b"\0" in content:
-        raise Unreadable("is not text")
-    if first_undecodable_line(content):
-        return content.decode("cp1252", "replace").encode()
-    return content
-
-
-def _detect_utf16(content: bytes) -> str | None:
-    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return "utf-16"
-    # Without a byte order mark, every other byte is zero in the first few characters of a program.
-    if re.match(rb"([^\0]\0){4}", content):
-        return "utf-16-le"
-    if re.match(rb"(\0[^\0]){4}", content):
-        return "utf-16-be"
-    return None
+    if not first_undecodable_line(content):
+        return content
+    try:
+        decoded = decode_file(content, "the file")
+    except UnknownEncoding:
+        raise Undecodable(UNKNOWN_ENCODING_PROBLEM) from None
+    if decoded is None:
+        return b""
+    text = decoded.text.removeprefix("\N{BYTE ORDER MARK}")
+    if decoded.encoding.startswith("utf_16"):
+        # A declaration of the old encoding would now be wrong, so it becomes an empty comment.
+        text = _ENCODING_DECLARATION.sub(r"\1#", text)
+    return text.encode()
 
 
 def try_parse(source: bytes | str) -> ast.Module | None:

@@ -301,10 +301,7 @@ class _WorkSearch:
 
         `has_template` tells whether the attempt contains the untouched template.
         """
-        obstacles = self._contents.obstacles + [
-            f"no program was found in the cells of {path}"
-            for path in self._contents.notebooks_without_program
-        ]
+        obstacles = self._contents.obstacles + self._contents.doubts
         if obstacles:
             return "; ".join(obstacles[:_MAX_LISTED_OBSTACLES])
         quoting_file = next(find_files_quoting_code(self._contents, self._template), None)

@@ -147,7 +147,10 @@ class MarkSheets:
                 cells={task: column.cells[index] for task, column in task_columns.items()},
                 comment=" ".join(filter(None, comments)),
             )
-            matches = sorted(candidates) or self._roster.find_work(normalize_cell(name))
+            matches = sorted(candidates)
+            # A spreadsheet writes "?" for a letter that it cannot save, and ?ada is not Ada.
+            if not matches and "?" not in name:
+                matches = self._roster.find_work(normalize_cell(name))
             if problem := self._check_student(name, matches):
                 if row.comment or any(row.cells.values()):
                     raise UsageError(sanitize_message(f"{file}, row {row.number}: {problem}"))
@@ -192,6 +195,11 @@ class MarkSheets:
         """Return why a row with this name, which fits these students, cannot have marks."""
         if not name:
             return "it names no student"
+        if not matches and ("?" in name or not name.isascii()):
+            return (
+                f"{name} fits no submission; correct the name and save the sheet as CSV UTF-8, "
+                "which keeps all letters, or delete the row"
+            )
         if len(matches) != 1:
             return f"{self._roster.describe_mismatch(name)}; correct the name, or delete the row"
         source = self._identify_work(matches[0])

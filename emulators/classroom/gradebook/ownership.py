@@ -23,7 +23,12 @@ from emulators.classroom.downloads.file_names import make_portable
 from emulators.classroom.downloads.hand_in import HandIn
 from emulators.classroom.gradebook.history import read_file_hashes
 from emulators.classroom.gradebook.paths import OWNER_FILE, GradebookPaths
-from emulators.classroom.gradebook.table import match_cells, match_rows, read_gradebook
+from emulators.classroom.gradebook.table import (
+    check_names_intact,
+    match_cells,
+    match_rows,
+    read_gradebook,
+)
 
 _MAX_SHARE = 0.5
 """Two downloads of one class share more than this part of their students, and of their files."""
@@ -95,6 +100,7 @@ def check_same_class(
     old_rows = read_gradebook(paths.gradebook)
     if owner is not None:
         old_names = owner.submissions
+        check_names_intact(paths.gradebook, old_rows, old_names)
         # A row that only a decision has added is in no download.
         candidates = match_cells([row["submission"] for row in old_rows], old_names)
         old_rows = [

@@ -5,19 +5,20 @@ Add new columns at the end, because scripts may refer to the existing ones by po
 
 from __future__ import annotations
 
+import codecs
 import csv
 import io
-import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from emulators.base.errors import UsageError
-from emulators.base.phrases import replace_unprintable
+from emulators.base.phrases import listed, replace_unprintable
 from emulators.base.spreadsheet_cells import escape_formula
 from emulators.base.usage_error import write_text
 from emulators.classroom.batch.record import join_remarks
+from emulators.classroom.decoding import UnknownEncoding
 from emulators.classroom.downloads.named_rows import read_named_rows
 from emulators.classroom.sheets import write_workbook
 from emulators.classroom.sheets.joining import normalize_key
@@ -51,8 +52,6 @@ _TRAILING_COLUMNS = (
 )
 """The headers between those of the cases and those of the tasks that are marked by hand."""
 _SUFFIXES = (".csv", ".tsv", ".txt", ".xlsx")
-_CODE_PAGES = ("cp1252", "cp1250", "cp1251", "cp850", "mac_roman")
-"""The encodings in which spreadsheets save plain CSV. Such a file does not say which it has."""
 
 
 class MatchedRows(NamedTuple):
@@ -140,15 +139,43 @@ def _format_cell(value: CellValue) -> str:
 def read_gradebook(path: Path) -> list[dict[str, str]]:
     """Return the rows of a gradebook, even if a spreadsheet program has saved it since.
 
-    There are no rows if the file is missing, cannot be read, or is not a gradebook.
+    There are no rows if the file is missing, cannot be read, or is not a gradebook. Raises
+    `UnknownEncoding`, because such a file may hold totals that the instructor has typed.
     """
     try:
         rows = read_rows(path) if path.is_file() else []
+    except UnknownEncoding:
+        raise
     except OSError, UsageError:
         return []
-    # The table keeps the bytes that it cannot decode, in a form that cannot be printed.
     printable_rows = ([replace_unprintable(cell) for cell in row] for row in rows)
     return read_named_rows(printable_rows, "submission")
+
+
+def check_names_intact(
+    path: Path, rows: Sequence[dict[str, str]], submissions: Sequence[str]
+) -> None:
+    """Raise `UsageError` if a spreadsheet has saved a gradebook without the letters of a name.
+
+    `submissions` are those for which it was written. A total that is typed into a row that no
+    longer names its student would go unnoticed.
+    """
+    cells = [row["submission"] for row in rows]
+    all_candidates = match_cells(cells, submissions)
+    named = {name for candidates in all_candidates for name in candidates}
+    lost_names = [name for name in submissions if name not in named and not name.isascii()]
+    unknown_cells = [
+        cell for cell, candidates in zip(cells, all_candidates, strict=True) if not candidates
+    ]
+    if not lost_names or not unknown_cells:
+        return
+    if is_workbook(path) or path.read_bytes().startswith(codecs.BOM_UTF8):
+        return  # It can hold any letter, so the class has changed.
+    message = (
+        f"{path} was not saved as CSV UTF-8, and has {listed(unknown_cells)} instead of "
+        f"{listed(lost_names)}: correct that and save it as CSV UTF-8, or delete the file"
+    )
+    raise UsageError(replace_unprintable(message))
 
 
 def match_rows(rows: Sequence[dict[str, str]], submissions: Iterable[str]) -> MatchedRows:
@@ -165,7 +192,7 @@ def match_rows(rows: Sequence[dict[str, str]], submissions: Iterable[str]) -> Ma
 def match_cells(cells: Sequence[str], submissions: Iterable[str]) -> list[set[str]]:
     """Return the submissions that each cell may name, although a spreadsheet may have changed it.
 
-    Spreadsheets drop the leading zeros of a student number, and garble letters outside ASCII.
+    Spreadsheets drop the leading zeros of a student number.
     """
     names = [normalize_cell(replace_unprintable(cell)) for cell in cells]
     name_counts = Counter(names)
@@ -175,12 +202,8 @@ def match_cells(cells: Sequence[str], submissions: Iterable[str]) -> list[set[st
         cell = normalize_cell(replace_unprintable(submission))
         if name_counts[cell] == 1:
             unchanged[cell] = submission
-            continue
-        composed_name = unicodedata.normalize("NFC", cell)
-        changed[normalize_key(composed_name)].add(submission)
-        for code_page in _CODE_PAGES:
-            garbled_name = composed_name.encode(code_page, "replace").decode("cp1252", "replace")
-            changed[normalize_key(garbled_name)].add(submission)
+        else:
+            changed[normalize_key(cell)].add(submission)
     return [
         {unchanged[name]} if name in unchanged else changed[normalize_key(name)] for name in names
     ]

@@ -5,7 +5,6 @@ The module `csv` cannot do that: it reports neither where a cell is nor whether 
 
 from __future__ import annotations
 
-import codecs
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -15,6 +14,7 @@ from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.base.input_limits import check_limit
+from emulators.classroom.decoding import decode_file
 from emulators.classroom.sheets.table import MAX_CELLS, CellChanges, format_number
 
 _SEPARATORS = ",;\t|"
@@ -28,11 +28,6 @@ _LINE_END = re.compile(rf"{_LINE_BREAK.pattern}|\Z")
 _LINE_WITHOUT_QUOTES = re.compile(rf'(?P<content>[^"\r\n]*)(?:{_LINE_END.pattern})')
 _MAX_BLANK_LENGTH = 20_000
 """How many characters of empty rows are matched in one step."""
-_ENCODINGS_BY_BOM = {
-    codecs.BOM_UTF32_LE: "utf-32-le",  # it comes first, because it begins like the next one
-    codecs.BOM_UTF16_LE: "utf-16-le",
-    codecs.BOM_UTF16_BE: "utf-16-be",
-}
 
 
 class _ParsedCell(NamedTuple):
@@ -75,9 +70,10 @@ class DelimitedTable:
 
     def __init__(self, path: Path, content: bytes) -> None:
         self.label = f"{path}"
-        self._text, self.encoding = _decode(content)
-        if "\0" in self._text:
+        decoded = decode_file(content, self.label)
+        if decoded is None:
             raise UsageError(f"{path} is not a readable table: save it as .csv or .xlsx")
+        self._text, self.encoding = decoded
 
         preamble = _PREAMBLE.match(self._text)
         assert preamble is not None  # all its parts are optional
@@ -197,7 +193,7 @@ class DelimitedTable:
             parts.append(self._separator.join(self._rewrite_row(old_cells, new_texts)))
             copied_until = old_cells[-1].end
         parts.append(self._text[copied_until:])
-        return "".join(parts).encode(self.encoding, "surrogateescape")
+        return "".join(parts).encode(self.encoding)
 
     def encode_excerpt(
         self, rows: Sequence[int], columns: Sequence[int], cells: CellChanges, decimal_sign: str
@@ -212,7 +208,7 @@ class DelimitedTable:
             line = self._separator.join(sources.get(column, "") for column in columns)
             line_break = self._text[old_cells[-1].end : next_offset] or line_break
             parts.append(line + line_break)
-        return "".join(parts).encode(self.encoding, "surrogateescape")
+        return "".join(parts).encode(self.encoding)
 
     def _format_changes(self, cells: CellChanges, decimal_sign: str) -> dict[int, dict[int, str]]:
         """Return the new texts by row, and then by column."""
@@ -238,23 +234,3 @@ class DelimitedTable:
             else:
                 sources[column] = text
         return sources
-
-
-def _decode(content: bytes) -> tuple[str, str]:
-    """Return the text of a file, and the encoding that turns it into the same bytes again."""
-    encoding = _guess_encoding(content)
-    try:
-        return content.decode(encoding), encoding
-    except UnicodeDecodeError:
-        fallback = "utf-8" if content.startswith(codecs.BOM_UTF8) else "cp1252"
-        return content.decode(fallback, "surrogateescape"), fallback
-
-
-def _guess_encoding(content: bytes) -> str:
-    for byte_order_mark, encoding in _ENCODINGS_BY_BOM.items():
-        if content.startswith(byte_order_mark):
-            return encoding
-    # In UTF-16, one of the two bytes of an ASCII character is zero.
-    if b"\0" in content[:2]:
-        return "utf-16-be" if content[0] == 0 else "utf-16-le"
-    return "utf-8"

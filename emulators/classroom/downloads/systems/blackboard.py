@@ -11,11 +11,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from html import escape
 from typing import NamedTuple
 
+from emulators.classroom.decoding import decode_file
 from emulators.classroom.downloads.archives import DownloadFile, DownloadItem
 from emulators.classroom.downloads.hand_in import (
     TYPED_TEXT_FILE,
     Upload,
-    read_text_leniently,
+    read_small_file,
     restore_name,
 )
 from emulators.grading.grades import Student, System
@@ -49,7 +50,7 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
         if match := _ITEM_NAME.fullmatch(item.name):
             matches.append((item, match))
             if not match["file_name"]:
-                receipts[match["attempt"]] = read_text_leniently(item)
+                receipts[match["attempt"]] = _read_receipt(item)
     students = _identify_students([match for _, match in matches], receipts)
 
     for item, match in matches:
@@ -58,6 +59,11 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
         student = Student(login, System.BLACKBOARD, name, login=login, time=time)
         files = _list_uploaded_files(item, match["file_name"], receipts.get(match["attempt"], ""))
         yield Upload(item.name, student, files, attempt_key=time)
+
+
+def _read_receipt(item: DownloadItem) -> str:
+    decoded = decode_file(read_small_file(item), item.name)
+    return decoded.text.removeprefix("\N{BYTE ORDER MARK}") if decoded else ""
 
 
 def _identify_students(

@@ -11,11 +11,15 @@ from dataclasses import replace
 from pathlib import Path
 
 from emulators.base.errors import UsageError
+from emulators.classroom.batch.submitted_files import Unreadable
+from emulators.classroom.decoding import UnknownEncoding
 from emulators.classroom.downloads.archives import DownloadFolder, DownloadItem, strip_suffix
-from emulators.classroom.downloads.hand_in import Upload, read_text_leniently, restore_name
+from emulators.classroom.downloads.hand_in import Upload, read_small_file, restore_name
 from emulators.classroom.downloads.named_rows import read_named_rows
+from emulators.classroom.downloads.sources import convert_to_utf8
 from emulators.classroom.sheets.delimited import DelimitedTable
 from emulators.grading.grades import Student
+from emulators.inspection.source import decode_source_leniently
 
 _TABLE_SUFFIXES = (".csv", ".tsv", ".xls", ".xlsx", ".xlsm")
 _INSTRUCTOR_SUFFIXES = (*_TABLE_SUFFIXES, ".toml", ".json", ".yml", ".partial", ".md", ".html")
@@ -45,8 +49,17 @@ def is_handed_in(item: DownloadItem) -> bool:
     if isinstance(item, DownloadFolder):
         return not name.startswith("__") and not name.endswith((".results", ".marks"))
     if name.endswith(_NOTE_SUFFIXES) or "." not in name:
-        return bool(_CLASS_DEFINITION.search(read_text_leniently(item)))
+        return _may_contain_program(item)
     return not name.endswith(_INSTRUCTOR_SUFFIXES)
+
+
+def _may_contain_program(item: DownloadItem) -> bool:
+    content = read_small_file(item)
+    try:
+        source = convert_to_utf8(content) or content  # A stray null byte makes a text binary.
+    except Unreadable:  # The instructor has to look at it, or a student could be lost.
+        return True
+    return bool(_CLASS_DEFINITION.search(decode_source_leniently(source)))
 
 
 def _identify_student(submission: str, students_by_login: Mapping[str, Student]) -> Student:
@@ -60,9 +73,13 @@ def _identify_student(submission: str, students_by_login: Mapping[str, Student])
 
 def _read_scores(items: Sequence[DownloadItem]) -> dict[str, Student]:
     """Return the students in Classroom 50's table of scores, by their logins in lower case."""
-    text = "".join(read_text_leniently(item) for item in items if item.name == _SCORES_FILE)
+    content = b"".join(read_small_file(item) for item in items if item.name == _SCORES_FILE)
+    if not content:
+        return {}
     try:
-        table = DelimitedTable(Path(_SCORES_FILE), text.encode(errors="replace"))
+        table = DelimitedTable(Path(_SCORES_FILE), content)
+    except UnknownEncoding:
+        raise
     except UsageError:  # The submissions can be graded without these details.
         return {}
     rows_by_login: dict[str, list[dict[str, str]]] = {}

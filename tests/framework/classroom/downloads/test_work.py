@@ -77,9 +77,19 @@ def test_no_path_leads_out_of_a_submission(path, found):
     assert [name for name, _ in entry.files] == ["data.txt", FILE]
 
 
-@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "cp1252"])
-def test_a_file_is_read_in_any_encoding(encoding, found):
-    assert work(found({FILE: WORK.encode(encoding)})) == WORK
+@pytest.mark.parametrize("encoding", ["utf-16-le", "utf-16-be"])
+def test_a_file_is_read_in_utf16(encoding, found):
+    assert work(found({FILE: f"\ufeff{WORK}".encode(encoding)})) == WORK
+
+
+def test_a_file_is_read_in_the_code_page_of_windows(found):
+    source = f"# Søren\n{WORK}"
+    assert work(found({FILE: source.encode("cp1252")})) == source
+
+
+def test_data_in_an_unknown_encoding_is_no_obstacle(found):
+    entry = found({FILE: WORK, "key": b"\x81\xfe"})
+    assert (work(entry), entry.unread) == (WORK, ())
 
 
 def test_archives_are_opened_inside_each_other_and_side_by_side(found):
@@ -269,7 +279,10 @@ def test_what_is_too_much_is_left_out_and_the_work_is_not(found, monkeypatch):
         ({"a.md": f"Here:\n```\n{WORK}```"}, True, "a.md has Python in it"),
         ({"a.txt": "https://git.example.org/a"}, True, "a link: https://git.example.org/a"),
         ({FILE: "\ufeff\n"}, False, "exercise1.py is empty"),
-        ({FILE: b"PK\3\4\0\0"}, False, "exercise1.py is not text"),
+        ({FILE: b"PK\3\4\0\0"}, True, "exercise1.py is not text"),
+        ({FILE: WORK.encode("utf-16-le")}, True, "exercise1.py is not text"),
+        ({FILE: "# Ź".encode("cp1250")}, True, "exercise1.py is not in UTF-8"),
+        ({"a.txt": "# Ź".encode("cp1250")}, True, "a.txt is not in UTF-8"),
         ({"Exercise 2.py": "class Router(Device): ..."}, True, "nor a class of this lecture"),
         ({FILE: TEMPLATE, "b.zip": "nothing"}, True, "b.zip is damaged"),
         ({"a.ipynb": "{"}, True, "a.ipynb is a damaged notebook"),

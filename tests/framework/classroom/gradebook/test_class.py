@@ -704,15 +704,40 @@ def type_totals(total, encoding="utf-8", separator=","):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("encoding", "separator"),
-    [("cp1252", ";"), ("cp1250", ";"), ("mac_roman", ","), ("utf-16", "\t"), ("utf-16-be", "|")],
+    ("encoding", "separator", "last_name"), [("cp1252", ";", "Weiß"), ("utf-16", "\t", "Łucja")]
 )
-def test_typed_totals_are_refused_after_a_spreadsheet_has_saved_them(encoding, separator):
-    names = ["0071234", "Åse", "Łucja", "ivo"]
+def test_typed_totals_are_refused_after_a_spreadsheet_has_saved_them(
+    encoding, separator, last_name
+):
+    names = ["0071234", "Åse", "ivo", last_name]
     regrade({f"{name}.py": ALL for name in names})
     type_totals("4,5", encoding, separator)
     status, _, err = grade()
     assert (status, [name for name in names if f"4,5 for {name}" in err]) == (2, names)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("name", "encoding", "cause"),
+    [
+        ("Łucja", "cp1252", "has ?ucja instead of Łucja"),
+        ("Łucja", "cp1250", "has £ucja instead of Łucja"),
+        ("李明", "cp1252", "has ?? instead of 李明"),
+        ("Åse", "mac_roman", "grades.csv is not in UTF-8"),
+    ],
+)
+def test_a_gradebook_with_damaged_names_is_refused(name, encoding, cause):
+    regrade({f"{name}.py": ALL})
+    type_totals("4.5", encoding)
+    status, _, err = grade()
+    assert (status, cause in err) == (2, True)
+
+
+@pytest.mark.slow
+def test_a_text_in_an_unknown_encoding_keeps_its_student():
+    hand_in({"ivo.py": ALL, "dan.txt": f"# Ź\n{ALL}".encode("cp1250")})
+    grade()
+    assert rows()["dan"]["status"] == "needs a look"
 
 
 @pytest.mark.slow
@@ -731,7 +756,7 @@ def test_typed_total_gives_way_to_a_decision_even_if_a_student_has_left():
         (["007", "7"], ["007", "7"], ["007", "7"], 0),
         (["007", "7"], ["7"], ["7"], 1),
         (["7", "7"], ["007", "7"], [], 0),
-        (["??", "??"], ["李明", "王芳"], [], 0),
+        (["??", "??"], ["李明", "王芳"], [], 2),
         (["李明"], ["王芳"], [], 1),
     ],
 )

@@ -180,11 +180,20 @@ def test_a_typed_sheet_counts_until_the_student_resubmits():
 
 @pytest.mark.slow
 def test_a_sheet_in_the_code_page_of_windows_keeps_its_marks():
-    mark(Ida="1", Bo="2")
+    mark(Ida="1", comment="Søren agrees")
     path = SHEET.with_name("anna.csv")
     path.write_bytes(path.read_text("utf-8").encode("cp1252", "replace"))
     grade()
-    assert get_totals() == ["4", "14"]
+    assert get_totals() == ["", "14"]
+
+
+@pytest.mark.slow
+def test_marks_for_a_name_that_lost_a_letter_are_refused():
+    mark(Bo="2")
+    path = SHEET.with_name("anna.csv")
+    path.write_bytes(path.read_text("utf-8").encode("cp1252", "replace"))
+    status, _, err = grade()
+    assert (status, "Bo ?und" in err, "as CSV UTF-8" in err) == (2, True, True)
 
 
 @pytest.mark.slow

@@ -498,7 +498,8 @@ def test_only_the_filled_cells_differ(
             separator.join(map(cell, r)) for r in rows
         ]
         last_end = end if has_last_end else ""
-        return (end.join(lines) + last_end).encode(encoding)
+        mark = "\ufeff" if encoding == "utf-16-be" else ""
+        return (mark + end.join(lines) + last_end).encode(encoding)
 
     rows = list(csv.reader((DANISH + PEOPLE).splitlines()))
     for row, text in zip(rows[1:], texts, strict=True):
