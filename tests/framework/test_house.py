@@ -26,7 +26,7 @@ PUT_TOGETHER = re.compile(
     r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
 )
 """A call that imports a module of ours whose layer cannot be read in it."""
-ONLY_NAMES_MODULES = {"lineage.py", "byzantine_table.py"}
+ONLY_NAMES_MODULES = {"lineage.py", "device_classes.py", "byzantine_table.py"}
 """They compare the names of modules with a student's imports, or store them, and import none."""
 LOADS_NOTHING = "api"
 """Importing an entry module imports no layer; test_api.py shows that."""

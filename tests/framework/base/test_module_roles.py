@@ -10,6 +10,7 @@ import pytest
 
 from emulators.base.module_roles import ModuleRole, file_has_role, module_has_role
 from emulators.bootstrap.file_locations import PACKAGE_DIR
+from emulators.classroom.batch.tamper_detection import find_changes, take_snapshot
 
 ROLE = ModuleRole.RUNS_DEVICES
 
@@ -74,3 +75,10 @@ def test_declared_roles_are_the_defined_ones():
             if isinstance(statement, ast.Assign) and ast.unparse(statement.targets) == "__roles__":
                 declared.update(ast.literal_eval(statement.value))
     assert declared == set(ModuleRole)
+
+
+def test_changed_roles_count_as_tampering(add_module):
+    module = add_module("emulators.sample", __roles__=("runs_devices",))
+    snapshot = take_snapshot()
+    module.__roles__ = ()
+    assert "emulators.sample.__roles__" in find_changes(snapshot)
