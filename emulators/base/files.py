@@ -1,4 +1,4 @@
-"""Safe ways to write files.
+"""Safe ways to write files, or to discard what is written.
 
 A new file replaces the old one only once it is complete, and a temporary folder is removed however
 the process ends.
@@ -160,3 +160,11 @@ def _start_cleaner(folder: Path) -> subprocess.Popen[bytes]:
         start_new_session=True,
         creationflags=getattr(subprocess, "DETACHED_PROCESS", 0),
     )
+
+
+def redirect_to_null(descriptor: int) -> None:
+    """Make a file descriptor read as an empty file, and discard whatever is written to it."""
+    null_descriptor = os.open(os.devnull, os.O_RDWR)
+    if null_descriptor != descriptor:  # They are equal if `descriptor` was closed.
+        os.dup2(null_descriptor, descriptor)
+        os.close(null_descriptor)

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import signal
 import sys
 import threading
 import time
@@ -23,6 +22,7 @@ from emulators.bootstrap.file_locations import JOB_VARIABLE
 from emulators.bootstrap.progress import current_progress
 from emulators.checklists.results import CaseUpdate, Located, ProgressUpdate, Verdict
 from emulators.explanation.answer import Why
+from emulators.processes.process_tree import kill_process_group
 from emulators.simulation.memory import load_psutil
 
 _POLL_SECONDS = 0.2
@@ -152,7 +152,7 @@ class Job:
 
         # If this process leads a process group, its children must end with it.
         if sys.platform != "win32" and os.getpgrp() == os.getpid():
-            os.killpg(0, signal.SIGKILL)  # 0 stands for the caller's group
+            kill_process_group(os.getpid())
         os._exit(1)
 
     def send(self, update: JobUpdate) -> None:

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.base import input_limits
+from emulators.base.files import redirect_to_null
 from emulators.base.usage_error import UnknownArgument, UsageError
 from emulators.base.user_paths import keeping_users_folder
 from emulators.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
@@ -354,5 +355,4 @@ def _shorten_error(message: str) -> str:
 
 def _silence_stdout() -> None:
     """Redirect standard output to the null device, so that the flush at exit cannot fail again."""
-    null_descriptor = os.open(os.devnull, os.O_WRONLY)
-    os.dup2(null_descriptor, sys.stdout.fileno())
+    redirect_to_null(sys.stdout.fileno())

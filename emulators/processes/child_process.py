@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO
 
+from emulators.base.files import redirect_to_null
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.bootstrap.file_locations import IN_BROWSER, USERS_FOLDER_VARIABLE, users_folder
 from emulators.stand_ins.loader import PROJECT_ROOT
@@ -116,9 +117,7 @@ def take_standard_input() -> BinaryIO:
     Any other code that reads standard input from now on sees an empty file.
     """
     pipe_from_parent = os.dup(_STDIN)
-    null_device = os.open(os.devnull, os.O_RDONLY)
-    os.dup2(null_device, _STDIN)
-    os.close(null_device)
+    redirect_to_null(_STDIN)
     return os.fdopen(pipe_from_parent, "rb")
 
 

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import contextlib
 import os
+import signal
+import sys
 import time
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -18,6 +20,14 @@ if TYPE_CHECKING:
 
 
 _POLL_SECONDS = 0.01
+
+
+def kill_process_group(leader: int) -> None:
+    """Kill what is left of the group of the process `leader`. Windows has no such groups."""
+    if sys.platform != "win32":
+        # For a group that is empty already, macOS may say that the permission is missing.
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(leader, signal.SIGKILL)
 
 
 class ResourceUsage(NamedTuple):

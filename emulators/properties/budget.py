@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import math
 import sys
 import threading
@@ -13,6 +12,7 @@ from typing import Any
 
 from emulators.base.clock import running_time
 from emulators.simulation.memory import MAX_MEMORY_GROWTH, peak_memory
+from emulators.simulation.thread_interrupts import raise_in_thread
 
 _MAX_CALLS_PER_SAMPLE = 97
 """How many calls one timed call may represent. It is a prime, so that the samples do not fall into
@@ -81,7 +81,7 @@ class ResourceBudget:
         if sys.platform == "emscripten":
             yield
             return
-        thread_id = ctypes.c_ulong(threading.get_ident())
+        thread_id = threading.get_ident()
         deadline = process_time() + self._seconds
         self._memory_at_start = peak_memory()
         finished = threading.Event()
@@ -89,8 +89,7 @@ class ResourceBudget:
         def interrupt_when_exhausted() -> None:
             while not finished.wait(_POLL_SECONDS):
                 if process_time() > deadline or self._is_out_of_memory():
-                    exception = ctypes.py_object(BudgetExhausted)
-                    ctypes.pythonapi.PyThreadState_SetAsyncExc(thread_id, exception)
+                    raise_in_thread(thread_id, BudgetExhausted)
                     return
 
         monitor = threading.Thread(target=interrupt_when_exhausted, name="budget", daemon=True)

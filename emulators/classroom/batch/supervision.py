@@ -9,8 +9,8 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-import signal
 import subprocess
+import sys
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -23,7 +23,7 @@ from emulators.classroom.batch import suite_time_file, worker
 from emulators.classroom.batch.sandbox import MEGABYTE, ProcessLimits
 from emulators.classroom.batch.suite_time_file import MAX_SUITE_SECONDS
 from emulators.classroom.batch.worker_answer import strip_folder
-from emulators.processes.process_tree import ProcessTree
+from emulators.processes.process_tree import ProcessTree, kill_process_group
 from emulators.simulation.memory import MAX_MEMORY_GROWTH
 
 ERROR_LOG = "errors.txt"
@@ -160,10 +160,10 @@ def _clean_up(process: subprocess.Popen[bytes]) -> None:
 
 def _kill(process: subprocess.Popen[bytes]) -> None:
     """Kill a process, and all processes that it has started."""
-    with contextlib.suppress(ProcessLookupError, PermissionError):
-        if hasattr(os, "killpg"):
-            os.killpg(process.pid, signal.SIGKILL)
-        elif process.poll() is None:
+    if sys.platform != "win32":
+        kill_process_group(process.pid)
+    elif process.poll() is None:
+        with contextlib.suppress(ProcessLookupError, PermissionError):
             ProcessTree(process.pid).kill()
             process.kill()
 

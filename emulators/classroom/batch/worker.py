@@ -28,6 +28,7 @@ import msgspec
 
 from emulators.base import clock
 from emulators.base.clock import wait_up_to
+from emulators.base.files import redirect_to_null
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import declaration_folders
@@ -182,9 +183,7 @@ def _detach_standard_streams() -> BinaryIO:
     Afterward, standard output goes to the null device, and standard input is empty.
     """
     private_descriptor = os.dup(_STDOUT_DESCRIPTOR)
-    null_descriptor = os.open(os.devnull, os.O_WRONLY)
-    os.dup2(null_descriptor, _STDOUT_DESCRIPTOR)
-    os.close(null_descriptor)
+    redirect_to_null(_STDOUT_DESCRIPTOR)
     sys.stdin.close()
     sys.stdin = io.StringIO()
     return os.fdopen(private_descriptor, "wb")

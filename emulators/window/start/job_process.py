@@ -7,9 +7,6 @@ Requests and updates are exchanged through files in a temporary folder; see `che
 from __future__ import annotations
 
 import codecs
-import contextlib
-import os
-import signal as os_signal
 import sys
 from collections.abc import Sequence
 
@@ -20,7 +17,7 @@ from emulators.bootstrap.file_locations import JOB_VARIABLE
 from emulators.checklists.job import Job
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS
 from emulators.course.catalog import current_course
-from emulators.processes.process_tree import ProcessTree
+from emulators.processes.process_tree import ProcessTree, kill_process_group
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.widgets.qt_helpers import create_delayed_call, signal
 
@@ -158,9 +155,8 @@ class JobProcess(QObject):
     def _on_finished(self, exit_code: int, exit_status: QProcess.ExitStatus) -> None:
         """Kill any remaining children, deliver the last output and updates, and emit `ended`."""
         self._poll_timer.stop()
-        if sys.platform != "win32" and self.pid:
-            with contextlib.suppress(OSError):  # the process group is empty already
-                os.killpg(self.pid, os_signal.SIGKILL)
+        if self.pid:
+            kill_process_group(self.pid)
         self._read_output()
         self._read_updates()
 
