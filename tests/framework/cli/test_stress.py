@@ -37,6 +37,15 @@ class Impatient(StableBallot):
         self.leads = vote is None or vote.granted
 
 
+class Suspicious(StableBallot):
+    def run(self):
+        if self.index >= VOTER:
+            return super().run()
+        self.medium.send(Ask(self.index, VOTER))
+        self.medium.wait_for_message()
+        assert self.medium.now < 2
+
+
 class Toggling(StableBallot):
     def answer(self, candidate):
         if self.voted_for == candidate:
@@ -157,6 +166,14 @@ def test_json_has_the_steps_of_a_find():
     answer = json.loads(stress("Toggling --faults duplicate --runs 500 --json").out)
     assert (answer["verdict"], answer["find"]["size"]["faults"]) == ("broken", {"duplicate": 1})
     assert answer["find"]["steps"][-1]["state"] == "leader"
+    assert list(answer["find"]["steps"][-1]) == ["when", "device", "text", "state", "has_fault"]
+
+
+@pytest.mark.slow
+def test_a_long_wait_on_a_local_clock_suggests_a_bound_on_delays():
+    told = stress("Suspicious --faults delay --runs 500 --show-all").out
+    assert re.search(r"receives Vote.* \(after .* s on its clock\)", told)
+    assert "clocks that do not drift: --longest-delay" in told
 
 
 @pytest.mark.slow
