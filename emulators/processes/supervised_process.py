@@ -7,7 +7,7 @@ import queue
 import subprocess
 import threading
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base.clock import running_time
 from emulators.processes.child_process import describe_exit_status, start_process
@@ -65,15 +65,15 @@ class ChildProcess:
     """The answers to the last two pings."""
 
     def read_reports(self, reports: ReportQueue) -> None:
-        """Put each report of the process into a queue, followed by None when the process exits.
+        """Put each report of the process into a queue, followed by `DeviceExited`.
 
         This blocks, so it runs in a separate thread.
         """
         assert self.process.stdout is not None
         while (report := read_message(self.process.stdout, ChildReport)) is not None:
-            reports.put((self, report))
+            reports.put(DeviceReported(self, report))
         self.process.wait()
-        reports.put((self, None))
+        reports.put(DeviceExited(self))
 
     def update(self, report: ChildReport) -> None:
         """Update the known state of the device from a report."""
@@ -142,11 +142,25 @@ class ChildProcess:
                     pipe.close()
 
 
-ReportQueue = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
-"""The reports that have not been handled yet, as (process, report).
+class DeviceReported(NamedTuple):
+    """A process has sent a report."""
 
-(process, None) means that the process has exited, and (None, None) stands for Ctrl-C.
-"""
+    child: ChildProcess
+    report: ChildReport
+
+
+class DeviceExited(NamedTuple):
+    """A process has exited, and all its reports came before this."""
+
+    child: ChildProcess
+
+
+class CtrlCPressed:
+    """The user has interrupted the run."""
+
+
+ReportQueue = queue.SimpleQueue[DeviceReported | DeviceExited | CtrlCPressed]
+"""What the supervisor has not handled yet."""
 
 
 def launch_device_process(module: str, index: int, life: int, reports: ReportQueue) -> ChildProcess:

@@ -36,7 +36,13 @@ from emulators.kernel.decisions import Seeded
 from emulators.processes import pipe_messages as pipes
 from emulators.processes.child_process import make_socket_folder
 from emulators.processes.separate_memory import derive_seed
-from emulators.processes.supervised_process import ChildProcess, ReportQueue, launch_device_process
+from emulators.processes.supervised_process import (
+    ChildProcess,
+    CtrlCPressed,
+    DeviceExited,
+    ReportQueue,
+    launch_device_process,
+)
 from emulators.scenarios.config_table import DeviceChoice, to_ticks
 from emulators.scenarios.network import Network
 
@@ -470,7 +476,7 @@ class Supervisor:
         previous_handlers: dict[Any, Any] = {}
 
         def queue_interrupt(signal_number: int, frame: Any) -> None:
-            self._reports.put((None, None))  # makes `_handle_next_report` raise KeyboardInterrupt
+            self._reports.put(CtrlCPressed())
 
         with contextlib.suppress(ValueError):  # only the main thread can set signal handlers
             # Take over every signal that would raise KeyboardInterrupt, not only SIGINT.
@@ -487,15 +493,17 @@ class Supervisor:
         """Handle the next report from any process, if one comes within `timeout` seconds."""
         timeout = max(0.0, min(timeout, POLL_SECONDS))
         try:
-            child, report = self._reports.get(timeout=timeout)
+            message = self._reports.get(timeout=timeout)
         except queue.Empty:
             return
-        if child is None:  # queued by `deferring_interrupts`
+        if isinstance(message, CtrlCPressed):
             raise KeyboardInterrupt
+        child = message.child
         child.last_report_time = running_time()
-        if report is None:
+        if isinstance(message, DeviceExited):
             self._process_ended(child)
             return
+        report = message.report
         if child.index in self._missing_since and not child.has_exited:
             since = self._missing_since.pop(child.index)
             self.notes.append(

@@ -39,6 +39,10 @@ _MAX_RECONNECT_INTERVAL_MS = 1000
 _NO_TIMEOUT = -1
 _WAKEUP_ADDRESS = "inproc://own"
 _WAKEUP_FRAME = b""
+_WATCH_ORDER = b"watch"
+_FORGET_ORDER = b"forget"
+_END_ORDER = b"end"
+_CONFIRMATION = b""
 _GATEKEEPER_ADDRESS = "inproc://porter"
 _ZAP_ADDRESS = "inproc://zeromq.zap.01"
 _HANDSHAKE_FAILED = (
@@ -329,19 +333,19 @@ class _Gatekeeper:
         address = f"inproc://monitor-{self._monitor_count}"
         events = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _HANDSHAKE_FAILED
         socket.monitor(address, events)
-        self._control.send_multipart([b"watch", str(index).encode(), address.encode()])
+        self._control.send_multipart([_WATCH_ORDER, str(index).encode(), address.encode()])
         self._control.recv()  # wait for the thread to confirm
 
     def forget(self, index: int, socket: zmq.Socket[bytes]) -> None:
         """Stop watching the socket that sends to device `index`."""
         # A report that nobody reads would block ZeroMQ's own thread, and so all connections.
         socket.disable_monitor()
-        self._control.send_multipart([b"forget", str(index).encode()])
+        self._control.send_multipart([_FORGET_ORDER, str(index).encode()])
         self._control.recv()  # wait for the thread to confirm
 
     def close(self) -> None:
         """End the thread."""
-        self._control.send_multipart([b"end"])
+        self._control.send_multipart([_END_ORDER])
         self._thread.join()
         self._control.close()
 
@@ -380,10 +384,10 @@ class _Gatekeeper:
         confirmed with an empty reply, for which the caller waits.
         """
         order, *arguments = orders.recv_multipart()
-        if order == b"end":
+        if order == _END_ORDER:
             return False
         index = int(arguments[0])
-        if order == b"watch":
+        if order == _WATCH_ORDER:
             address = arguments[1].decode()
             monitor = self._context.socket(zmq.PAIR)
             self._monitors[index] = monitor
@@ -393,7 +397,7 @@ class _Gatekeeper:
             monitor = self._monitors.pop(index)
             poller.unregister(monitor)
             monitor.close(linger=0)
-        orders.send(b"")  # the confirmation
+        orders.send(_CONFIRMATION)
         return True
 
     def _handle_connection_event(self, index: int, monitor: zmq.Socket[bytes]) -> None:

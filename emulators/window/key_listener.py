@@ -1,9 +1,9 @@
 """A child process that listens for the keys of a presenter remote, whichever window has the focus.
 
 It is separate from the window because on macOS, `pynput` is reported to crash a process that runs
-Qt. The first report to the parent is None if the keys can be read, and otherwise the reason why
-not. Each later report is `STEP`, `BACK` or `SPACE`, or the reason why no more keys will come. Other
-keys are ignored, and no key is stored.
+Qt. The first report to the parent is `Listening` or `CannotListen`. Each later one is a
+`RemoteKey`, or `CannotListen` if no more keys will come. Other keys are ignored, and no key is
+stored.
 """
 
 from __future__ import annotations
@@ -11,16 +11,39 @@ from __future__ import annotations
 import sys
 import threading
 from collections.abc import Callable
-from typing import Any
+from enum import StrEnum, auto
+from typing import Any, NamedTuple
 
 from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.processes import child_process
 from emulators.workers.process import write_pickled
 
-STEP = "step"
-BACK = "back"
-SPACE = "space"
-_REPORTS_BY_KEY = {"page_down": STEP, "right": STEP, "space": SPACE, "page_up": BACK, "left": BACK}
+
+class RemoteKey(StrEnum):
+    """The report of a key press."""
+
+    STEP = auto()
+    BACK = auto()
+    SPACE = auto()
+
+
+class Listening:
+    """The report that the keys can be read."""
+
+
+class CannotListen(NamedTuple):
+    """The report that the keys cannot be read, or no longer."""
+
+    reason: str
+
+
+_REPORTS_BY_KEY = {
+    "page_down": RemoteKey.STEP,
+    "right": RemoteKey.STEP,
+    "space": RemoteKey.SPACE,
+    "page_up": RemoteKey.BACK,
+    "left": RemoteKey.BACK,
+}
 _MAX_ERROR_LENGTH = 200
 _STARTUP_SECONDS = 0.1
 """pynput says that it is ready even if the system refuses it the keys, and then ends at once."""
@@ -40,11 +63,11 @@ def main() -> int:
     return 0
 
 
-def listen(report: Callable[[str | None], object]) -> None:
+def listen(report: Callable[[RemoteKey | Listening | CannotListen], object]) -> None:
     """Start a thread that passes the keys of a remote to `report`.
 
-    Before any key, `report` is called with None for success, or with what went wrong. It is also
-    called with the reason if the thread ends, which may be at any time.
+    Before any key, `report` is called with `Listening` or `CannotListen`. It is also called with
+    the latter if the thread ends, which may be at any time.
     """
     has_reported_status = False
     has_ended = threading.Event()
@@ -66,21 +89,21 @@ def listen(report: Callable[[str | None], object]) -> None:
                 except Exception as error:
                     reason = f"pynput cannot read the keys ({_describe_error(error)})"
                 has_ended.set()
-                report(reason)
+                report(CannotListen(reason))
 
         listener = Listener(on_press=on_press)
         listener.daemon = True
         listener.start()
         listener.wait()  # forever if the thread fails early, but then its report gets us killed
     except ModuleNotFoundError as error:
-        report(f"it needs the package {error.name}: {format_pip_command('pynput')}")
+        report(CannotListen(f"it needs the package {error.name}: {format_pip_command('pynput')}"))
     except Exception as error:  # each platform's backend raises its own exceptions
-        report(_describe_error(error))
+        report(CannotListen(_describe_error(error)))
     else:
         if has_ended.wait(_STARTUP_SECONDS):
             return
         has_permission = getattr(listener, "IS_TRUSTED", True)  # only macOS has this attribute
-        report(None if has_permission else _MACOS_PERMISSION_HINT)
+        report(Listening() if has_permission else CannotListen(_MACOS_PERMISSION_HINT))
         has_reported_status = True
 
 

@@ -17,7 +17,8 @@ from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.window import key_listener
-from emulators.workers.process import WorkerProcess
+from emulators.window.key_listener import CannotListen, Listening, RemoteKey
+from emulators.workers.process import ProcessExited, WorkerProcess
 
 _MAX_DUPLICATE_DELAY_SECONDS = 1.0
 """On a busy computer, the listener's process reports a key tenths of a second after Qt does."""
@@ -38,10 +39,10 @@ class PresenterRemote:
         failed: Callable[[str], object] = print,
     ) -> None:
         self._failed = failed
-        self._callbacks: dict[object, Callable[[], object]] = {
-            key_listener.STEP: step,
-            key_listener.BACK: back,
-            key_listener.SPACE: space or step,
+        self._callbacks: dict[RemoteKey, Callable[[], object]] = {
+            RemoteKey.STEP: step,
+            RemoteKey.BACK: back,
+            RemoteKey.SPACE: space or step,
         }
         self._listener: WorkerProcess | None = None
 
@@ -58,9 +59,10 @@ class PresenterRemote:
             raise UsageError(f"the remote does not work here: {reason}")
         find_spec("pynput")  # our import hook installs the package if it is missing
         listener = WorkerProcess(key_listener.__name__)
-        if startup_error := listener.receive():
+        report = listener.receive()
+        if not isinstance(report, Listening):
             listener.close()
-            raise UsageError(f"the remote does not work here: {startup_error}")
+            raise UsageError(f"the remote does not work here: {_describe_failure(report)}")
         self._listener = listener
         threading.Thread(
             target=self._dispatch_keys, args=[listener], name="remote", daemon=True
@@ -79,11 +81,19 @@ class PresenterRemote:
             report = listener.receive()
             if listener is not self._listener:
                 return
-            if report not in self._callbacks:
+            if not isinstance(report, RemoteKey):
                 self.stop()
-                self._failed(f"the remote has turned itself off: {report}")
+                self._failed(f"the remote has turned itself off: {_describe_failure(report)}")
                 return
             self._callbacks[report]()
+
+
+def _describe_failure(report: object) -> str:
+    """Return why a listener reports no keys."""
+    if isinstance(report, ProcessExited):
+        return f"a process exited with status {report.status}"
+    assert isinstance(report, CannotListen)
+    return report.reason
 
 
 def find_unavailable_reason(

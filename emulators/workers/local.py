@@ -22,7 +22,15 @@ from emulators.runs.signal_handlers import handle_signals
 from emulators.workers import worker as worker_module
 from emulators.workers.pool import ThreadPool, WorkerLost
 from emulators.workers.process import ForkedProcess, WorkerProcess
-from emulators.workers.worker import SHUTDOWN_GRACE_SECONDS, JobReply, JobRequest, forked_main
+from emulators.workers.worker import (
+    SHUTDOWN_GRACE_SECONDS,
+    Checkpoints,
+    Exit,
+    JobReply,
+    JobRequest,
+    StopJob,
+    forked_main,
+)
 
 CAN_FORK = sys.platform == "linux"
 """Whether a worker may be a copy of this process. That is cheap, but safe only on Linux."""
@@ -112,13 +120,15 @@ class WorkerSupervisor:
         with self._lock:
             self._stopped_jobs.update(numbers)
             running_jobs = [
-                (worker, worker.job) for worker in self._workers if worker.job in numbers
+                (worker, worker.job)
+                for worker in self._workers
+                if worker.job is not None and worker.job in numbers
             ]
         for worker, number in running_jobs:
             # The initializer must be a worker's first order. If it has not been sent yet,
             # `_send_job` will send the order to stop along with the job.
             if not worker.needs_initializer:
-                worker.send(number)  # a bare number tells a worker to stop that job
+                worker.send(StopJob(number))
 
     def resume_all(self) -> None:
         """Wake all workers, in case one reacted to Ctrl-Z only after the command was resumed."""
@@ -190,8 +200,7 @@ class WorkerSupervisor:
             worker.send(initializer)
             worker.needs_initializer = False
         if request.number in self._stopped_jobs:  # it was stopped while the worker was starting
-            stop_order = request.number  # a bare number tells a worker to stop that job
-            worker.send(request, stop_order)
+            worker.send(request, StopJob(request.number))
         else:
             worker.send(request)
 
@@ -199,11 +208,11 @@ class WorkerSupervisor:
         """Wait for a worker's reply, counting its checkpoints. Returns None if the worker dies."""
         job_checkpoints = 0
         report = worker.receive()
-        while isinstance(report, int):  # the number of checkpoints since its last report
-            job_checkpoints += report
+        while isinstance(report, Checkpoints):
+            job_checkpoints += report.number
             with self._lock:
                 worker.has_started = True
-                self.checkpoint_count += report
+                self.checkpoint_count += report.number
             report = worker.receive()
 
         if not isinstance(report, JobReply):
@@ -237,7 +246,7 @@ def _dismiss_workers(workers: list[_Worker]) -> None:
     ]
     deadline = time.monotonic() + SHUTDOWN_GRACE_SECONDS
     for worker in ready_workers:
-        worker.send(None)  # the order to exit
+        worker.send(Exit())
     while time.monotonic() < deadline:
         if all(worker.process.poll() is not None for worker in ready_workers):
             return

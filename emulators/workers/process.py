@@ -10,9 +10,15 @@ import subprocess
 import threading
 import warnings
 from collections.abc import Callable
-from typing import IO
+from typing import IO, NamedTuple
 
 from emulators.processes import child_process
+
+
+class ProcessExited(NamedTuple):
+    """Takes the place of a report if the process has ended, with this exit `status`."""
+
+    status: int
 
 
 class WorkerProcess:
@@ -37,15 +43,12 @@ class WorkerProcess:
             write_pickled(self.process.stdin, *orders)
 
     def receive(self) -> object:
-        """Wait for the next report and return it.
-
-        If the process ends first, return a string with its exit status in place of a report.
-        """
+        """Wait for the next report and return it, or `ProcessExited` if the process ends first."""
         assert self.process.stdout is not None
         try:
             return pickle.load(self.process.stdout)
         except EOFError, OSError, ValueError, pickle.UnpicklingError:
-            return f"a process exited with status {self.process.wait()}"
+            return ProcessExited(self.process.wait())
 
     def close(self) -> None:
         """Kill the process, and close its pipes."""

@@ -4,12 +4,12 @@ The parent sends pickled *orders*:
 
 - an initializer, once and first of all, unless the worker is a fork;
 - a `JobRequest`, to run a job;
-- the number of a job, to stop that job at its next checkpoint;
-- None, to dismiss the worker.
+- `StopJob`, to stop a job at its next checkpoint;
+- `Exit`, to dismiss the worker.
 
 The worker sends pickled *reports*:
 
-- the number of checkpoints since its last report, starting with a 0 to say that it is running;
+- `Checkpoints`, first of all to say that it is running, and then as a job goes on;
 - a `JobReply` for each job.
 
 Jobs run in the main thread. A second thread reads the orders, so that they arrive during a job too.
@@ -59,6 +59,22 @@ class JobRequest(NamedTuple):
     """
 
 
+class StopJob(NamedTuple):
+    """An order to make the job with this `number` return at its next checkpoint."""
+
+    number: int
+
+
+class Exit:
+    """The order that dismisses a worker."""
+
+
+class Checkpoints(NamedTuple):
+    """A report of how many checkpoints a worker has reached since its last one."""
+
+    number: int
+
+
 @dataclass
 class JobReply:
     """A worker's answer to a `JobRequest`."""
@@ -104,7 +120,7 @@ class PoolWorker:
         """Context managers that stay open until the worker ends."""
         self._orders = orders
         self._replies = replies
-        self._requests: queue.SimpleQueue[JobRequest | None] = queue.SimpleQueue()
+        self._requests: queue.SimpleQueue[JobRequest | Exit] = queue.SimpleQueue()
         self._file_tracker: FileUseTracker | None = None
         self._current_job: int | None = None
         self._stopped_jobs: set[int] = set()
@@ -160,7 +176,7 @@ class PoolWorker:
             # A worker with a bundle of files is on a cluster. Its client may be gone, so it waits
             # for a limited time. Then `get` raises `queue.Empty`, which ends the process.
             timeout = _CLUSTER_IDLE_SECONDS if self._has_bundle else None
-            while (request := self._requests.get(timeout=timeout)) is not None:
+            while isinstance(request := self._requests.get(timeout=timeout), JobRequest):
                 self._send_reply(self._run_job(request))
 
     @property
@@ -186,20 +202,20 @@ class PoolWorker:
     def _read_orders(self) -> None:
         """Handle the parent's orders, and then end this process.
 
-        The orders end when the parent sends None to dismiss the worker, or when the parent is gone.
+        The orders end when the parent sends `Exit`, or when the parent is gone.
         """
         with contextlib.suppress(Exception):  # reading fails if the parent is gone
-            while (order := pickle.load(self._orders)) is not None:
-                if isinstance(order, JobRequest):
+            while not isinstance(order := pickle.load(self._orders), Exit):
+                if isinstance(order, StopJob):
+                    self._stopped_jobs.add(order.number)
+                else:
                     self._requests.put(order)
-                else:  # the number of a job to stop
-                    self._stopped_jobs.add(order)
         self._shut_down()
 
     def _shut_down(self) -> NoReturn:
         """Interrupt the main thread, give it a moment to clean up, and end the process."""
         self._is_dismissed = True
-        self._requests.put(None)  # ends the loop in `serve`
+        self._requests.put(Exit())  # ends the loop in `serve`
         if sys.platform == "win32":
             _thread.interrupt_main()
         else:  # unlike `interrupt_main`, a real signal also ends a sleep
@@ -235,7 +251,7 @@ class PoolWorker:
 
         The progress is the number of calls of `checkpoint` since the last report.
         """
-        write_pickled(self._replies, self._unreported_checkpoints, *replies)
+        write_pickled(self._replies, Checkpoints(self._unreported_checkpoints), *replies)
         self._unreported_checkpoints = 0
         self._last_report_time = time.monotonic()
 

@@ -37,6 +37,7 @@ from emulators.runs.stuck_code import finish_if_stuck, redirect_output
 from emulators.runs.verdict import verdict_of
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.lookahead import build_current_result
+from emulators.window.key_listener import RemoteKey
 from emulators.window.presenter_remote import PresenterRemote
 
 
@@ -181,10 +182,10 @@ def _read_keys(
         dispatcher.run()
         return
 
-    remote_requests: SimpleQueue[str] = SimpleQueue()
+    remote_requests: SimpleQueue[RemoteKey] = SimpleQueue()
     remote = PresenterRemote(
-        step=lambda: remote_requests.put("step"),
-        back=lambda: remote_requests.put("back"),
+        step=lambda: remote_requests.put(RemoteKey.STEP),
+        back=lambda: remote_requests.put(RemoteKey.BACK),
         failed=print_notice,
     )
     try:

@@ -19,6 +19,7 @@ from emulators.cli.stepping.step_commands import (
     print_notice,
 )
 from emulators.cli.stepping.step_navigation import TerminalStepper
+from emulators.window.key_listener import RemoteKey
 from emulators.window.presenter_remote import DuplicateKeys
 
 FAST_FORWARD_PAUSE = 0.03
@@ -32,13 +33,13 @@ _MAX_KEY_REPEAT_INTERVAL = 0.25
 
 _MAX_ANSWER_LENGTH = 1000
 _DIRECTION_BY_KEY = {
-    "space": "step",
-    "right": "step",
-    "page down": "step",
-    "left": "back",
-    "page up": "back",
+    "space": RemoteKey.STEP,
+    "right": RemoteKey.STEP,
+    "page down": RemoteKey.STEP,
+    "left": RemoteKey.BACK,
+    "page up": RemoteKey.BACK,
 }
-"""The keys that a presenter remote reports too, with its word for each."""
+"""The keys that a presenter remote reports too, with its report for each."""
 
 
 def read_commands(walk: TerminalStepper, stream: TextIO | None) -> None:
@@ -95,8 +96,8 @@ class KeyDispatcher:
         pause: float = FAST_FORWARD_PAUSE,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        self.remote_requests: SimpleQueue[str] | None = None
-        """The queue into which a presenter remote puts "step" and "back", if one is on."""
+        self.remote_requests: SimpleQueue[RemoteKey] | None = None
+        """The queue into which a presenter remote puts its keys, if one is on."""
         self._terminal = walk
         self._keys = keys
         self._pause = pause
@@ -156,7 +157,7 @@ class KeyDispatcher:
             if not self.remote_requests.empty():
                 direction = self.remote_requests.get()
                 if self._duplicate_keys.is_new("remote", direction):
-                    return "space" if direction == "step" else "b"
+                    return "space" if direction == RemoteKey.STEP else "b"
             elif key := self._keys.read(_REMOTE_POLL_INTERVAL):
                 meaning = _DIRECTION_BY_KEY.get(key, key)
                 if self._duplicate_keys.is_new("keyboard", meaning):

@@ -6,30 +6,19 @@ state is the same integer everywhere.
 
 The result does not depend on the speed of any worker: requests are served in the order of the
 workers, and all of them finish a level before the next one begins. A worker answers one command at
-a time:
-
-``EXPAND``
-    Add entries to the table, expand some states, and reply which entries are missing.
-``EXCHANGE``
-    Reply with the quiescent states, and with a *parcel* of new states for each worker.
-``ACCEPT``
-    Take the parcels from the other workers, begin the next level, and reply how large it is.
-``PARENT``
-    Reply from which state a given state was reached.
-
-Commands and replies are plain tuples and lists, because they are serialized with `marshal`.
+a time: `_Expand`, `_Exchange`, `_Accept` or `_FindParent`.
 """
 
 from __future__ import annotations
 
 import marshal
 import os
+import pickle
 import subprocess
 import sys
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
-from itertools import chain
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
 from emulators.base.clock import counting_waits
 from emulators.bootstrap.dependencies import child_main_code
@@ -49,7 +38,6 @@ from emulators.explore.transition import SearchStopped
 
 _WORKER_CODE = child_main_code("emulators.explore.search.parallel")
 
-EXPAND, EXCHANGE, ACCEPT, PARENT = range(4)
 CHUNK_STATES = 20_000
 """How many states a worker expands before it replies. A time limit would make results vary."""
 PARTITION_MASK = (1 << 10) - 1
@@ -78,6 +66,73 @@ def _pack_parcel(parents: dict[int, int]) -> bytes:
     return marshal.dumps((list(parents), list(parents.values())))
 
 
+# -- commands and replies
+
+
+class _Setup(NamedTuple):
+    """The first message to a worker, which has no reply."""
+
+    worker_index: int
+    worker_count: int
+    layout: StateLayout
+
+
+class _Expand(NamedTuple):
+    """Add `entries` to the table, and find the successors of the next chunk of this level."""
+
+    entries: list[tuple[TableKey, TableValue]]
+    violating_monitor_states: list[int]
+
+
+class _Expanded(NamedTuple):
+    """The reply to `_Expand`. The counts of transitions and states are the worker's totals."""
+
+    missing_keys: list[TableKey]
+    states_left_in_level: int
+    transition_count: int
+    state_count: int
+
+
+class _Exchange:
+    """Hand over what the expansion of this level has found."""
+
+
+class _Exchanged(NamedTuple):
+    """The reply to `_Exchange`, with a *parcel* of new states for each worker."""
+
+    quiescent_states: list[int]
+    parcels: list[bytes]
+
+
+class _Accept(NamedTuple):
+    """Take the `parcels` from the other workers, and begin the next level."""
+
+    parcels: list[bytes]
+
+
+class _Accepted(NamedTuple):
+    """The reply to `_Accept`. In the `violating_states`, a monitor reports a violation."""
+
+    level_size: int
+    state_count: int
+    violating_states: list[int]
+
+
+class _FindParent(NamedTuple):
+    """Say from which state this one was reached."""
+
+    state: int
+
+
+class _Parent(NamedTuple):
+    """The reply to `_FindParent`."""
+
+    state: int
+
+
+type _Command = _Expand | _Exchange | _Accept | _FindParent
+
+
 # -- the main process
 
 
@@ -90,16 +145,16 @@ class _WorkerConnection:
         self._commands = process.stdin
         self._replies = process.stdout
 
-    def send(self, command: Any) -> None:
+    def send(self, command: _Setup | _Command) -> None:
         """Send a command to the worker."""
         with _stop_search_if_worker_is_gone():
-            marshal.dump(command, self._commands)
+            pickle.dump(command, self._commands)
             self._commands.flush()
 
     def receive(self) -> Any:
         """Wait for the worker's next reply, and return it."""
         with _stop_search_if_worker_is_gone():
-            return marshal.load(self._replies)
+            return pickle.load(self._replies)
 
     def close(self) -> None:
         """Close the pipe for commands, discarding any that a dead worker can no longer read."""
@@ -112,7 +167,7 @@ def _stop_search_if_worker_is_gone() -> Iterator[None]:
     """Turn the error from a closed pipe to a worker into `SearchStopped`."""
     try:
         yield
-    except EOFError, OSError:
+    except EOFError, OSError, pickle.UnpicklingError:
         raise SearchStopped("gone") from None
 
 
@@ -130,7 +185,7 @@ def _run_worker(index: int, worker_count: int, layout: StateLayout) -> Iterator[
     with process:
         connection = _WorkerConnection(process)
         try:
-            connection.send((index, worker_count, tuple(layout)))
+            connection.send(_Setup(index, worker_count, layout))
             yield connection
         finally:
             process.kill()
@@ -212,33 +267,35 @@ class ParallelSearch(SearchStrategy):
         new_entries: list[tuple[TableKey, TableValue]] = []
         while True:
             violating_monitor_states = sorted(self.system.monitors.violations)
-            replies = self._broadcast((EXPAND, new_entries, violating_monitor_states))
-            # Each of these has one item per worker.
-            missing_keys, states_left, transition_counts, state_counts = zip(*replies, strict=True)
-            self.result.transitions = sum(transition_counts)
-            self.result.states = sum(state_counts)
-            self.check_limits(self.result.states, frontier=sum(states_left), at_once=True)
-            distinct_keys = dict.fromkeys(chain.from_iterable(missing_keys))
+            command = _Expand(new_entries, violating_monitor_states)
+            replies: list[_Expanded] = self._broadcast(command)
+            self.result.transitions = sum(reply.transition_count for reply in replies)
+            self.result.states = sum(reply.state_count for reply in replies)
+            states_left = sum(reply.states_left_in_level for reply in replies)
+            self.check_limits(self.result.states, frontier=states_left, at_once=True)
+            distinct_keys = dict.fromkeys(key for reply in replies for key in reply.missing_keys)
             new_entries = [(key, self.system.compute_entry(key)) for key in distinct_keys]
-            if not new_entries and not any(states_left):
+            if not new_entries and not states_left:
                 return
 
     def _collect_level(self) -> tuple[list[int], list[list[bytes]]]:
         """Return the quiescent states of this level, and the parcels addressed to each worker."""
         quiescent_states = []
         parcels_by_receiver: list[list[bytes]] = [[] for _ in self.workers]
-        for states, parcels in self._broadcast((EXCHANGE,)):
-            quiescent_states += states
-            for receiver, parcel in enumerate(parcels):
+        replies: list[_Exchanged] = self._broadcast(_Exchange())
+        for reply in replies:
+            quiescent_states += reply.quiescent_states
+            for receiver, parcel in enumerate(reply.parcels):
                 parcels_by_receiver[receiver].append(parcel)
         return quiescent_states, parcels_by_receiver
 
     def _begin_level(self, parcels_by_receiver: Sequence[list[bytes]]) -> tuple[int, list[int]]:
         """Deliver the parcels. Return the size of the new level, and its violating states."""
-        replies = self._ask_each([(ACCEPT, parcels) for parcels in parcels_by_receiver])
-        level_sizes, state_counts, violating_states = zip(*replies, strict=True)
-        self.result.states = sum(state_counts)
-        return sum(level_sizes), list(chain.from_iterable(violating_states))
+        commands = [_Accept(parcels) for parcels in parcels_by_receiver]
+        replies: list[_Accepted] = self._ask_each(commands)
+        self.result.states = sum(reply.state_count for reply in replies)
+        violating_states = [state for reply in replies for state in reply.violating_states]
+        return sum(reply.level_size for reply in replies), violating_states
 
     def _first_violating(self, states: Iterable[int], quiescent: bool) -> int | None:
         """Return the first packed state that violates a property, or None."""
@@ -247,11 +304,11 @@ class ParallelSearch(SearchStrategy):
                 return state
         return None
 
-    def _broadcast(self, command: tuple[Any, ...]) -> list[Any]:
+    def _broadcast(self, command: _Command) -> list[Any]:
         """Send the same command to all workers, and return their replies in order."""
         return self._ask_each([command] * self.jobs)
 
-    def _ask_each(self, commands: Sequence[tuple[Any, ...]]) -> list[Any]:
+    def _ask_each(self, commands: Sequence[_Command]) -> list[Any]:
         """Send each worker its command, so that all work at once, and return their replies."""
         for worker, command in zip(self.workers, commands, strict=True):
             worker.send(command)
@@ -262,8 +319,9 @@ class ParallelSearch(SearchStrategy):
         while state != NO_PARENT:
             self.result.path.append(self.system.unpack(state))
             owner = self.workers[self.owners[state & PARTITION_MASK]]
-            owner.send((PARENT, state))
-            state = owner.receive()
+            owner.send(_FindParent(state))
+            parent: _Parent = owner.receive()
+            state = parent.state
         self.result.path.reverse()
 
 
@@ -316,25 +374,16 @@ class SearchWorker:
         """The quiescent states of the current level, which the main process has to check."""
         self.transitions = 0
 
-    def expand(
-        self, entries: list[tuple[TableKey, TableValue]], violating: list[int]
-    ) -> tuple[list[TableKey], int, int, int]:
-        """Find the successors of the next chunk of states in this level.
-
-        The main process passes the table `entries` that it has computed, and the monitor states
-        that are `violating` a property. A state that needs a missing entry stays in the level.
-
-        Returns the keys of the missing entries, the number of states left in this level, and this
-        worker's total numbers of transitions and states.
-        """
-        for key, value in entries:
+    def expand(self, command: _Expand) -> _Expanded:
+        """Expand the next chunk of states. One that needs a missing entry stays in the level."""
+        for key, value in command.entries:
             self.table.add(key, value)
-        self.violating.update(violating)
+        self.violating.update(command.violating_monitor_states)
         self.table.missing_keys = {}
         postponed = self._expand_states(self.frontier[:CHUNK_STATES])
         self.frontier = postponed + self.frontier[CHUNK_STATES:]
         missing_keys = list(self.table.missing_keys)
-        return missing_keys, len(self.frontier), self.transitions, len(self.parents)
+        return _Expanded(missing_keys, len(self.frontier), self.transitions, len(self.parents))
 
     def _expand_states(self, states: list[int]) -> list[int]:
         """Record the successors of `states`. Return the states that must wait for table entries."""
@@ -367,21 +416,18 @@ class SearchWorker:
                     outgoing_states[owner][successor] = state
         return postponed
 
-    def exchange(self) -> tuple[list[int], list[bytes]]:
+    def exchange(self) -> _Exchanged:
         """Hand over the quiescent states of this level, and a parcel of states for each worker."""
         quiescent = self.quiescent
         parcels = [_pack_parcel(parents) for parents in self.outgoing_states]
         self.quiescent = []
         self.outgoing_states = [{} for _ in range(self.worker_count)]
-        return quiescent, parcels
+        return _Exchanged(quiescent, parcels)
 
-    def accept(self, parcels: list[bytes]) -> tuple[int, int, list[int]]:
+    def accept(self, parcels: list[bytes]) -> _Accepted:
         """Add the states that other workers have found, and begin the next level of the search.
 
         Each of the `parcels` holds pairs of a state and its parent, packed into bytes.
-
-        Returns the size of that level, the total number of states, and the level's states in
-        which a monitor reports a violation.
         """
         parents = self.parents
         for parcel in parcels:
@@ -399,31 +445,31 @@ class SearchWorker:
             violating_states = [
                 state for state in self.frontier if (state >> shift) & FIELD_MASK in self.violating
             ]
-        return len(self.frontier), len(parents), violating_states
+        return _Accepted(len(self.frontier), len(parents), violating_states)
 
-    def handle_command(self, order: int, *content: Any) -> Any:
-        """Carry out the command `order` with the arguments `content`, and return the reply."""
-        if order == EXPAND:
-            return self.expand(*content)
-        if order == EXCHANGE:
-            return self.exchange()
-        if order == ACCEPT:
-            return self.accept(*content)
-        assert order == PARENT
-        [state] = content
-        return self.parents[state]
+    def handle_command(self, command: _Command) -> _Expanded | _Exchanged | _Accepted | _Parent:
+        """Carry out a command, and return the reply."""
+        match command:
+            case _Expand():
+                return self.expand(command)
+            case _Exchange():
+                return self.exchange()
+            case _Accept():
+                return self.accept(command.parcels)
+            case _FindParent():
+                return _Parent(self.parents[command.state])
 
 
 def main() -> None:
     """Run a worker process: answer commands until the main process closes the connection."""
     commands = sys.stdin.buffer
     replies = sys.stdout.buffer
-    with suppress(EOFError, BrokenPipeError):
-        index, worker_count, layout = marshal.load(commands)
-        worker = SearchWorker(index, worker_count, StateLayout(*layout))
+    with suppress(EOFError, BrokenPipeError, pickle.UnpicklingError):
+        setup: _Setup = pickle.load(commands)
+        worker = SearchWorker(setup.worker_index, setup.worker_count, setup.layout)
         while True:
-            command = marshal.load(commands)
-            marshal.dump(worker.handle_command(*command), replies)
+            command = pickle.load(commands)
+            pickle.dump(worker.handle_command(command), replies)
             replies.flush()
     # A normal exit would try to flush replies that nobody reads, and print an error about that.
     os._exit(0)

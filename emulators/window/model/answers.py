@@ -9,6 +9,7 @@ from emulators.properties.subjects import Subject
 from emulators.runs.stepping.shown_names import ShownNames
 from emulators.visualization.why_questions.inquiry import Inquiry
 from emulators.window.model.run_controller import RunController
+from emulators.window.model.run_reports import RunReport
 
 Question = Subject | str | int | None
 """A subject, a typed text, the number of a message, or None for the failure of the run."""
@@ -67,7 +68,7 @@ def answer_question(
     )
     if answer.explains_failure:
         controller.snapshot_maker.failure_explanations[branch] = why
-    controller.report("answered", answer)
+    controller.report(RunReport.ANSWERED, answer)
 
 
 def _translate_shown_names(controller: RunController, text: str) -> str:

@@ -25,6 +25,7 @@ from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import collect_device_names, highlight_devices, to_plain_text
 from emulators.window.model.run_controller import RunController
+from emulators.window.model.run_reports import RunReport
 
 _NO_VIOLATION = "no property is violated here"
 _UNAVOIDABLE = "no such run found: delaying any one of the last messages does not avoid it"
@@ -69,7 +70,7 @@ def compare_branches(walk: RunController, first: int, second: int) -> None:
     second_rows = _replay_branch(walk, second)
     walk.move_to(original_branch, original_position)
     comparison = RunComparison(f"Branch {first}", f"Branch {second}", first_rows, second_rows)
-    walk.report("compared", comparison)
+    walk.report(RunReport.COMPARED, comparison)
 
 
 def _replay_branch(controller: RunController, number: int) -> tuple[EventRow, ...]:
@@ -111,7 +112,7 @@ def avoid_violation(walk: RunController) -> None:
     if isinstance(other_run, Branch):
         compare_branches(walk, branch.number, other_run.number)
     else:
-        walk.report("compared", other_run)
+        walk.report(RunReport.COMPARED, other_run)
 
 
 def _find_avoiding_run(controller: RunController, failure_step: int) -> _AvoidingRun:

@@ -11,6 +11,7 @@ from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.annotation_search import find_changed_annotations, iter_coming_steps
 from emulators.visualization.description import NO_ROW, EventRow
 from emulators.window.model.run_controller import RunController
+from emulators.window.model.run_reports import RunReport
 
 # How far to look ahead for conditions to offer, while the user waits.
 _MAX_STEPS_AHEAD = 200
@@ -28,7 +29,7 @@ def offer_conditions(controller: RunController) -> None:
     for name in sorted(message_types):
         offers.setdefault(name, "a message of this type is sent or received")
     offers.update(_list_general_conditions(controller.stepper.emulator))
-    controller.report("conditions_found", offers)
+    controller.report(RunReport.CONDITIONS_FOUND, offers)
 
 
 def _find_annotations_and_message_types(

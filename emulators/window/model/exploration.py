@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from emulators.window.model.run_controller import RunController
+from emulators.window.model.run_reports import RunReport
 
 
 def explore_from_here(
@@ -20,16 +21,16 @@ def explore_from_here(
 
     def report_progress(states: int, depth: int, frontier: int) -> None:
         budget.raise_if_canceled()
-        controller.report("searched", states)
+        controller.report(RunReport.SEARCHED, states)
 
     controller.pause()
     controller.rebuild_if_closed()
-    controller.report("searched", 0)
+    controller.report(RunReport.SEARCHED, 0)
     try:
         with budget.cancelable(is_canceled):
             result = search_from_here(controller.config, controller.stepper, report_progress, check)
     finally:
-        controller.report("searched", None)
+        controller.report(RunReport.SEARCHED, None)
 
     counterexample = result.answer.counterexample
     if counterexample is not None:

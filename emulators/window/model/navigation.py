@@ -28,6 +28,7 @@ from emulators.visualization.lookahead import NoChange
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.goals import BreakpointList, RunGoal
+from emulators.window.model.run_reports import RunReport
 from emulators.window.model.run_state import WindowRunState
 from emulators.window.model.stop_search import (
     StopTest,
@@ -57,7 +58,7 @@ class _AnnotationHit(NamedTuple):
 class RunNavigator(WindowRunState):
     """Sets the goal of a run, and works toward it in short slices of time."""
 
-    def __init__(self, config: RunConfig, report: Callable[[str, object], None]) -> None:
+    def __init__(self, config: RunConfig, report: Callable[[RunReport, object], None]) -> None:
         super().__init__(config, report)
         self.step_filter = StepFilter()
         self.is_closing = False
@@ -230,12 +231,12 @@ class RunNavigator(WindowRunState):
     def add_breakpoint(self, text: str) -> None:
         """Add a typed condition at which Play stops. Raises `UsageError` if it is invalid."""
         self._breakpoints.add(ShownNames(self.config, self.stepper).parse_condition(text))
-        self.report("breakpoints_changed", self._breakpoints.texts)
+        self.report(RunReport.BREAKPOINTS_CHANGED, self._breakpoints.texts)
 
     def remove_breakpoint(self, text: str) -> None:
         """Remove the breakpoint with this text."""
         self._breakpoints.remove(text)
-        self.report("breakpoints_changed", self._breakpoints.texts)
+        self.report(RunReport.BREAKPOINTS_CHANGED, self._breakpoints.texts)
 
     def _set_goal(self, goal: RunGoal) -> None:
         """Make the run start moving toward a goal, unless the run has ended.
@@ -282,7 +283,7 @@ class RunNavigator(WindowRunState):
             if is_stop_found:
                 self._go_to_found_stop(goal)
             else:
-                self.report("looked_ahead", goal.searched_steps)
+                self.report(RunReport.LOOKED_AHEAD, goal.searched_steps)
 
     def _count_due_steps(self) -> float:
         """Return how many steps Play may take before it would get ahead of the window's clock.
@@ -395,7 +396,7 @@ class RunNavigator(WindowRunState):
         if is_reached or not self._can_go_on(goal):
             self.goal = None
         elif self.is_jumping:
-            self.report("progressed", stepper.position)
+            self.report(RunReport.PROGRESSED, stepper.position)
             with self.output.capture():
                 self.lookahead.keep_up(self.config, stepper)
 

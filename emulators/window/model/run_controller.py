@@ -50,6 +50,7 @@ from emulators.visualization.typed_actions import PerformedAction, perform_actio
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import RunNavigator
+from emulators.window.model.run_reports import RunReport
 from emulators.window.model.snapshot import Snapshot
 
 _APPROACH_SPEED = 5.0
@@ -103,14 +104,14 @@ class RunController(RunNavigator):
         if selection.device is not None:
             check_device_index(selection.device, len(self.stepper.emulator.ids))
         check_message_class(selection.class_name)
-        self.report("filter_checked", self.step_filter.with_selection(selection))
+        self.report(RunReport.FILTER_CHECKED, self.step_filter.with_selection(selection))
 
     def act_for_form(self, line: str) -> None:
         """Carry out the action of a form. An error is reported as `refused`, for the form."""
         try:
             self.act_as_typed(line)
         except UsageError as error:
-            self.report("refused", str(error))
+            self.report(RunReport.REFUSED, str(error))
 
     def set_live(self, on: bool, may_restart: bool) -> None:
         """Make the run live, or an ordinary one again. If the run has to start over, ask first."""
@@ -120,7 +121,7 @@ class RunController(RunNavigator):
         can_go_on = stepper.can_resume or not stepper.emulator.workload().needs_restart
         needs_restart = not on or not can_go_on
         if needs_restart and stepper.position > 0 and not may_restart:
-            self.report("restart_needed", on)
+            self.report(RunReport.RESTART_NEEDED, on)
         elif on:
             self.act_as_typed("live")
         else:
@@ -146,7 +147,7 @@ class RunController(RunNavigator):
         if stepper.ended:
             self.goal = None
         self._forget_next_stop()
-        self.report("acted", outcome.action.kind)
+        self.report(RunReport.ACTED, outcome.action.kind)
 
         is_visible = stepper.position != old_position or len(stepper.trace) != old_event_count
         if outcome.action.kind == "live":
@@ -283,7 +284,7 @@ class RunController(RunNavigator):
         """Write the current branch as a recording, with the bookmarks."""
         self.rebuild_if_closed()
         save_run(self.config, self.stepper, path)
-        self.report("saved", path)
+        self.report(RunReport.SAVED, path)
         note = f"Saved as {path}"
         if unplayed_note := describe_unplayed_bookmarks(self.stepper):
             note += f"; {unplayed_note}"
@@ -324,8 +325,8 @@ class RunController(RunNavigator):
             if path is None:
                 raise
             # The window asks for the program, so leave out the advice about the command line.
-            self.report("failed", getattr(error, "problem", str(error)))
-            self.report("program_missing", str(path))
+            self.report(RunReport.FAILED, getattr(error, "problem", str(error)))
+            self.report(RunReport.PROGRAM_MISSING, str(path))
             return
 
         self._replace_run(config, stepper, replayed_output)
@@ -346,7 +347,7 @@ class RunController(RunNavigator):
         self.snapshot_maker.start_run(stepper)
         self.snapshot_maker.remember_program(config, stepper.branch)
         self.snapshot_maker.shows_code = not runs_reference_solution(config)
-        self.report("config", config)
+        self.report(RunReport.CONFIG, config)
 
     def _go_to_opening_step(self, step: int | None, is_recording: bool) -> None:
         """Move a newly opened run to `step`, or to a default step if that is None.
@@ -384,15 +385,15 @@ def _create_stepper(
 
 
 def export_story(
-    story: Story, path: Path, shows_code: bool, report: Callable[[str, object], None]
+    story: Story, path: Path, shows_code: bool, report: Callable[[RunReport, object], None]
 ) -> None:
     """Export a stored story, or one that was made from a branch, and `report` to the window."""
     if path.suffix.lower() in SLIDE_FORMATS:  # Only the window's thread can paint slides.
-        report("slides_wanted", (story, path))
+        report(RunReport.SLIDES_WANTED, (story, path))
         return
     if not shows_code:
         story = structs.replace(story, sources=())
-    report("noted", export_run(story_to_data(story), path))
+    report(RunReport.NOTED, export_run(story_to_data(story), path))
 
 
 def export_run(data: dict[str, Any], path: Path) -> str:

@@ -19,6 +19,7 @@ from emulators.visualization.description import Failure, Step
 from emulators.visualization.lookahead import Lookahead, build_current_result
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.goals import RunGoal
+from emulators.window.model.run_reports import RunReport
 from emulators.window.model.snapshot_maker import SnapshotMaker
 
 _SEED_BITS = 32
@@ -27,8 +28,7 @@ _SEED_BITS = 32
 class WindowRunState:
     """Keeps a stepper, what its run has printed, and the goal to which it is moving.
 
-    `report` tells the window what has happened. It takes the name of a signal or a report that the
-    session knows, and a value.
+    `report` tells the window what has happened. It takes a `RunReport` and its value.
     """
 
     stepper: Stepper
@@ -36,7 +36,7 @@ class WindowRunState:
     edits: UndoHistory
     """Exists only once the run `is_loaded`."""
 
-    def __init__(self, config: RunConfig, report: Callable[[str, object], None]) -> None:
+    def __init__(self, config: RunConfig, report: Callable[[RunReport, object], None]) -> None:
         self.config = config
         self.report = report
         self.is_loaded = False
@@ -52,7 +52,7 @@ class WindowRunState:
 
     def show_note(self, text: str) -> None:
         """Ask the window to show a short message to the user."""
-        self.report("noted", text)
+        self.report(RunReport.NOTED, text)
 
     def describe_step(self, position: int) -> Step:
         """Return the description of a step of the current branch."""

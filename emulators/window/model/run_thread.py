@@ -32,6 +32,7 @@ from emulators.window.model.exploration import explore_from_here
 from emulators.window.model.goals import RunGoal
 from emulators.window.model.navigation import SLICE_SECONDS
 from emulators.window.model.run_controller import RunController
+from emulators.window.model.run_reports import RunReport
 from emulators.window.widgets.qt_helpers import signal
 
 ACTION_REQUESTS = ("act", "act_as_typed", "act_for_form", "deliver", "execute_typed", "set_live")
@@ -82,8 +83,8 @@ class RunThread(QObject):
     A request names a method of `RunController`, or one of the `_other_handlers`.
     """
 
-    reported = signal(str, object)
-    """Emitted with the name of a signal or a report that the session knows, and a value."""
+    reported = signal(object, object)
+    """Emitted with a `RunReport` and its value."""
 
     def __init__(
         self, config: RunConfig, path: Path | None = None, step: int | None = None
@@ -223,7 +224,7 @@ class RunThread(QObject):
                 request = self._wait_for_request()
         finally:
             self._close_run()
-            self._report("idle", self._request_count)
+            self._report(RunReport.IDLE, self._request_count)
 
     def _wait_for_request(self) -> ThreadRequest | None:
         """Block until there is something to do, and return it as a request.
@@ -297,10 +298,10 @@ class RunThread(QObject):
         is_running = controller.goal is not None and not controller.goal.has_destination
         if is_running != self._is_running:
             self._is_running = is_running
-            self._report("running", is_running)
+            self._report(RunReport.RUNNING, is_running)
         with self._condition:
             if controller.goal is None and not self._requests:
-                self._report("idle", self._request_count)
+                self._report(RunReport.IDLE, self._request_count)
 
     def _needs_snapshot(self, request: ThreadRequest) -> bool:
         """Return whether to send a snapshot after a request, although the run has more to do.
@@ -325,7 +326,7 @@ class RunThread(QObject):
         snapshot = controller.take_snapshot(is_slow)
         self._next_step_time = snapshot.next_time or 0
         self._is_snapshot_shown = False
-        self._report("snapshot", self._bookmarks.add_to_snapshot(snapshot))
+        self._report(RunReport.SNAPSHOT, self._bookmarks.add_to_snapshot(snapshot))
 
     def _close_run(self) -> None:
         """Close the run and its copies, which only this thread may do."""
@@ -342,12 +343,12 @@ class RunThread(QObject):
             function()
         except UsageError as error:
             self._controller.pause()
-            self._report("failed", str(error))
+            self._report(RunReport.FAILED, str(error))
         except (Exception, Unresponsive) as error:
             self._controller.pause()
-            self._report("failed", f"this could not be done: {describe(error)}")
+            self._report(RunReport.FAILED, f"this could not be done: {describe(error)}")
 
-    def _report(self, name: str, value: object = None) -> None:
+    def _report(self, report: RunReport, value: object = None) -> None:
         """Pass a report to the window's thread, unless the window has already been destroyed."""
         with contextlib.suppress(RuntimeError):
-            self.reported.emit(name, value)
+            self.reported.emit(report, value)

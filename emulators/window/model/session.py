@@ -25,11 +25,12 @@ from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Story
-from emulators.window.key_listener import BACK, SPACE, STEP
+from emulators.window.key_listener import RemoteKey
 from emulators.window.model import refusals
 from emulators.window.model.answers import Question
 from emulators.window.model.garbage_collector import get_garbage_collector
 from emulators.window.model.playback import Playback, PlaySpeed, is_menu_or_dialog_open
+from emulators.window.model.run_reports import RunReport
 from emulators.window.model.run_thread import ACTION_REQUESTS, RunThread, is_slow_enough_to_animate
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
@@ -145,9 +146,9 @@ class Session(QObject):
         self._requested_speed = PlaySpeed(0)
 
         self._remote = PresenterRemote(
-            step=partial(self._remote_key_pressed.emit, STEP),
-            back=partial(self._remote_key_pressed.emit, BACK),
-            space=partial(self._remote_key_pressed.emit, SPACE),
+            step=partial(self._remote_key_pressed.emit, RemoteKey.STEP),
+            back=partial(self._remote_key_pressed.emit, RemoteKey.BACK),
+            space=partial(self._remote_key_pressed.emit, RemoteKey.SPACE),
             failed=self._remote_failed.emit,
         )
         self._duplicate_keys = DuplicateKeys()
@@ -222,7 +223,7 @@ class Session(QObject):
         `listener` says who saw the key press: "window" or "remote". If both report the same press,
         the second report is ignored.
         """
-        direction = STEP if forwards else BACK
+        direction = RemoteKey.STEP if forwards else RemoteKey.BACK
         if self._remote.is_listening and not self._duplicate_keys.is_new(listener, direction):
             return
         if self.snapshot is not None and self.snapshot.captions:
@@ -454,9 +455,9 @@ class Session(QObject):
         is_typing = isinstance(QApplication.focusWidget(), QLineEdit)
         if is_typing or is_menu_or_dialog_open():
             return
-        if key == SPACE and QApplication.activeWindow() is not None:
+        if key == RemoteKey.SPACE and QApplication.activeWindow() is not None:
             return  # The window has its own shortcut for this key.
-        self.turn_page(forwards=key != BACK, listener="remote")
+        self.turn_page(forwards=key != RemoteKey.BACK, listener="remote")
 
     # -- requests and reports
 
@@ -475,27 +476,27 @@ class Session(QObject):
             self.is_busy = is_busy
             self.busy.emit(is_busy)
 
-    @pyqtSlot(str, object)
-    def _on_report(self, name: str, value: Any) -> None:
+    @pyqtSlot(object, object)
+    def _on_report(self, report: RunReport, value: Any) -> None:
         """Handle a report from the run. Most are just passed on, as the signal of the same name."""
         if self._is_closed:
             return
-        match name:
-            case "snapshot":
+        match report:
+            case RunReport.SNAPSHOT:
                 self._on_snapshot(value)
-            case "config":
+            case RunReport.CONFIG:
                 self._on_run_opened(value)
-            case "idle":
+            case RunReport.IDLE:
                 self._on_idle(value)
-            case "filter_checked":
+            case RunReport.FILTER_CHECKED:
                 self.set_filter(value)
-            case "searched":
+            case RunReport.SEARCHED:
                 self.searched_states = value
-            case "running":
+            case RunReport.RUNNING:
                 self.is_running = value
                 self.running.emit(value)
             case _:
-                getattr(self, name).emit(value)
+                getattr(self, report).emit(value)
 
     def _on_snapshot(self, snapshot: Snapshot) -> None:
         """Adopt a new snapshot, let the views show it, and then let the run go on."""

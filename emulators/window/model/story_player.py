@@ -20,6 +20,7 @@ from emulators.visualization.sentences import collect_device_names
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Caption, Story
 from emulators.window.model.run_controller import export_story
+from emulators.window.model.run_reports import RunReport
 from emulators.window.model.snapshot import (
     NO_BRANCH,
     NO_STEP,
@@ -69,8 +70,8 @@ class StoryPlayer(QObject):
     It works in the window's thread. A request names one of its methods.
     """
 
-    reported = signal(str, object)
-    """Emitted with the name of a signal or a report that the session knows, and a value."""
+    reported = signal(object, object)
+    """Emitted with a `RunReport` and its value."""
     _requested = signal(int, str, object)
 
     def __init__(self, story: Story) -> None:
@@ -127,15 +128,17 @@ class StoryPlayer(QObject):
         try:
             handler(*arguments)
         except UsageError as error:
-            self.reported.emit("failed", str(error))
+            self.reported.emit(RunReport.FAILED, str(error))
         self._report_if_idle(request_number)
 
     def _refuse(self, *arguments: object) -> None:
-        self.reported.emit("noted", "This run is a recording: you can watch it, but not change it")
+        self.reported.emit(
+            RunReport.NOTED, "This run is a recording: you can watch it, but not change it"
+        )
 
     def _report_if_idle(self, request_number: int) -> None:
         if not self._timer.isActive():
-            self.reported.emit("idle", request_number)
+            self.reported.emit(RunReport.IDLE, request_number)
 
     # -- requests
 
@@ -168,7 +171,7 @@ class StoryPlayer(QObject):
         else:
             has_more_steps = self._position.step < self._last_step
             advice = "; press Space to continue" if has_more_steps else ""
-            self.reported.emit("noted", f"This is the last caption{advice}")
+            self.reported.emit(RunReport.NOTED, f"This is the last caption{advice}")
 
     def go_one_step(self, forwards: bool) -> None:
         """Go to the next or the previous step that passes the filter, but not past a caption."""
@@ -211,7 +214,7 @@ class StoryPlayer(QObject):
         if stop is not None:
             self._move_toward(stop, forwards=True)
         elif self._move_toward(self._last_step, forwards=True):
-            self.reported.emit("noted", f"device {index} did nothing more")
+            self.reported.emit(RunReport.NOTED, f"device {index} did nothing more")
 
     def go_to(self, position: int) -> None:
         """Go to the step with this number, or to the closest one that the story has."""
@@ -229,13 +232,13 @@ class StoryPlayer(QObject):
         """
         interval_ms = round(1000 / speed) if speed else 0
         self._timer.start(interval_ms)
-        self.reported.emit("running", True)
+        self.reported.emit(RunReport.RUNNING, True)
 
     def pause(self) -> None:
         """Stop playing."""
         if self._timer.isActive():
             self._timer.stop()
-            self.reported.emit("running", False)
+            self.reported.emit(RunReport.RUNNING, False)
 
     def use_filter(self, stops: StepFilter) -> None:
         """Choose the filter that says at which steps the story stops."""
@@ -275,7 +278,7 @@ class StoryPlayer(QObject):
         if is_reached and is_start_or_end and not is_adjacent:
             device_names = collect_device_names(step.devices)
             note = describe_failed_search(step_filter, device_names, origin, forwards)
-            self.reported.emit("noted", note)
+            self.reported.emit(RunReport.NOTED, note)
 
     def _move_toward(self, step: int, forwards: bool) -> bool:
         """Go to a step and return True, or stop at a caption on the way and return False."""
@@ -360,7 +363,7 @@ class StoryPlayer(QObject):
             is_answered=page is not None and page.is_answered,
             captions=story.captions,
         )
-        self.reported.emit("snapshot", snapshot)
+        self.reported.emit(RunReport.SNAPSHOT, snapshot)
 
     def _list_messages_in_transit(self, step: Step) -> tuple[MessageInTransit, ...]:
         """Return the messages in transit at the current step. A story knows no arrival times."""

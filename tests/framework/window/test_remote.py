@@ -17,7 +17,7 @@ from emulators.window.presenter_remote import (
     PresenterRemote,
     find_unavailable_reason,
 )
-from emulators.workers.process import WorkerProcess
+from emulators.workers.process import ProcessExited, WorkerProcess
 from tests.framework.window.window_helpers import Heard, settled, wait
 
 
@@ -58,7 +58,7 @@ class InThisProcess:
 
     def close(self):
         self.is_closed = True
-        self.reports.put("a process has ended")
+        self.reports.put(ProcessExited(0))
 
 
 @pytest.fixture(autouse=True)
