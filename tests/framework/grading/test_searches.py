@@ -105,6 +105,11 @@ class Unfinished(Chat):
         self.medium.wait_for_message()
         todo("Unfinished.run: remember the word")
 
+class Unwritten(Chat):
+    def run(self):
+        self.medium.wait_for_message()
+        raise NotImplementedError
+
 class HasLaterTask(Chat):
     def run(self):
         todo("HasLaterTask.greet: say hello")
@@ -676,6 +681,11 @@ def test_a_program_that_misses_a_goal_at_a_todo_is_not_implemented_yet(search):
     verdict = search(held("a"), goals=[heard(1, "a")], algorithm="Unfinished")
     assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
     assert "remember the word" in verdict.happened
+
+
+def test_not_implemented_error_in_a_search_is_not_implemented_yet(search):
+    verdict = search(held("a"), "none", algorithm="Unwritten")
+    assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
 
 
 def test_a_todo_in_a_part_of_another_case_costs_nothing(search):
