@@ -30,8 +30,8 @@ class Verdict(Struct):
 class Run(Struct):
     """A run for the student to look at."""
 
-    page: str
-    """The page that plays the run."""
+    data: str
+    """The JSON that the site's player reads."""
     step: int | None = None
     """The step at which the player opens."""
     handle: str = ""

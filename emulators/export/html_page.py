@@ -9,16 +9,13 @@ from typing import Any
 import msgspec
 
 from emulators.events.wording import wording_of
-from emulators.explanation.answer import Why
 from emulators.scenarios.fault_kinds import NETWORK_FAULT_EVENTS
 from emulators.visualization.causes import DEVICE_ACTION_KINDS
 from emulators.visualization.description import STRUCTURAL_FAULT_KINDS
 from emulators.visualization.diagram.events import ERROR_KINDS, KINDS_WITHOUT_MARKER
 from emulators.visualization.failure.chain_focus import HIGHLIGHTED_FAULTS
 from emulators.visualization.history import ON_ARROW_KINDS
-from emulators.visualization.packing import pack_description
 from emulators.visualization.sentences import LABELED_ACTIONS
-from emulators.visualization.story import Story, illustrate_story
 
 PLAYER_PATH = Path(__file__).with_name("player.html")
 """The page as it is built from `web/player/`, with placeholders for its data."""
@@ -34,25 +31,8 @@ PLAYER_EVENT_KINDS = {
 }
 """The `EventKinds` of web/player/src/description.ts, so that the page keeps no list of faults."""
 
-_PLAYER_KEYS = ("story", "why", "playing")
+_PLAYER_KEYS = ("story", "why")
 _JSON_ESCAPES = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026"}
-
-
-def render_story_page(story: Story, why: Why | None = None, playing: object = None) -> str:
-    """Return the HTML page for a story.
-
-    `why` explains the story's failure. `playing` is what the site needs to let the user act in it.
-    """
-    data = {
-        "title": story.title,
-        "about": story.about,
-        "story": pack_description(illustrate_story(story)),
-    }
-    if playing is not None:
-        data["playing"] = pack_description(playing)
-    if why is not None:
-        data["why"] = why.as_dict()
-    return render_page(data)
 
 
 def render_page(data: dict[str, Any]) -> str:
@@ -65,7 +45,11 @@ def render_page(data: dict[str, Any]) -> str:
 
 def render_player() -> str:
     """Return the page without a run. Its data takes the place of ``DATA`` in ``>DATA<``."""
-    template = PLAYER_PATH.read_text(encoding="utf-8")
+    return insert_event_kinds(PLAYER_PATH.read_text(encoding="utf-8"))
+
+
+def insert_event_kinds(template: str) -> str:
+    """Return a built player, this one or the website's, with `PLAYER_EVENT_KINDS` filled in."""
     return template.replace(">KINDS<", f">{encode_json_for_html(PLAYER_EVENT_KINDS)}<")
 
 

@@ -29,7 +29,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES
 from emulators.Device import Device
 from emulators.export.captioned_run import load_captioned_run
-from emulators.export.html_page import render_page
+from emulators.export.html_page import encode_player_data
 from emulators.export.repeated_run import run_again
 from emulators.export.run_data import story_to_data
 from emulators.grading.cases.case import Case
@@ -127,8 +127,8 @@ def collect_site_content(
     for number in numbers:
         example_path = ""
         if example := _load_or_record_example(number):
-            example_path = f"lectures/{number}.html"
-            files[example_path] = render_page(example).encode()
+            example_path = f"lectures/{number}.example.json"
+            files[example_path] = encode_player_data(example).encode()
         lecture = _build_lecture(number, given, example_path)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
         entries.append(_build_entry(lecture, given))

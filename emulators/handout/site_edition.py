@@ -19,10 +19,12 @@ import msgspec
 from emulators.base.clutter import find_paths
 from emulators.base.usage_error import UsageError
 from emulators.course.update.transaction import apply_file_changes
+from emulators.export.html_page import insert_event_kinds
 
 PAGE_FOLDER = "emulators/export/site/"
-"""The folder of the framework that holds the built page, with its scripts and its style sheet."""
+"""The folder of the framework that holds the built page, with its code and its player."""
 _INDEX_FILE = "index.html"
+_PLAYER_FILE = "player.html"
 _WORKER_FILE = "worker.js"
 _COURSE_FILE = "course.json"
 """Its presence also marks a folder as a site."""
@@ -37,13 +39,15 @@ _FIRST_RELEASE_FILES = {"example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictu
 """Files that only a site of the first release has."""
 
 
-def select_page_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Pick the page and its code from the `given` files of a handout, by their site paths."""
-    return {
+def prepare_page_files(given: Mapping[str, bytes]) -> dict[str, bytes]:
+    """Take the page and its code from the `given` files of a handout, by their site paths."""
+    files = {
         path.removeprefix(PAGE_FOLDER): content
         for path, content in given.items()
         if path.startswith(PAGE_FOLDER)
     }
+    files[_PLAYER_FILE] = insert_event_kinds(files[_PLAYER_FILE].decode()).encode()
+    return files
 
 
 def build_edition(course: Mapping[str, object], files: Mapping[str, bytes]) -> dict[str, bytes]:

@@ -19,7 +19,7 @@ from emulators.visualization.sentences import collect_device_names
 
 
 class Offer(Struct, frozen=True):
-    """An entry in the menu of a device. web/player/src/offers.ts reads these fields."""
+    """An entry in the menu of a device. web/site/src/player/offers.ts reads these fields."""
 
     title: str
     line: str

@@ -7,6 +7,7 @@ puts the student's files in place, watches the program, and passes each request 
 - `checklist` tests the cases of a task, and shows one of its `failed_runs` or `sample_runs`.
 - `interactive_runs` repeats a run with an action of the student, and `why_requests` explains one.
   Nothing is kept between two requests, so the page sends the run along, as one of the `handles`.
+- `player_data` encodes a run for the player.
 
 `emulators.handout` builds the site itself.
 """

@@ -26,7 +26,6 @@ from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.explanation.answer import Why
-from emulators.export.html_page import render_story_page
 from emulators.export.repeated_run import replay_with_recorder
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import RunConfig
@@ -43,8 +42,8 @@ from emulators.website.messages import (
     UpdateCallback,
     ignore_update,
 )
+from emulators.website.player_data import encode_story, encode_story_with_menus
 from emulators.website.site_host import SiteHost
-from emulators.website.site_page import render_site_page
 
 _MAX_EVENTS_OF_PLAIN_RUN = 2_000
 """The limit for the picture of a run that has neither a failure nor a score to explain."""
@@ -144,7 +143,7 @@ def _attach_run(result: CommandResult) -> tuple[CommandSummary, Run | None]:
 
     captioned_story = getattr(result, "captioned", None)  # Only the result of `watch` has one.
     if captioned_story is not None:
-        return ending, Run(render_story_page(captioned_story))
+        return ending, Run(encode_story(captioned_story))
     recorded_run = result.recorded
     if recorded_run is None or result.table is not None:  # In a table, each row leads to its run.
         return ending, None
@@ -175,12 +174,12 @@ def _replay(
         story = recorder.build_story(result, verdict_of(result))
     if result.departure:  # The run cannot be repeated, so the student cannot act in it either.
         warn(f"the picture ends early: {result.departure}")
-        return ending, Run(render_story_page(story))
+        return ending, Run(encode_story(story))
     if ending.tone != GOOD:
         hint, location = find_hint_and_location(result.emulator)
         ending = ending._replace(hint=ending.hint or hint, place=ending.place or location)
-    page = render_site_page(story, why)
-    return ending, Run(page, handle=make_handle(recording, checks, exercises))
+    data = encode_story_with_menus(story, why)
+    return ending, Run(data, handle=make_handle(recording, checks, exercises))
 
 
 def _convert_table(result: CommandResult) -> Table | None:

@@ -28,7 +28,7 @@ from emulators.grading.outcome import Evidence
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.website.handles import make_handle
-from emulators.website.site_page import render_site_page
+from emulators.website.player_data import encode_story_with_menus
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -136,7 +136,7 @@ def render_failed_run(
         handle = make_handle(evidence.recording, evidence.checks)
     else:
         return None
-    return Run(render_site_page(story, why), step=story.start, handle=handle)
+    return Run(encode_story_with_menus(story, why), step=story.start, handle=handle)
 
 
 def record_run(config: RunConfig, recorder: RunRecorder) -> tuple[GradedRun, str]:

@@ -165,7 +165,7 @@ def _build_outcome(
         introduction.append("Here is how the run ends")
     verdict.text = ". ".join([*introduction, verdict.text])
     tell(Judged(verdict))  # The page of a failed run needs an explanation, which may take long.
-    return Outcome(verdict, Run(run.render_page(), step=opening_step, handle=str(run.handle)))
+    return Outcome(verdict, Run(run.encode_page(), step=opening_step, handle=str(run.handle)))
 
 
 # -- the effect of an action. In each function, `effects` are the events from the action on.

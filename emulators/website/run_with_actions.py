@@ -40,7 +40,7 @@ from emulators.visualization.lookahead import build_current_result
 from emulators.visualization.sentences import collect_device_names, to_plain_text
 from emulators.visualization.story import Story
 from emulators.website.handles import MAX_SHOWN_EVENTS, HandleEdit, RunHandle
-from emulators.website.site_page import render_site_page
+from emulators.website.player_data import encode_story_with_menus
 
 STEPS_BEHIND = 2_000
 """How many steps a page has before the one at which it opens."""
@@ -176,14 +176,14 @@ class RunWithActions:
         """Whether the run has come to an end."""
         return self._final_result is not None
 
-    def render_page(self) -> str:
+    def encode_page(self) -> str:
         """Return the page, with any failure explained. If the run is over, print its report."""
         device_names = self.device_names
         action_labels = []
         for entry in self.handle.actions:
             description = with_names(describe_action(entry.action), device_names)
             action_labels.append((entry.first_shown_step, entry.action.kind, description))
-        return render_site_page(
+        return encode_story_with_menus(
             self._story,
             self._explain_and_report(),
             action_labels,

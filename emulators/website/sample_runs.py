@@ -17,7 +17,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.program import default_device_count
 from emulators.website.failed_runs import record_run
-from emulators.website.site_page import render_site_page
+from emulators.website.player_data import encode_story_with_menus
 
 _GOOD_DEVICE_COUNTS = range(3, 6)
 """The numbers of devices that a picture shows best."""
@@ -153,4 +153,4 @@ def _render_sample(config: RunConfig, may_fail: bool) -> Run | None:
         if not end.lights:  # No property was checked, so only the cases have tested the program.
             passed_end = replace(end, tone=GOOD, detail="the program passed the checks")
             story = replace(story, steps=(*earlier_steps, passed_end))
-    return Run(render_site_page(story), handle=handle)
+    return Run(encode_story_with_menus(story), handle=handle)

@@ -1,6 +1,6 @@
 """Answers the "why" questions that a student asks in the player.
 
-Each class here is one kind of question, as web/player/src/questions.ts sends it.
+Each class here is one kind of question, as web/site/src/player/questions.ts sends it.
 """
 
 from __future__ import annotations

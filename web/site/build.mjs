@@ -1,11 +1,12 @@
 /**
- * Builds the site's page and scripts into the Python package, from where `site` copies them.
- * With --tests, it builds the tests into build/ instead.
+ * Builds the site's page, scripts and player into the Python package, from where `site` copies
+ * them. With --tests, it builds the tests into build/ instead.
  */
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "esbuild";
+import { buildPlayerPage } from "../player/page_builder.mjs";
 
 const ROOT = import.meta.dirname;
 const OUTPUT_FOLDER = join(ROOT, "../../emulators/export/site");
@@ -54,6 +55,7 @@ async function buildSite() {
   for (const name of Object.keys(files)) files[name] = BANNER + files[name];
   const chunks = Object.keys(files).filter((name) => name.startsWith("chunk"));
   files["index.html"] = buildIndex(earlyScript, chunks);
+  files["player.html"] = await buildPlayer();
   files["licences.txt"] = collectLicences(sourcePaths);
 
   rmSync(OUTPUT_FOLDER, { recursive: true, force: true });
@@ -113,6 +115,16 @@ function buildIndex(earlyScript, chunks) {
   // A script that came after the style sheet would have to wait for it.
   const position = html.indexOf('<link rel="stylesheet"');
   return `${html.slice(0, position)}${tags.join("\n")}\n${html.slice(position)}`;
+}
+
+/** Return the page that plays a run in the site's frame. */
+function buildPlayer() {
+  const folder = join(ROOT, "src/player");
+  const read = (name) => readFileSync(join(folder, name), "utf8");
+  return buildPlayerPage(join(folder, "main.ts"), {
+    extraStyle: read("frame.css") + read("pictures.css"),
+    extraHtml: read("frame.html"),
+  });
 }
 
 /** Return the licence notices of the npm packages that some source files belong to. */

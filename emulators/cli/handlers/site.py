@@ -28,8 +28,8 @@ from emulators.handout.site_content import collect_site_content
 from emulators.handout.site_edition import (
     build_edition,
     check_folder,
+    prepare_page_files,
     read_site_lectures,
-    select_page_files,
     write_edition,
 )
 from emulators.handout.site_python import build_python_files
@@ -95,7 +95,7 @@ def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     check_own_solutions(numbers)
     course, content_files = collect_site_content(numbers, student_files)
     python_files = build_python_files(student_files, folder)
-    page_files = select_page_files(student_files)
+    page_files = prepare_page_files(student_files)
     files = build_edition(course, python_files | page_files | content_files)
     write_edition(folder, files)
     for warning in warnings:

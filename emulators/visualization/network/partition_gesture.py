@@ -1,6 +1,6 @@
 """The gesture that partitions the network: a stroke of the mouse, and the groups that it separates.
 
-web/player/src/stroke.ts does the same for a page.
+web/site/src/player/stroke.ts does the same for a page.
 """
 
 from __future__ import annotations

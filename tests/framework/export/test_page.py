@@ -76,12 +76,17 @@ def hostile(tmp_path_factory):
     return exported(tmp_path_factory.mktemp("talk"), HOSTILE)
 
 
-def test_the_built_player_is_that_of_its_sources():
+@pytest.mark.parametrize(
+    ("folder", "page"), [("player", "player.html"), ("site", "site/player.html")]
+)
+def test_the_built_player_is_that_of_its_sources(folder, page):
     digest = hashlib.sha256()
     for file in sorted((ROOT / "web" / "player" / "src").iterdir(), key=lambda path: path.name):
         digest.update(file.read_bytes().replace(b"\r\n", b"\n"))
-    built = (ROOT / "emulators/export/player.html").read_text(encoding="utf-8")
-    assert digest.hexdigest()[:16] in built, "type: cd web/player && npm install && npm run build"
+    built = (ROOT / "emulators/export" / page).read_text(encoding="utf-8")
+    assert digest.hexdigest()[:16] in built, (
+        f"type: cd web/{folder} && npm install && npm run build"
+    )
 
 
 def test_typescript_has_no_list_of_faults():

@@ -7,8 +7,11 @@ import pytest
 
 from emulators.cli.handlers.site import write_site
 from emulators.course.catalog import using_course
+from emulators.export.html_page import PLAYER_EVENT_KINDS, encode_json_for_html
 from emulators.grading.cases.suite_files import list_lectures_with_suites
 from emulators.grading.cases.suites import load_cases
+from emulators.visualization.packing import unpack_description
+from emulators.visualization.story import Story
 from tests.framework.handout.courses import (
     append,
     files_of_site,
@@ -233,7 +236,13 @@ def test_only_the_help_and_pages_that_links_lead_to_are_on_the_site(files, shown
 
 
 def test_a_run_of_the_template_has_as_many_devices_as_its_lecture_needs(files, shown):
-    assert re.search(rb"<title>Greeter: [^<]*4 devices", files[shown[43]["watch"]])
+    story = unpack_description(json.loads(files[shown[43]["watch"]])["story"], [Story])
+    assert story.title == "Greeter"
+    assert "4 devices" in story.about
+
+
+def test_the_player_has_the_kinds_of_events(files):
+    assert encode_json_for_html(PLAYER_EVENT_KINDS) in files["player.html"].decode()
 
 
 @pytest.mark.content

@@ -8,7 +8,7 @@ from emulators.visualization.device_menu import Offer
 from emulators.visualization.packing import unpack_description
 from emulators.visualization.story import Story
 from emulators.website import answer
-from emulators.website.site_page import Playing
+from emulators.website.player_data import Playing
 
 PING_PONG = "--lecture 0 --algorithm PingPong"
 
@@ -27,7 +27,7 @@ def act(outcome, step, kind, *subjects):
 
 
 def data_of(outcome):
-    return json.loads(outcome["run"]["page"].partition('id="run">')[2].partition("</script>")[0])
+    return json.loads(outcome["run"]["data"])
 
 
 def story(outcome):

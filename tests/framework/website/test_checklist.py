@@ -109,7 +109,7 @@ def test_a_right_program_passes_and_is_shown_at_work_without_its_prints(write, c
     checked = check("first", "second")
     assert (checked.verdict["text"], checked.verdict["tone"]) == ("All 2 cases pass.", "good")
     assert checked.results["second"]["lookedAt"] == "8 runs, sync and async, 2 to 3 devices"
-    assert "3 devices" in checked.run["page"]
+    assert "3 devices" in checked.run["data"]
     assert checked.run["handle"]
     assert story({"run": checked.run}).steps[-1].tone == "good"
     assert capsys.readouterr().out == ""

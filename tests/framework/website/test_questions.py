@@ -5,8 +5,9 @@ import json
 import msgspec
 import pytest
 
+from emulators.visualization.packing import unpack_description
 from emulators.website import answer
-from tests.framework.export.window_and_page_texts import story_in
+from tests.framework.export.window_and_page_texts import KINDS
 from tests.framework.website.page import act, ask, data_of, do, lines_of
 
 PROGRAM = """from emulators.Device import Device
@@ -49,7 +50,7 @@ def why(outcome, step, **question):
 
 
 def receiver(outcome, step):
-    return story_in(outcome["run"]["page"]).steps[step].devices[0]
+    return unpack_description(data_of(outcome)["story"], KINDS).steps[step].devices[0]
 
 
 def test_a_value_leads_to_the_step_that_wrote_it_and_its_message_to_the_sender(outcome):

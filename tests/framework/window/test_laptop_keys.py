@@ -62,7 +62,8 @@ def test_the_first_key_of_every_action_is_on_a_laptop():
 
 
 def test_the_keys_that_an_html_replay_shows_are_on_a_laptop():
-    page = (ROOT / "web/player/src/page.html").read_text(encoding="utf-8")
+    files = ("web/player/src/page.html", "web/site/src/player/frame.html")
+    page = "".join((ROOT / file).read_text(encoding="utf-8") for file in files)
     keys = re.findall(r'aria-keyshortcuts="(.*?)"', page.replace("Control+", "Ctrl+"))
     assert len(keys) > 10
     assert [key for key in keys if not is_on_a_laptop(key)] == []

@@ -1,6 +1,6 @@
 /**
  * The player: the current step of a story, the ways to move to another one, and the update of all views.
- * controls.ts connects it to buttons and keys. site_player.ts extends it for the course's website.
+ * controls.ts connects it to buttons and keys. The course's website extends it in `web/site/src/player/`.
  */
 
 import { Clock, type PlaybackPosition } from "./clock";

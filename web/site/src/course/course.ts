@@ -59,7 +59,7 @@ export interface Lecture {
   tasks: Task[];
   /** The code that the template builds on, by path. */
   given: Record<string, string>;
-  /** The path of the page that plays an example run. It is empty if there is no example. */
+  /** The path of an example run's data for the player. It is empty if there is no example. */
   watch: string;
   /** A sentence about the cases that students do not get. It is empty if they get all. */
   hidden: string;

@@ -5,7 +5,7 @@
 
 import { isFrontPageUrl, showView } from "../current_view.js";
 import { getOwnEdition, hasServiceWorker } from "./edition.js";
-import { prefetchText } from "./files.js";
+import { PLAYER_FILE, prefetchText } from "./files.js";
 import {
   bypassCaches,
   CACHE_BYPASS_PARAMETER,
@@ -41,7 +41,12 @@ async function leaveOutdatedPage(): Promise<void> {
 function prefetchFirstView(): void {
   const { files } = getOwnEdition();
   const lecture = hashParameters.get("lecture");
-  for (const file of ["course.json", `lectures/${lecture}.json`, `lectures/${lecture}.html`]) {
+  const lectureFiles = [
+    `lectures/${lecture}.json`,
+    `lectures/${lecture}.example.json`,
+    PLAYER_FILE,
+  ];
+  for (const file of ["course.json", ...(lecture === null ? [] : lectureFiles)]) {
     if (file in files) prefetchText(file);
   }
 }

@@ -6,6 +6,9 @@ import { download } from "./server.js";
 /** The name of the course's cache. Its keys are URLs, so editions share their unchanged files. */
 export const CACHE_NAME = `course at ${SITE_ROOT}`;
 
+/** The page of the player, without a run. */
+export const PLAYER_FILE = "player.html";
+
 /** The text of each prefetched file, or undefined if its download has failed. */
 type PrefetchedTexts = Map<string, Promise<string | undefined>>;
 

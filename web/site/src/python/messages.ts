@@ -25,8 +25,8 @@ export interface Verdict {
 
 /** A run to show. */
 export interface Run {
-  /** The HTML of a player with this run. */
-  page: string;
+  /** The JSON that the player reads. It is escaped so that it can stand in a script element. */
+  data: string;
   /** The step at which the player opens. With null, the player chooses. */
   step: number | null;
   /** All that Python needs to repeat the run. It is empty if the student cannot act in the run. */

@@ -1,6 +1,6 @@
 /** The card with the code: one tab for the student's program, and one for the given files. */
 
-import type { LineMark } from "../../../player/src/site_messages.js";
+import type { LineMark } from "../player/messages.js";
 import type { CompletionTable, Lecture, Task } from "../course/course.js";
 import { getElement } from "../elements.js";
 import { getFileName } from "../paths.js";

@@ -1,14 +1,8 @@
 /** The stage holds the frame in which the player shows a run, and exchanges messages with it. */
 
-import {
-  FRAME_NAME_PREFIX,
-  type FromPlayer,
-  type LineMark,
-  type Opening,
-  type ToPlayer,
-} from "../../../player/src/site_messages.js";
 import { createButton, createElement } from "../elements.js";
-import { fetchText } from "../offline/files.js";
+import { fetchText, PLAYER_FILE } from "../offline/files.js";
+import type { FromPlayer, LineMark, Opening, ToPlayer } from "../player/messages.js";
 import type { Action, Answer, Run } from "../python/messages.js";
 
 /** How long the previous run stays on top, if a loaded player never reports that it has drawn. */
@@ -30,9 +24,11 @@ export interface StageListener {
 
 export class Stage {
   #frame: HTMLIFrameElement | null = null;
+  /** The player's page without a run, once it has been fetched. */
+  #playerPage: string | null = null;
   #canAct = false;
   #isBusy = false;
-  /** Counts the requests to show a page, so that a slow download cannot replace a later page. */
+  /** Counts the requests to show a run, so that a slow download cannot replace a later run. */
   #requestCount = 0;
   /** The player's view at the student's pending action. The next run's player restores it. */
   #savedView = "";
@@ -58,8 +54,7 @@ export class Stage {
     verdictText: string,
     verdictShowsFailure: boolean,
   ): void {
-    this.#requestCount++;
-    this.#openPlayer(run.page, {
+    void this.#loadAndOpen(async () => run.data, {
       step: run.step,
       verdictLine,
       verdictText,
@@ -70,17 +65,9 @@ export class Stage {
     });
   }
 
-  /** Fetch the page of an example run from the site's files, and play it. */
+  /** Fetch an example run from the site's files, and play it. */
   async showExample(file: string): Promise<void> {
-    this.#requestCount++;
-    const requestNumber = this.#requestCount;
-    const page = await fetchText(file).catch(() => null);
-    if (requestNumber !== this.#requestCount) return;
-    if (page === null) {
-      this.#showLoadFailure(() => this.showExample(file));
-      return;
-    }
-    this.#openPlayer(page, {
+    await this.#loadAndOpen(() => fetchText(file), {
       step: null,
       verdictLine: null,
       verdictText: "",
@@ -105,6 +92,27 @@ export class Stage {
     this.#send({ kind: "verdict gone" });
   }
 
+  /** Open the player once both its page and a run's data are there. */
+  async #loadAndOpen(loadData: () => Promise<string>, opening: Opening): Promise<void> {
+    this.#requestCount++;
+    const requestNumber = this.#requestCount;
+    const parts = await Promise.all([this.#loadPlayerPage(), loadData()]).catch(() => null);
+    if (requestNumber !== this.#requestCount) return;
+    if (parts === null) {
+      this.#showLoadFailure(() => this.#loadAndOpen(loadData, opening));
+      return;
+    }
+    const [page, data] = parts;
+    // The replacement is a function, because `$` would have a special meaning in a string.
+    const html = page.replace(">DATA<", () => `>${data}<`);
+    this.#openPlayer(html, opening);
+  }
+
+  async #loadPlayerPage(): Promise<string> {
+    this.#playerPage ??= await fetchText(PLAYER_FILE);
+    return this.#playerPage;
+  }
+
   #showLoadFailure(retry: () => void): void {
     this.#frame = null;
     this.listener.onMove([], false);
@@ -121,7 +129,7 @@ export class Stage {
   #openPlayer(html: string, opening: Opening): void {
     const frame = createElement("iframe", {
       title: "The run, step by step",
-      name: FRAME_NAME_PREFIX + JSON.stringify(opening),
+      name: JSON.stringify(opening),
     });
     frame.setAttribute("sandbox", "allow-scripts");
     frame.srcdoc = html;
@@ -161,7 +169,7 @@ export class Stage {
   }
 
   /**
-   * Handle a message from the player. Its page was generated next to a student's program, which may
+   * Handle a message from the player. Its data were generated next to a student's program, which may
    * have come from a link, so every field is validated despite its type.
    */
   #handleMessage(message: FromPlayer | null): void {

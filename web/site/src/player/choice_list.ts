@@ -1,13 +1,19 @@
 /** The card "Play the network". It lists the messages in transit, the devices and the links, each with its actions. */
 
-import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
-import { findStepWithDeliverableMessage, isRepair } from "./choices";
-import { NOBODY } from "./description";
-import { createButton, createElement, getElement, getSiblingIndex, hasFocusWithin } from "./elements";
-import type { ActionTarget } from "./network";
-import type { Player } from "./player";
-import { BACKWARD, FORWARD } from "./run";
-import { formatDeviceName } from "./sentences";
+import { NOBODY } from "../../../player/src/description.js";
+import {
+  createButton,
+  createElement,
+  getElement,
+  getSiblingIndex,
+  hasFocusWithin,
+} from "../../../player/src/elements.js";
+import type { ActionTarget } from "../../../player/src/network.js";
+import type { Player } from "../../../player/src/player.js";
+import { BACKWARD, FORWARD } from "../../../player/src/run.js";
+import { formatDeviceName } from "../../../player/src/sentences.js";
+import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons.js";
+import { findStepWithDeliverableMessage, isRepair } from "./choices.js";
 
 const SECTION_HEADINGS = ["Paused or held back", "Messages in transit", "Devices", "Links"];
 /** A run may be waiting for these actions, so they come first. The section is hidden while there are none. */

@@ -1,7 +1,7 @@
-/** The keys that work differently on the course's website than in a standalone player. controls.ts has the others. */
+/** The keys that work differently on the course's website. `web/player/src/controls.ts` has the others. */
 
-import { getElement, isEventWithin, normalizeKey } from "./elements";
-import type { SitePlayer } from "./site_player";
+import { getElement, isEventWithin, normalizeKey } from "../../../player/src/elements.js";
+import type { SitePlayer } from "./site_player.js";
 
 /** Listen for the site's keys. They are captured, so that they do not reach the shortcuts of the standalone player. */
 export function connectSiteKeys(player: SitePlayer): void {

@@ -1,4 +1,4 @@
-"""Renders the page of a run in which a student can act: the usual player, plus the device menus."""
+"""Encodes a run for the site's player: its story and, if a student can act, the device menus."""
 
 from __future__ import annotations
 
@@ -9,10 +9,11 @@ from msgspec import Struct
 
 from emulators.events.wording import format_action_title
 from emulators.explanation.answer import Why
-from emulators.export.html_page import render_story_page
+from emulators.export.html_page import encode_json_for_html
 from emulators.visualization.description import Refusal, Step
 from emulators.visualization.device_menu import Offer, list_offers
-from emulators.visualization.story import Story
+from emulators.visualization.packing import pack_description
+from emulators.visualization.story import Story, illustrate_story
 
 ActionLabel = tuple[int, str, str]
 """An action for the player: the first step that shows it, its kind, and its description."""
@@ -22,7 +23,7 @@ _MenuCache = dict[tuple[int, tuple[str, ...], tuple[Refusal, ...]], _Menu]
 
 
 class Playing(Struct, frozen=True):
-    """What a student can do in a story. web/player/src/offers.ts reads these fields by name."""
+    """What a student can do in a story. web/site/src/player/offers.ts reads these fields."""
 
     menus: tuple[tuple[_Menu, ...], ...]
     """For each step, the menu of each device."""
@@ -42,7 +43,17 @@ class Playing(Struct, frozen=True):
     """Each kind of action on a message, with the text of its button."""
 
 
-def render_site_page(
+def encode_story(story: Story, why: Why | None = None, playing: Playing | None = None) -> str:
+    """Return the JSON that web/site/src/player/main.ts reads. `why` explains the run's failure."""
+    data: dict[str, object] = {"story": pack_description(illustrate_story(story))}
+    if why is not None:
+        data["why"] = why.as_dict()
+    if playing is not None:
+        data["playing"] = pack_description(playing)
+    return encode_json_for_html(data)
+
+
+def encode_story_with_menus(
     story: Story,
     why: Why | None = None,
     actions: Sequence[ActionLabel] = (),
@@ -52,13 +63,13 @@ def render_site_page(
     undo: str = "",
     redo: str = "",
 ) -> str:
-    """Return the HTML page of a story, with the menus of its devices.
+    """Return a story as JSON for the player, with the menus of its devices.
 
     `why` explains the failure of the run. `Playing` describes the other parameters.
     """
     menus = tuple(_iter_menus(story.steps))
     playing = Playing(menus, tuple(actions), has_earlier, has_later, undo, redo)
-    return render_story_page(story, why, playing=playing)
+    return encode_story(story, why, playing)
 
 
 def _iter_menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { NOBODY, type Story } from "../src/description";
-import { LineMarker } from "../src/line_mark";
-import { Run } from "../src/run";
-import { createEmptyAnswer, type WhyLine } from "../src/why";
-import type { Answer } from "../src/why_card";
+import { NOBODY, type Story } from "../../player/src/description.js";
+import { Run } from "../../player/src/run.js";
+import { createEmptyAnswer, type WhyLine } from "../../player/src/why.js";
+import type { Answer } from "../../player/src/why_card.js";
+import { LineMarker } from "../src/player/line_mark.js";
 
 function createDevice(index: number, line: number, ...flags: string[]) {
   return { index, flags, place: { file: "own.py", line } };

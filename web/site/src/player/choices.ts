@@ -3,16 +3,21 @@
  * `emulators/simulation/faults/interventions.py` carries the actions out, and has the last word on what is allowed.
  */
 
-import { range } from "./collections";
+import { range } from "../../../player/src/collections.js";
 import {
   type Arrow, hasStopped, NOBODY, type RequestView, type Sentence, type SentencePart, type Step,
-} from "./description";
-import type { ActionTarget } from "./network";
-import { type DeviceMenuItem, parseCommand } from "./offers";
-import { areSeparated } from "./partitions";
-import type { Direction, Run } from "./run";
-import { createDevicePart, createMessagePart, createTextPart, formatDeviceName } from "./sentences";
-import type { Action } from "./site_messages";
+} from "../../../player/src/description.js";
+import type { ActionTarget } from "../../../player/src/network.js";
+import { areSeparated } from "../../../player/src/partitions.js";
+import type { Direction, Run } from "../../../player/src/run.js";
+import {
+  createDevicePart,
+  createMessagePart,
+  createTextPart,
+  formatDeviceName,
+} from "../../../player/src/sentences.js";
+import type { Action } from "./messages.js";
+import { type DeviceMenuItem, parseCommand } from "./offers.js";
 
 /** An action with the text of its button. */
 export interface ActionOption {

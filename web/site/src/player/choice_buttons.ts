@@ -2,11 +2,11 @@
  * Renders what can be done to a message, a device or a link. Both its menu and the list "Play the network" use this.
  */
 
-import type { ActionOption, Choice, StepChoices } from "./choices";
-import type { RequestView } from "./description";
-import { type Content, createButton, createElement, renderSentence, setRefusal } from "./elements";
-import { formatSentence } from "./sentences";
-import type { Action } from "./site_messages";
+import type { RequestView } from "../../../player/src/description.js";
+import { type Content, createButton, createElement, renderSentence, setRefusal } from "../../../player/src/elements.js";
+import { formatSentence } from "../../../player/src/sentences.js";
+import type { ActionOption, Choice, StepChoices } from "./choices.js";
+import type { Action } from "./messages.js";
 
 /** Carries out what the user chooses. */
 export interface ActionHandler {

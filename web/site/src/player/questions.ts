@@ -1,7 +1,7 @@
 /** The "why" questions that a student can ask at a step. `emulators/website/why_requests.py` answers them. */
 
-import { type DeviceView, hasStopped, type Step } from "./description";
-import type { Run } from "./run";
+import { type DeviceView, hasStopped, type Step } from "../../../player/src/description.js";
+import type { Run } from "../../../player/src/run.js";
 
 export type Question =
   /** Why does the last line of the state in `view` have its value? Python needs the view with all its fields. */

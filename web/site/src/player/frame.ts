@@ -2,9 +2,9 @@
  * Adapts the page to a frame of the course's website: adds the parts that only the site has, and fits texts into it.
  */
 
-import type { Caption, Step } from "./description";
-import { createButton, createElement, getElement } from "./elements";
-import { createTextPart, formatSentence } from "./sentences";
+import type { Caption, Step } from "../../../player/src/description.js";
+import { createButton, createElement, getElement } from "../../../player/src/elements.js";
+import { createTextPart, formatSentence } from "../../../player/src/sentences.js";
 
 /** The factors by which the texts above the pictures are scaled down. The style sheet sets a minimum size. */
 const TEXT_SCALES = [1, 0.9, 0.8, 0.7, 0.6];

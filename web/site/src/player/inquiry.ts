@@ -1,14 +1,20 @@
 /** Asking why on the course's website: the menus of questions, and the question that is waiting for Python's answer. */
 
-import { type DeviceView, type EventRow, NOBODY, type Sentence } from "./description";
-import { type Content, createButton, getElement, getSiblingIndex, renderSentence } from "./elements";
-import type { PopupMenu } from "./menu";
-import type { ActionTarget } from "./network";
-import type { Player } from "./player";
+import { type DeviceView, type EventRow, NOBODY, type Sentence } from "../../../player/src/description.js";
+import {
+  type Content,
+  createButton,
+  getElement,
+  getSiblingIndex,
+  renderSentence,
+} from "../../../player/src/elements.js";
+import type { PopupMenu } from "../../../player/src/menu.js";
+import type { ActionTarget } from "../../../player/src/network.js";
+import type { Player } from "../../../player/src/player.js";
+import { createMessagePart, formatDeviceName } from "../../../player/src/sentences.js";
 import {
   createMessageQuestion, listDeviceQuestions, listMessageQuestions, type Question, type QuestionOption,
-} from "./questions";
-import { createMessagePart, formatDeviceName } from "./sentences";
+} from "./questions.js";
 
 export interface InquiryHost {
   /** Send a question about the current step to Python. Return false if Python is busy. */

@@ -3,8 +3,14 @@
  * pixels. The Python counterpart is `emulators/visualization/network/partition_gesture.py`.
  */
 
-import { pairwise, sum } from "./collections";
-import { measureDistance, measureDistanceToSegment, moveTowards, type Point, type Segment } from "./geometry";
+import { pairwise, sum } from "../../../player/src/collections.js";
+import {
+  measureDistance,
+  measureDistanceToSegment,
+  moveTowards,
+  type Point,
+  type Segment,
+} from "../../../player/src/geometry.js";
 
 /** A shorter stroke is a slip of the hand. */
 const MIN_LENGTH = 45;

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import type { Point } from "../src/geometry";
-import { Stroke } from "../src/stroke";
+import type { Point } from "../../player/src/geometry.js";
+import { Stroke } from "../src/player/stroke.js";
 
 const COLUMN: Point[] = [[100, 0], [100, 60], [100, 120], [100, 180], [100, 240]];
 

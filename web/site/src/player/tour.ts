@@ -2,9 +2,9 @@
  * Plays a captioned run as a guided tour, which pauses wherever there is something to read. Times are in milliseconds.
  */
 
-import { clamp } from "./collections";
-import type { Player } from "./player";
-import { FORWARD } from "./run";
+import { clamp } from "../../../player/src/collections.js";
+import type { Player } from "../../../player/src/player.js";
+import { FORWARD } from "../../../player/src/run.js";
 
 /** The delay before the first move, and between checks whether a postponed move can be made. */
 const RETRY_DELAY = 400;

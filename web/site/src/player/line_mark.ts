@@ -2,13 +2,19 @@
  * Chooses the lines of the program that the site's editor highlights at a step, each with a note on what happens there.
  */
 
-import { compareTrueFirst } from "./collections";
-import { type DeviceView, type Failure, NOBODY, type SourceLocation, type Step } from "./description";
-import type { Run } from "./run";
-import { formatDeviceName } from "./sentences";
-import type { LineMark } from "./site_messages";
-import type { WhyLine } from "./why";
-import type { Answer } from "./why_card";
+import { compareTrueFirst } from "../../../player/src/collections.js";
+import {
+  type DeviceView,
+  type Failure,
+  NOBODY,
+  type SourceLocation,
+  type Step,
+} from "../../../player/src/description.js";
+import type { Run } from "../../../player/src/run.js";
+import { formatDeviceName } from "../../../player/src/sentences.js";
+import type { WhyLine } from "../../../player/src/why.js";
+import type { Answer } from "../../../player/src/why_card.js";
+import type { LineMark } from "./messages.js";
 
 /** What a device does at the line of an event, by the kind of event. Other kinds have no line. */
 const EVENT_NOTES: Record<string, string> = {

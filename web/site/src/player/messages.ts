@@ -2,12 +2,7 @@
  * The messages between the course's website and the player in its frame. The other side is `web/site/src/screen/stage.ts`.
  */
 
-import type { Why } from "./why";
-
-/**
- * The site names its frame with this prefix and an `Opening` as JSON, so that the very first picture is the right one.
- */
-export const FRAME_NAME_PREFIX = "site:";
+import type { Why } from "../../../player/src/why.js";
 
 /** A command of the stepping terminal, in three parts. Python parses it, and rejects anything that is not a command. */
 export interface Action {
@@ -27,7 +22,7 @@ export interface LineMark {
   isFaint?: boolean;
 }
 
-/** How the player opens a run. */
+/** How the player opens a run. Its JSON is the frame's name, so that the very first picture is the right one. */
 export interface Opening {
   /** The number of the step to show, or null to let the player choose. */
   step: number | null;

@@ -1,9 +1,9 @@
 /** The small forms in the popup menu: the values of a request, and the devices on one side of a partition. */
 
-import type { DeviceView, RequestView } from "./description";
-import { createButton, createElement, renderSentence } from "./elements";
-import { formatPartitionCommand, formatRequestCommand } from "./offers";
-import { createDevicePart } from "./sentences";
+import type { DeviceView, RequestView } from "../../../player/src/description.js";
+import { createButton, createElement, renderSentence } from "../../../player/src/elements.js";
+import { createDevicePart } from "../../../player/src/sentences.js";
+import { formatPartitionCommand, formatRequestCommand } from "./offers.js";
 
 type CommandRunner = (command: string) => void;
 

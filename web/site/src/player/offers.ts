@@ -1,10 +1,10 @@
 /**
  * The actions that the website offers in a run, and the commands that carry them out.
- * `emulators/website/site_page.py` and `emulators/visualization/device_menu.py` define the format.
+ * `emulators/website/player_data.py` and `emulators/visualization/device_menu.py` define the format.
  */
 
-import type { RequestView } from "./description";
-import type { Action } from "./site_messages";
+import type { RequestView } from "../../../player/src/description.js";
+import type { Action } from "./messages.js";
 
 /** An item in the menu of a device. */
 export interface DeviceMenuItem {

@@ -2,33 +2,46 @@
  * The player in a frame of the course's website.
  *
  * It tells the site which lines of the program to highlight, and lets the student ask why and act on the network.
- * Python answers each action with a new page, so the player passes its view along with the action, for that page to
+ * Each action leads to a new page, so the player passes its view along with the action, for that page to
  * restore.
  */
 
-import { ActionButtons } from "./action_buttons";
-import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons";
-import { ChoiceList, type ListFocus } from "./choice_list";
-import { StepChoices } from "./choices";
-import { type IndicatorLabel, NOBODY, type RequestView, type Step, type Story } from "./description";
-import type { StateLineHandler } from "./details";
-import { createButton, createElement, getElement, isRefused, setAriaState } from "./elements";
-import { createPartitionForm, createRequestForm } from "./forms";
-import { PartitionGesture } from "./gesture";
-import { Inquiry, type InquiryHost } from "./inquiry";
-import { LineMarker } from "./line_mark";
-import type { ActionTarget, ClickTarget } from "./network";
-import { formatPartitionCommand, type InteractionData, parseCommand } from "./offers";
-import { Player } from "./player";
-import { createMessageQuestion, createSendingQuestion, createValueQuestion, type Question } from "./questions";
-import { type Direction, FORWARD } from "./run";
-import { formatDeviceName } from "./sentences";
-import { adaptPageToSite, fitStepTexts, fitSubtitle, rewordWithoutFailure, rewordWithoutVerdict, showPreviousCaption } from "./site_frame";
-import { connectSiteKeys } from "./site_keys";
-import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
-import type { StepFilter } from "./step_filter";
-import { Tour } from "./tour";
-import { isEmptyAnswer, type Why, type WhyLine } from "./why";
+import {
+  type IndicatorLabel,
+  NOBODY,
+  type RequestView,
+  type Step,
+  type Story,
+} from "../../../player/src/description.js";
+import type { StateLineHandler } from "../../../player/src/details.js";
+import { createButton, createElement, getElement, isRefused, setAriaState } from "../../../player/src/elements.js";
+import type { ActionTarget, ClickTarget } from "../../../player/src/network.js";
+import { Player } from "../../../player/src/player.js";
+import { type Direction, FORWARD } from "../../../player/src/run.js";
+import { formatDeviceName } from "../../../player/src/sentences.js";
+import type { StepFilter } from "../../../player/src/step_filter.js";
+import { isEmptyAnswer, type Why, type WhyLine } from "../../../player/src/why.js";
+import { ActionButtons } from "./action_buttons.js";
+import { type ActionHandler, renderChoiceButtons, renderChoiceTitle } from "./choice_buttons.js";
+import { ChoiceList, type ListFocus } from "./choice_list.js";
+import { StepChoices } from "./choices.js";
+import { createPartitionForm, createRequestForm } from "./forms.js";
+import {
+  adaptPageToSite,
+  fitStepTexts,
+  fitSubtitle,
+  rewordWithoutFailure,
+  rewordWithoutVerdict,
+  showPreviousCaption,
+} from "./frame.js";
+import { PartitionGesture } from "./gesture.js";
+import { Inquiry, type InquiryHost } from "./inquiry.js";
+import { connectSiteKeys } from "./keys.js";
+import { LineMarker } from "./line_mark.js";
+import type { Action, FromPlayer, Opening, ToPlayer } from "./messages.js";
+import { formatPartitionCommand, type InteractionData, parseCommand } from "./offers.js";
+import { createMessageQuestion, createSendingQuestion, createValueQuestion, type Question } from "./questions.js";
+import { Tour } from "./tour.js";
 
 /** A move that has led past the edge of a page, and that the next page completes. */
 interface PendingMove {
@@ -37,10 +50,7 @@ interface PendingMove {
   wasPlaying: boolean;
 }
 
-/**
- * What the student has opened and chosen. It is handed from one page to the next as JSON.
- * The keys differ from the player's fields, because the build cannot shorten a name that is also a key of JSON.
- */
+/** What the student has opened and chosen. It is handed from one page to the next as JSON. */
 interface SavedView {
   picture: string;
   showsChoices: boolean;

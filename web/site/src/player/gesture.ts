@@ -1,11 +1,11 @@
 /** The gesture that partitions the network: the user draws a stroke in its picture with a mouse, pen or finger. */
 
-import { createSvgElement, renderShape, type Shape } from "./drawing";
-import { type Box, measureDistance, type Point } from "./geometry";
-import { formatPartitionCommand } from "./offers";
-import { drawRegions } from "./regions";
-import { Stroke, type StrokeTargets } from "./stroke";
-import { BOLD, measureText } from "./text_layout";
+import { createSvgElement, renderShape, type Shape } from "../../../player/src/drawing.js";
+import { type Box, measureDistance, type Point } from "../../../player/src/geometry.js";
+import { drawRegions } from "../../../player/src/regions.js";
+import { BOLD, measureText } from "../../../player/src/text_layout.js";
+import { formatPartitionCommand } from "./offers.js";
+import { Stroke, type StrokeTargets } from "./stroke.js";
 
 /** A pointer that moves fewer pixels than this has clicked rather than drawn. */
 const MIN_DRAG_DISTANCE = 10;

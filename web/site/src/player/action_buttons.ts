@@ -1,9 +1,9 @@
 /** The buttons that act on the whole run: Heal, Undo, Redo, and the one that starts or ends a live run. */
 
-import type { Step } from "./description";
-import { getElement, isRefused, setRefusal } from "./elements";
-import { COMMAND_KEY } from "./names";
-import type { InteractionData } from "./offers";
+import type { Step } from "../../../player/src/description.js";
+import { getElement, isRefused, setRefusal } from "../../../player/src/elements.js";
+import { COMMAND_KEY } from "../../../player/src/names.js";
+import type { InteractionData } from "./offers.js";
 
 const GO_LIVE_TOOLTIP = "Go on without automatic clients, and wait for you instead of ending";
 const END_RUN_TOOLTIP = "Let the live run finish, and check its properties";
