@@ -118,6 +118,19 @@ describe("without Python", () => {
       assert.equal(await inPlayer("#play").textContent(), "Play");
     },
   );
+
+  test("a player that cannot be fetched is tried again on request", async (t) => {
+    const context = await browser.newContext({ viewport: LAPTOP });
+    t.after(() => context.close());
+    await context.addInitScript("delete Navigator.prototype.serviceWorker");
+    await context.route("**/player.html*", (route) => route.abort());
+    const address = `${server.address}course/#lecture=1`;
+    const { page, player } = await Student.visit(context, address, { python: false });
+    await page.getByText("The run cannot be loaded").waitFor();
+    await context.unrouteAll();
+    await page.click("#stage button");
+    await player.locator("#count", { hasText: "step" }).waitFor();
+  });
 });
 
 describe("with a program that gets stuck", () => {
