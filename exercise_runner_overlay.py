@@ -1,6 +1,6 @@
 """Opens the start window: ``python3 exercise_runner_overlay.py [--course DIR]``.
 
-The first start installs the required packages. The window itself is in emulators/window.
+The first start installs the required packages. The window itself is in emulators/ui/window.
 """
 
 import os
@@ -10,17 +10,17 @@ import sys
 if sys.flags.isolated or getattr(sys.flags, "safe_path", False):
     sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 
-from emulators.bootstrap.dependencies import ensure, library_first
+from emulators.support.bootstrap.dependencies import ensure, library_first
 
 if __name__ == "__main__":
     library_first()
 ensure()
 
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.file_locations import command
-from emulators.cli.options.course_option import select_course
-from emulators.cli.terminal.display_check import find_display_problem, find_qt_problem
-from emulators.course.catalog import current_course
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.file_locations import command
+from emulators.ui.cli.options.course_option import select_course
+from emulators.ui.cli.terminal.display_check import find_display_problem, find_qt_problem
 
 
 def main():
@@ -29,7 +29,7 @@ def main():
     if problem:
         print(f"No window: {problem}\n{command()} runs in a terminal.", file=sys.stderr)
         return 2
-    from emulators.window.app import run_start_window
+    from emulators.ui.window.app import run_start_window
 
     try:
         with select_course(sys.argv[1:]):

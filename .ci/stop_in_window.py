@@ -11,15 +11,15 @@ from pathlib import Path
 
 sys.path[0] = str(Path(__file__).resolve().parents[1])
 
-from emulators.bootstrap.dependencies import ensure
+from emulators.support.bootstrap.dependencies import ensure
 
 ensure()
 
 import psutil
 from PyQt6.QtTest import QTest
 
-from emulators.window.app import get_application
-from emulators.window.start.start_window import StartWindow
+from emulators.ui.window.app import get_application
+from emulators.ui.window.start.start_window import StartWindow
 
 ENDLESS_PROGRAM = """from emulators.Device import Device
 from emulators.MessageStub import MessageStub

@@ -13,7 +13,7 @@ ROOT = Path(__file__).resolve().parent.parent
 # This folder must leave the path, or its lectures.py would hide the lectures of the course.
 sys.path[0] = str(ROOT)
 
-from emulators.bootstrap.dependencies import ensure
+from emulators.support.bootstrap.dependencies import ensure
 
 ensure("test")
 

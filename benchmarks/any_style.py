@@ -47,12 +47,12 @@ from benchmarks.support.mutation import (
 from benchmarks.support.paths import DATA
 from benchmarks.support.submissions import read_edited_solution, strip_subtask
 from benchmarks.support.tables import print_table
-from emulators.base.errors import UsageError
-from emulators.base.input_limits import read_text, read_toml
-from emulators.course.catalog import current_course
-from emulators.grading.cases.case import Case
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.errors import UsageError
+from emulators.support.base.input_limits import read_text, read_toml
+from emulators.teaching.grading.cases.case import Case
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
 
 KINDS = ("planted", "mechanical", "right")
 PASSES = "passes"

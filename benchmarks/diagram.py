@@ -19,8 +19,8 @@ from benchmarks.support.measuring import time_call
 from benchmarks.support.offscreen import offscreen_application, open_main_window
 from benchmarks.support.tables import print_result, print_table
 from benchmarks.support.timed_window import jump_near_end, write_ring_program
-from emulators.base.files import temporary_folder
-from emulators.window.main_window import MainWindow
+from emulators.support.base.files import temporary_folder
+from emulators.ui.window.main_window import MainWindow
 
 SHORT_RUN_MESSAGES = 1_000
 LONG_RUN_MESSAGES = 100_000

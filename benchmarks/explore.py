@@ -19,11 +19,11 @@ from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import SOLUTIONS
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.explore.explorer import Explorer
-from emulators.explore.search_options import SearchOptions
-from emulators.runs.run import EXERCISES, RunConfig
-from tests.framework.explore import programs
+from emulators.execution.runs.run import EXERCISES, RunConfig
+from emulators.search.explore.explorer import Explorer
+from emulators.search.explore.search_options import SearchOptions
+from emulators.support.base.files import temporary_folder
+from tests.framework.search.explore import programs
 
 PROPOSERS = 2
 STATES_FOR_MEMORY = 200_000

@@ -2,8 +2,8 @@
 
     python3 benchmarks explore_planted
 
-The mistakes are those of tests/framework/explore/planted.py. The last column shows the length of
-the shortest counterexample, if breadth-first search alone finds one in time.
+The mistakes are those of tests/framework/search/explore/planted.py. The last column shows the
+length of the shortest counterexample, if breadth-first search alone finds one in time.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from typing import NamedTuple
 from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.tables import format_share, print_result, print_table
-from emulators.base.files import temporary_folder
-from emulators.explore.answer import ExploreAnswer
-from tests.framework.explore.planted import NOT_BY_A_SEARCH, PLANTED, Planted
+from emulators.search.explore.answer import ExploreAnswer
+from emulators.support.base.files import temporary_folder
+from tests.framework.search.explore.planted import NOT_BY_A_SEARCH, PLANTED, Planted
 
 BUDGET_SECONDS = 60
 BREADTH_FIRST_BUDGET_SECONDS = 20

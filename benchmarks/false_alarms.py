@@ -16,17 +16,17 @@ from benchmarks.support.command_line import make_parser, parse_positive_integer,
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import ROOT
 from benchmarks.support.tables import print_result, print_table
-from emulators.course.catalog import current_course
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.grader import prepare_data
-from emulators.grading.submission import Submission
-from emulators.runs.config import RunConfig
-from emulators.runs.unsuitable_runs import describe_role_only
-from emulators.stress.model import models_of
-from emulators.stress.search import stress
+from emulators.execution.course.catalog import current_course
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.unsuitable_runs import describe_role_only
+from emulators.search.stress.model import models_of
+from emulators.search.stress.search import stress
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.grader import prepare_data
+from emulators.teaching.grading.submission import Submission
 
-INDEPENDENT_SOLUTIONS = ROOT / "tests" / "framework" / "grading" / "other_styles"
+INDEPENDENT_SOLUTIONS = ROOT / "tests" / "framework" / "teaching" / "grading" / "other_styles"
 """Correct solutions that were written from the lecture texts alone."""
 HEADERS = ("algorithm", "folder", "faults", "runs", "CPU time", "alarm", "never checked")
 

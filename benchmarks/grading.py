@@ -20,14 +20,14 @@ from benchmarks.support.installations import CURRENT, RUNNER, build_call_argumen
 from benchmarks.support.measuring import Stopwatch, measure_rates
 from benchmarks.support.paths import SOLUTIONS
 from benchmarks.support.tables import print_rates, print_table
-from emulators.classroom.batch.isolated_process import GradingJob, grade_in_parallel
-from emulators.classroom.batch.submitted_files import Entry
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.grader import Grader
-from emulators.grading.submission import Submission
-from emulators.processes.child_process import available_cores
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.processes.child_process import available_cores
+from emulators.teaching.classroom.batch.isolated_process import GradingJob, grade_in_parallel
+from emulators.teaching.classroom.batch.submitted_files import Entry
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.grader import Grader
+from emulators.teaching.grading.submission import Submission
 
 CLASS_SIZE = 100
 SUBMISSION_OPTIONS = {

@@ -34,7 +34,7 @@ from benchmarks.support.synthetic_costs import (
     add_rounding_noise,
 )
 from benchmarks.support.tables import print_table
-from emulators.experiments.fit import GrowthFit, fit_growth_rate
+from emulators.search.experiments.fit import GrowthFit, fit_growth_rate
 
 T = TypeVar("T")
 

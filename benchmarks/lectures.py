@@ -22,10 +22,10 @@ from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import SOLUTIONS
 from benchmarks.support.tables import print_result, print_table
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.declaration import Lecture
-from emulators.course.roles import algorithms_and_parts, default_algorithm
-from emulators.runs.run import EXERCISES, RunConfig, prepared
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.declaration import Lecture
+from emulators.execution.course.roles import algorithms_and_parts, default_algorithm
+from emulators.execution.runs.run import EXERCISES, RunConfig, prepared
 
 NETWORK_TYPES = ("sync", "async")
 DEVICES = 10

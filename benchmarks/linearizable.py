@@ -15,8 +15,8 @@ from typing import NamedTuple
 from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.tables import print_table
-from emulators.properties.linearizability.checker import linearize
-from emulators.properties.linearizability.history import Operation
+from emulators.execution.properties.linearizability.checker import linearize
+from emulators.execution.properties.linearizability.history import Operation
 
 CLIENT_COUNTS = (5, 10)
 HISTORY_LENGTHS = (100, 300, 1_000, 3_000, 10_000)

@@ -17,7 +17,7 @@ from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.tables import format_share, print_table
 from benchmarks.support.wrong_programs import WrongProgram, add_program_options, choose_programs
-from emulators.base.files import temporary_folder
+from emulators.support.base.files import temporary_folder
 
 
 class LocatedLines(NamedTuple):

@@ -43,12 +43,12 @@ from benchmarks.support.mutation import (
 from benchmarks.support.paths import DATA
 from benchmarks.support.submissions import write_submission
 from benchmarks.support.tables import format_share, print_result, print_table
-from emulators.base.errors import UsageError
-from emulators.base.input_limits import read_text
-from emulators.course.catalog import current_course
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.grader import prepare_data
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.errors import UsageError
+from emulators.support.base.input_limits import read_text
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.grader import prepare_data
 
 
 class ReferenceSolution:

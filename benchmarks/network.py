@@ -14,8 +14,8 @@ from benchmarks.support.command_line import make_parser
 from benchmarks.support.exchange import EMULATORS, Exchanger, Ping, build_exchange
 from benchmarks.support.measuring import measure_rates, time_call
 from benchmarks.support.tables import print_rates, print_table
-from emulators.events.model import Trace
-from emulators.scenarios.network import Network
+from emulators.engine.events.model import Trace
+from emulators.engine.scenarios.network import Network
 
 DEVICE_COUNTS = (10, 100)
 MESSAGES = 40_000

@@ -19,12 +19,12 @@ from benchmarks.support.installations import CURRENT, RUNNER, build_call_argumen
 from benchmarks.support.measuring import measure_rates, take_turns
 from benchmarks.support.paths import ROOT, SOLUTIONS
 from benchmarks.support.tables import print_result, print_table
-from emulators.base.files import temporary_folder
-from emulators.events.model import Trace
-from emulators.events.recorder import Recorder
-from emulators.events.recording import RecordingHeader
-from emulators.kernel.decisions import Recording, Seeded
-from emulators.kernel.scheduler import Scheduler
+from emulators.engine.events.model import Trace
+from emulators.engine.events.recorder import Recorder
+from emulators.engine.events.recording import RecordingHeader
+from emulators.engine.kernel.decisions import Recording, Seeded
+from emulators.engine.kernel.scheduler import Scheduler
+from emulators.support.base.files import temporary_folder
 
 DEVICES = 100
 TIMED_MESSAGES = 10_000

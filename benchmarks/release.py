@@ -15,8 +15,8 @@ from benchmarks.support.command_line import make_parser, parse_positive_integer,
 from benchmarks.support.installations import CURRENT, RELEASE, RUNNER, Installation, install_release
 from benchmarks.support.submissions import replace_once, write_submission
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.grading.cases.suite_files import list_lectures_with_suites
+from emulators.support.base.files import temporary_folder
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
 
 RAFT_LECTURE = 18
 WARM_UP_LECTURE = 7
@@ -52,7 +52,7 @@ def read_raft_variants(root: Path) -> dict[str, str]:
     reference = (root / "tests/solutions/exercise18.py").read_text(encoding="utf-8")
     polling_reference = replace_once(reference, _WAITING_CODE, _POLLING_CODE)
     polling_reference = replace_once(polling_reference, "import random", "import random, time")
-    independent_file = root / "tests/framework/grading/strangers/exercise18.py"
+    independent_file = root / "tests/framework/teaching/grading/strangers/exercise18.py"
     return {
         "waits for messages": reference,
         "polls every 20 ms": polling_reference,

@@ -18,8 +18,8 @@ from benchmarks.support.installations import CURRENT, RUNNER, Installation, inst
 from benchmarks.support.paths import DATA, SOLUTIONS
 from benchmarks.support.submissions import replace_once, write_submission
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.base.input_limits import read_toml
+from emulators.support.base.files import temporary_folder
+from emulators.support.base.input_limits import read_toml
 
 RELEASES = ("6409a664", "ea6a4343")
 """The commits of releases 1.4 and 1.5."""

@@ -17,7 +17,7 @@ from benchmarks.support.installations import CURRENT, build_call_arguments
 from benchmarks.support.measuring import Stopwatch, take_turns
 from benchmarks.support.tables import print_table
 from emulators.Device import Device
-from emulators.events.model import Trace
+from emulators.engine.events.model import Trace
 
 DEVICES_FOR_MEMORY = 100_000
 ROUNDS = 3

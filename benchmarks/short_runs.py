@@ -22,13 +22,13 @@ from benchmarks.support.command_line import make_parser, parse_positive_integer,
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.tables import format_share, print_table
 from benchmarks.support.wrong_programs import find_solution
-from emulators.base.files import temporary_folder
-from emulators.events.recording_reader import Recorded
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import Mutant, load_mutants
-from emulators.grading.submission import Submission
-from emulators.grading.verdicts.single_case import grade_case
+from emulators.engine.events.recording_reader import Recorded
+from emulators.support.base.files import temporary_folder
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import Mutant, load_mutants
+from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.single_case import grade_case
 
 SHORT_RUN_MESSAGES = 40
 """A run counts as short if it has at most this many messages."""

@@ -22,14 +22,14 @@ from benchmarks.support.command_line import make_parser, parse_positive_integer,
 from benchmarks.support.paths import DATA
 from benchmarks.support.submissions import read_edited_solution, strip_subtask, write_submission
 from benchmarks.support.tables import format_share, print_table
-from emulators.base.files import temporary_folder
-from emulators.base.input_limits import read_toml
-from emulators.grading.cases.case import Case
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.grader import Grader, prepare_data
-from emulators.grading.outcome import Outcome
-from emulators.grading.submission import Submission
+from emulators.support.base.files import temporary_folder
+from emulators.support.base.input_limits import read_toml
+from emulators.teaching.grading.cases.case import Case
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.grader import Grader, prepare_data
+from emulators.teaching.grading.outcome import Outcome
+from emulators.teaching.grading.submission import Submission
 
 PROGRAMS_FOLDER = DATA / "shortcuts"
 FAIR_SHARES = {"shortcut": (0, 0.5), "variant": (0.75, 1), "right": (1, 1)}

@@ -23,8 +23,8 @@ from benchmarks.support.command_line import make_parser, parse_positive_integer,
 from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.paths import ROOT
 from benchmarks.support.tables import print_result, print_table
-from emulators.base.files import temporary_folder
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.support.base.files import temporary_folder
 
 SLOW_NETWORK = "10 Mbit/s, 20 ms"
 """The name of a network in support/site.mjs."""

@@ -22,10 +22,10 @@ from benchmarks.support.installations import CURRENT, RUNNER, ProcessResult, Tim
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import DATA
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.explore.answer import HOLDS, ExploreAnswer
-from emulators.explore.run_search import explore
-from emulators.runs.config import RunConfig
+from emulators.execution.runs.config import RunConfig
+from emulators.search.explore.answer import HOLDS, ExploreAnswer
+from emulators.search.explore.run_search import explore
+from emulators.support.base.files import temporary_folder
 
 PYTHON_MODEL = DATA / "spin" / "paxos.py"
 PROMELA_MODEL = DATA / "spin" / "paxos.pml"

@@ -22,11 +22,11 @@ from benchmarks.support.installations import CURRENT, RUNNER
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.offscreen import offscreen_application
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.course.catalog import current_course
-from emulators.grading.mutants import load_mutants
-from emulators.window.start.start_window import StartWindow
-from emulators.window.start.student_work import StudentWork, list_case_names
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.files import temporary_folder
+from emulators.teaching.grading.mutants import load_mutants
+from emulators.ui.window.start.start_window import StartWindow
+from emulators.ui.window.start.student_work import StudentWork, list_case_names
 
 MUTANTS = {1: "stops_one_short", 12: "reply_is_not_passed_on", 18: "vote_counted_twice"}
 """The lectures to measure, each with the name of one of its mutants."""

@@ -19,8 +19,8 @@ from benchmarks.support.command_line import make_parser
 from benchmarks.support.measuring import Stopwatch, take_turns, time_call
 from benchmarks.support.offscreen import offscreen_application, open_main_window, perform_request
 from benchmarks.support.tables import print_result, print_table
-from emulators.runs.run import RunConfig, in_steps, prepared
-from emulators.runs.stepping.stepper import Stepper
+from emulators.execution.runs.run import RunConfig, in_steps, prepared
+from emulators.execution.runs.stepping.stepper import Stepper
 
 POSITION = 10_000
 """The step at which a step back, the window and the memory are measured."""

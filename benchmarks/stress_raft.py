@@ -19,15 +19,15 @@ from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import DATA
 from benchmarks.support.submissions import replace_once
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.base.input_limits import read_toml
-from emulators.course.declaration import NO_LECTURE
-from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import FailureModel
-from emulators.stress.counterexamples import shrink_failure
-from emulators.stress.model import models_of
-from emulators.stress.search import stress
-from emulators.stress.series_runner import SeriesRunner
+from emulators.execution.course.declaration import NO_LECTURE
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.failure_model import FailureModel
+from emulators.search.stress.counterexamples import shrink_failure
+from emulators.search.stress.model import models_of
+from emulators.search.stress.search import stress
+from emulators.search.stress.series_runner import SeriesRunner
+from emulators.support.base.files import temporary_folder
+from emulators.support.base.input_limits import read_toml
 
 MISTAKES = read_toml(DATA / "raft_bugs.toml", "file of mistakes")
 """By group and then by name, the `old` and the `new` text of each mistake."""

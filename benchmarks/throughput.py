@@ -21,7 +21,7 @@ from benchmarks.support.exchange import EMULATORS, Ping, build_exchange, run_to_
 from benchmarks.support.measuring import measure_rates
 from benchmarks.support.tables import print_rates
 from benchmarks.support.thread_carrier import ThreadCarrier
-from emulators.events.model import Trace
+from emulators.engine.events.model import Trace
 
 DEVICE_COUNTS = (10, 100, 1000)
 MESSAGES = 60_000

@@ -26,13 +26,13 @@ from benchmarks.support.command_line import make_parser, run_main
 from benchmarks.support.installations import CURRENT
 from benchmarks.support.measuring import Stopwatch, take_turns
 from benchmarks.support.tables import print_result, print_table
-from emulators.base.errors import UsageError
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.declaration import Lecture
-from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS
-from emulators.runs.run import RunConfig, prepared
-from emulators.runs.verdict import verdict_of
-from emulators.stand_ins.output_capture import capture_output
+from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.declaration import Lecture
+from emulators.execution.runs.config import DEFAULT_CHECKS, NO_CHECKS
+from emulators.execution.runs.run import RunConfig, prepared
+from emulators.execution.runs.verdict import verdict_of
+from emulators.support.base.errors import UsageError
 
 TURNS = 3
 LARGE_RUN_MAX_MESSAGES = 20_000

@@ -22,8 +22,8 @@ from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.paths import DATA, SOLUTIONS
 from benchmarks.support.submissions import write_submission
 from benchmarks.support.tables import print_table
-from emulators.base.files import temporary_folder
-from emulators.grading.mutants import MUTANTS, load_mutants
+from emulators.support.base.files import temporary_folder
+from emulators.teaching.grading.mutants import MUTANTS, load_mutants
 
 LECTURE = 1
 CORRECT_PROGRAMS = (SOLUTIONS / "exercise1.py", DATA / "other_styles" / "exercise1.py")

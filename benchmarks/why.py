@@ -42,8 +42,8 @@ from benchmarks.support.wrong_programs import (
     choose_programs,
     find_solution,
 )
-from emulators.base.files import temporary_folder
-from emulators.course.catalog import current_course
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.files import temporary_folder
 
 MEASUREMENTS = ("reports", "time", "late")
 SCORE_HEADERS = (

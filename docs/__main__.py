@@ -6,7 +6,7 @@ from pathlib import Path
 DOCS = Path(__file__).resolve().parent
 sys.path[0] = str(DOCS.parent)  # import from the project, not from `docs`
 
-from emulators.bootstrap.dependencies import ensure
+from emulators.support.bootstrap.dependencies import ensure
 
 ensure("test")
 

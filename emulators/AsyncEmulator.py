@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from typing import Any
 
-from emulators.base.time_units import DEFAULT_LATENCY
+from emulators.engine.simulation.simulation import Simulation
+from emulators.engine.simulation.timing.event_timing import EventTiming
 from emulators.Medium import Medium
-from emulators.simulation.simulation import Simulation
-from emulators.simulation.timing.event_timing import EventTiming
+from emulators.support.base.time_units import DEFAULT_LATENCY
 
 
 class AsyncEmulator(Simulation):

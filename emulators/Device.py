@@ -7,11 +7,11 @@ from functools import cache
 from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, NotInitialised, make_warning
-from emulators.base.source_locations import is_method_code, location_of_function
-from emulators.base.usage_error import closest_match
-from emulators.inspection.call_spelling import CallableFlag, CallableInt, class_uses_calls
+from emulators.engine.inspection.call_spelling import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
+from emulators.support.base.errors import Failure, NotInitialised, make_warning
+from emulators.support.base.source_locations import is_method_code, location_of_function
+from emulators.support.base.usage_error import closest_match
 
 __roles__ = ("validates_program", "takes_device_calls")
 

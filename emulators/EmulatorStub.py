@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
-from emulators.kernel.thread_state import thread_state
+from emulators.engine.kernel.thread_state import thread_state
 
 if TYPE_CHECKING:
-    from emulators.kernel.scheduler import Scheduler
+    from emulators.engine.kernel.scheduler import Scheduler
     from emulators.MessageStub import MessageStub
 
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any
 
-from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError
-from emulators.base.phrases import describe_type
-from emulators.base.time_units import ROUND, TICKS_PER_SECOND
 from emulators.EmulatorStub import EmulatorStub
-from emulators.inspection.call_spelling import CallableList
-from emulators.kernel.drifting_clock import DriftingClock
+from emulators.engine.inspection.call_spelling import CallableList
+from emulators.engine.kernel.drifting_clock import DriftingClock
 from emulators.MessageStub import MessageStub
+from emulators.support.base.blame import calls_program
+from emulators.support.base.errors import StudentError
+from emulators.support.base.phrases import describe_type
+from emulators.support.base.time_units import ROUND, TICKS_PER_SECOND
 
 __roles__ = ("validates_program", "takes_device_calls")
 

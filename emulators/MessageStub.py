@@ -5,17 +5,17 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING, Any
 
-from emulators.inspection.attributes import declared_slots
-from emulators.inspection.generated_messages import (
+from emulators.engine.inspection.attributes import declared_slots
+from emulators.engine.inspection.generated_messages import (
     ADDRESS_FIELDS,
     AddressProperty,
     may_get_generated_init,
     prepare_for_generated_init,
 )
-from emulators.inspection.generated_messages import (
+from emulators.engine.inspection.generated_messages import (
     complete_message_classes as complete_message_classes,  # noqa: PLC0414
 )
-from emulators.kernel.thread_state import active_old_rules
+from emulators.engine.kernel.thread_state import active_old_rules
 
 __roles__ = ("validates_program",)
 

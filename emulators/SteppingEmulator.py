@@ -1,5 +1,5 @@
 """`SteppingEmulator`, for scripts: runs devices one step at a time."""
 
-from emulators.simulation.stepping_emulator import SteppingEmulator
+from emulators.engine.simulation.stepping_emulator import SteppingEmulator
 
 __all__ = ["SteppingEmulator"]

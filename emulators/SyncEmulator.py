@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
+from emulators.engine.simulation.simulation import Simulation
+from emulators.engine.simulation.timing.round_timing import RoundTiming
 from emulators.Medium import Medium
-from emulators.simulation.simulation import Simulation
-from emulators.simulation.timing.round_timing import RoundTiming
 
 
 class SyncEmulator(Simulation):

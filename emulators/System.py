@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from types import EllipsisType
 from typing import Any, ClassVar
 
-from emulators.base.errors import StudentError
 from emulators.Device import Device
 from emulators.Medium import Medium
+from emulators.support.base.errors import StudentError
 
 _EXAMPLE = "roles = {Server: ..., Client: 2}"
 

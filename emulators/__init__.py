@@ -7,12 +7,12 @@ same run. In the repository, README.md in this folder says what each package doe
 import sys
 
 if sys.version_info < (3, 14):
-    from emulators.bootstrap.dependencies import ensure
+    from emulators.support.bootstrap.dependencies import ensure
 
     ensure()
 
-from emulators.bootstrap.version import __version__ as __version__
-from emulators.simulation import notebook_hook
+from emulators.engine.simulation import notebook_hook
+from emulators.support.bootstrap.version import __version__ as __version__
 
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
 
 def _record_for_notebook(run: "EmulatorStub") -> None:
     """Record a run for display in a notebook. The imports are lazy, to keep the start fast."""
-    from emulators.export.notebook_cell import record_for_notebook
-    from emulators.simulation.simulation import Simulation
+    from emulators.engine.simulation.simulation import Simulation
+    from emulators.views.export.notebook_cell import record_for_notebook
 
     assert isinstance(run, Simulation)
     record_for_notebook(run)
@@ -30,8 +30,8 @@ def _record_for_notebook(run: "EmulatorStub") -> None:
 
 def _notebook_html(run: "EmulatorStub") -> str:
     """Return the HTML that shows a run in a notebook. The imports are lazy, for a fast start."""
-    from emulators.export.notebook_cell import render_notebook_html
-    from emulators.simulation.simulation import Simulation
+    from emulators.engine.simulation.simulation import Simulation
+    from emulators.views.export.notebook_cell import render_notebook_html
 
     assert isinstance(run, Simulation)
     return render_notebook_html(run)

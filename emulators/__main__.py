@@ -1,14 +1,14 @@
 """The entry point of `exercise-runner`, `python -m emulators` and exercise_runner.py.
 
 It prepares the process, which includes installing missing packages, and then hands over to
-emulators/cli/main.py. Old versions of Python must be able to parse this file.
+emulators/ui/cli/main.py. Old versions of Python must be able to parse this file.
 """
 
 import _signal  # `signal` itself takes a while to import
 import sys
 
-from emulators.bootstrap.dependencies import ensure, library_first
-from emulators.bootstrap.hashing import restart_with_fixed_hashes
+from emulators.support.bootstrap.dependencies import ensure, library_first
+from emulators.support.bootstrap.hashing import restart_with_fixed_hashes
 
 _EXIT_USAGE_ERROR = 2
 
@@ -34,7 +34,7 @@ def main(arguments=None):  # type: (list[str] | None) -> int
     if owns_process and _signal.getsignal(_signal.SIGINT) is _signal.default_int_handler:
         # Until the command line installs its handler, Ctrl-C ends the process without a traceback.
         _signal.signal(_signal.SIGINT, _signal.SIG_DFL)
-    from emulators.cli.main import main as run_command_line
+    from emulators.ui.cli.main import main as run_command_line
 
     return run_command_line(arguments)
 
@@ -42,8 +42,8 @@ def main(arguments=None):  # type: (list[str] | None) -> int
 def run_file(path):  # type: (str) -> int
     """Run the algorithm of an exercise file that was started directly. Return the exit status."""
     ensure("run")
-    from emulators.bootstrap.file_locations import command
-    from emulators.cli.options.suggestions import suggest_correction
+    from emulators.support.bootstrap.file_locations import command
+    from emulators.ui.cli.options.suggestions import suggest_correction
 
     restart_with_fixed_hashes()
     # For a file name typed as a command, the suggested correction is the options that run it.

@@ -11,9 +11,13 @@ from typing import NoReturn
 
 import pytest
 
-from emulators.bootstrap.file_locations import IS_INSTALLED
-from emulators.bootstrap.required_packages import SetupError, missing_requirements, requirement_for
-from emulators.bootstrap.restart import is_pytest_command
+from emulators.support.bootstrap.file_locations import IS_INSTALLED
+from emulators.support.bootstrap.required_packages import (
+    SetupError,
+    missing_requirements,
+    requirement_for,
+)
+from emulators.support.bootstrap.restart import is_pytest_command
 
 _MIN_PYTEST_VERSION = (8, 3)
 
@@ -31,7 +35,7 @@ def register(plugins: pytest.PytestPluginManager) -> None:
         missing_packages.append(requirement_for("pytest"))
     if missing_packages:
         _restart_or_advise(plugins, missing_packages)
-    from emulators.grading.pytest_hooks import collection, options, outcomes, score
+    from emulators.teaching.grading.pytest_hooks import collection, options, outcomes, score
 
     for hooks in (options, collection, outcomes, score):
         if not plugins.is_registered(hooks):  # Several files may call this function.
@@ -64,7 +68,7 @@ def _refuse_submission_as_path(plugins: pytest.PytestPluginManager) -> None:
 def _restart_or_advise(
     plugins: pytest.PytestPluginManager, missing_packages: list[str]
 ) -> NoReturn:
-    from emulators.bootstrap import virtualenv
+    from emulators.support.bootstrap import virtualenv
 
     config = plugins.get_plugin("pytestconfig")
     can_restart = config is not None and is_pytest_command(config.invocation_params.args)

@@ -9,12 +9,12 @@ from collections.abc import Callable, Iterable
 from types import CodeType
 from typing import Any
 
-from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError, UnexpectedValue
-from emulators.base.phrases import describe_type
 from emulators.Device import Device
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
+from emulators.support.base.blame import calls_program
+from emulators.support.base.errors import StudentError, UnexpectedValue
+from emulators.support.base.phrases import describe_type
 
 __roles__ = ("validates_program",)
 

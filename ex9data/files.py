@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Mapping
 from pathlib import Path
 
-from emulators.base.usage_error import decode_text
-from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
+from emulators.support.base.usage_error import decode_text
+from emulators.support.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from ex9data.unpack import BOOKS, PROJECT, BooksError, ensure_books
 
 

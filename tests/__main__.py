@@ -14,7 +14,7 @@ sys.dont_write_bytecode = False  # hundreds of processes would each compile the 
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 os.environ.setdefault("TEACHING_FRAMEWORK_SEEDS", "suite")  # makes runs without --seed repeatable
 
-from emulators.bootstrap.dependencies import ensure
+from emulators.support.bootstrap.dependencies import ensure
 
 ensure("test")
 

@@ -9,11 +9,11 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from emulators.base.errors import Failure
 from emulators.Device import Device
-from emulators.events.model import Trace
-from emulators.properties.property import Violation
-from emulators.runs.run import EXERCISES, RunConfig, prepared
+from emulators.engine.events.model import Trace
+from emulators.execution.properties.property import Violation
+from emulators.execution.runs.run import EXERCISES, RunConfig, prepared
+from emulators.support.base.errors import Failure
 
 SOLUTIONS = Path(__file__).resolve().parent / "solutions"
 

@@ -8,8 +8,8 @@ import json
 import subprocess
 import sys
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.templates.detection import TRAITS_FILE, extract_traits
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.templates.detection import TRAITS_FILE, extract_traits
 
 
 def editions(repository, file):

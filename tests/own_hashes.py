@@ -3,6 +3,6 @@
 A script would grade in a new interpreter. That is slow, and it would not have what a test patches.
 """
 
-from emulators.grading.parallel import parallel_grader
+from emulators.teaching.grading.parallel import parallel_grader
 
 parallel_grader.needs_other_process = lambda: False

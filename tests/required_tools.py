@@ -4,7 +4,7 @@ from importlib.util import find_spec
 
 import pytest
 
-from emulators.bootstrap.virtualenv import missing_for_tests
+from emulators.support.bootstrap.virtualenv import missing_for_tests
 
 BASIC_TOOLS = ("hypothesis", "pytest_timeout")
 """Tests in almost every folder use these. Any other tool concerns only some of the tests."""

@@ -14,7 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from emulators.base.clutter import find_paths
+from emulators.support.base.clutter import find_paths
 
 EXERCISES = Path(__file__).resolve().parents[1] / "exercises"
 DIGESTS = Path(__file__).with_name("untouched.sha256")
@@ -76,13 +76,13 @@ def skip_changed() -> None:
 
 def update_template_manifest(course: Path) -> bool:
     """Record the templates of a course in its manifest. Return whether that was out of date."""
-    from emulators.course.manifest import (
+    from emulators.execution.course.manifest import (
         Manifest,
         content_digest,
         encode_manifest,
         make_manifest_entry,
     )
-    from emulators.course.templates.unedited import TEMPLATE_MANIFEST
+    from emulators.execution.course.templates.unedited import TEMPLATE_MANIFEST
 
     files = find_paths(course, "exercises/*.py")
     templates = {f"exercises/{file.name}": file.read_bytes() for file in files}

@@ -6,7 +6,7 @@ import argparse
 import sys
 from collections.abc import Callable, Sequence
 
-from emulators.base.errors import UsageError
+from emulators.support.base.errors import UsageError
 
 
 def make_parser(benchmark: str, description: str | None) -> argparse.ArgumentParser:

@@ -6,10 +6,10 @@ from typing import Any
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.Device import Device
+from emulators.engine.simulation.internal_options import InternalOptions
+from emulators.engine.simulation.simulation import Simulation
+from emulators.execution.runs.schedule import EmulatorFactory
 from emulators.MessageStub import MessageStub
-from emulators.runs.schedule import EmulatorFactory
-from emulators.simulation.internal_options import InternalOptions
-from emulators.simulation.simulation import Simulation
 from emulators.SyncEmulator import SyncEmulator
 
 EMULATORS: dict[str, EmulatorFactory] = {"async": AsyncEmulator, "sync": SyncEmulator}

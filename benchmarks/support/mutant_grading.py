@@ -25,15 +25,15 @@ from typing import Any
 
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.submissions import write_submission
-from emulators.base.errors import UsageError
-from emulators.base.files import temporary_folder, write_atomically
-from emulators.base.input_limits import read_toml
-from emulators.classroom.batch.sandbox import ProcessLimits
-from emulators.grading.cases.case import Case
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.grader import Grader
-from emulators.grading.submission import Submission
-from emulators.grading.verdicts.single_case import grade_case
+from emulators.support.base.errors import UsageError
+from emulators.support.base.files import temporary_folder, write_atomically
+from emulators.support.base.input_limits import read_toml
+from emulators.teaching.classroom.batch.sandbox import ProcessLimits
+from emulators.teaching.grading.cases.case import Case
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.grader import Grader
+from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.single_case import grade_case
 
 LIMITS = ProcessLimits(cpu=90, wall=900)
 """A mutant that exceeds a limit counts as caught, so `wall` allows for a busy machine."""

@@ -13,9 +13,9 @@ from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from emulators.grading.locating.edit_families import generate_edits
-from emulators.grading.locating.edits import Edit, Part
-from emulators.grading.locating.syntax import (
+from emulators.teaching.grading.locating.edit_families import generate_edits
+from emulators.teaching.grading.locating.edits import Edit, Part
+from emulators.teaching.grading.locating.syntax import (
     ASSIGNMENTS,
     DEFINITIONS,
     list_defined_names,

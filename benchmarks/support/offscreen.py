@@ -15,10 +15,10 @@ from pathlib import Path
 from PyQt6.QtCore import QEventLoop, QMessageLogContext, QtMsgType, qInstallMessageHandler
 from PyQt6.QtWidgets import QApplication
 
-from emulators.runs.run import RunConfig
-from emulators.window.app import destroy_windows
-from emulators.window.main_window import MainWindow
-from emulators.window.model.session import Session
+from emulators.execution.runs.run import RunConfig
+from emulators.ui.window.app import destroy_windows
+from emulators.ui.window.main_window import MainWindow
+from emulators.ui.window.model.session import Session
 
 
 @contextlib.contextmanager

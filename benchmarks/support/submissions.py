@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from emulators.base.errors import UsageError
-from emulators.base.input_limits import read_text, read_toml
-from emulators.course.catalog import current_course
-from emulators.options.values import ensure_list
+from emulators.engine.options.values import ensure_list
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.errors import UsageError
+from emulators.support.base.input_limits import read_text, read_toml
 
 _REQUIRED_KEYS = ("task", "old", "new")
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.random import Generator
 
-from emulators.experiments.growth_curves import Array
+from emulators.search.experiments.growth_curves import Array
 
 NoiseModel = Callable[[Generator, Array, float], Array]
 """Turns the true costs at all sizes, and a relative noise level, into one seed's measurements."""

@@ -10,7 +10,7 @@ import _thread
 from collections.abc import Callable, Iterable
 from types import FrameType
 
-from emulators.kernel.coroutines import Killed
+from emulators.engine.kernel.coroutines import Killed
 
 
 class ThreadCoroutine:

@@ -15,8 +15,8 @@ from statistics import median
 
 from benchmarks.support.measuring import Stopwatch
 from benchmarks.support.offscreen import offscreen_application, open_main_window, perform_request
-from emulators.runs.run import RunConfig
-from emulators.window.model.session import Session
+from emulators.execution.runs.run import RunConfig
+from emulators.ui.window.model.session import Session
 
 DEVICES = 10
 STEPS_AFTER_JUMP = 100

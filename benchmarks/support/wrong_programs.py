@@ -20,11 +20,11 @@ from typing import NamedTuple
 
 from benchmarks.support.changed_lines import find_changed_lines
 from benchmarks.support.command_line import parse_positive_integer, split_at_commas
-from emulators.base.errors import UsageError
-from emulators.course.catalog import current_course
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import Mutant, load_mutants
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.errors import UsageError
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import Mutant, load_mutants
 
 
 class WrongProgram(NamedTuple):

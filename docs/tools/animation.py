@@ -16,9 +16,9 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
 
 from emulators.api.scripts import RunConfig, in_steps, save_run
-from emulators.runs.default_checks import with_default_checks
-from emulators.runs.stepping.breakpoints import parse_condition
-from emulators.runs.stepping.stepper import Stepper
+from emulators.execution.runs.default_checks import with_default_checks
+from emulators.execution.runs.stepping.breakpoints import parse_condition
+from emulators.execution.runs.stepping.stepper import Stepper
 
 TARGET = ROOT / "docs" / "pictures" / "raft.gif"
 MAX_FILE_BYTES = 1_000_000

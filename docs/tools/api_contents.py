@@ -9,7 +9,7 @@ from emulators.commands.grade_request import ClassRequest, GradeRequest
 from emulators.commands.run_request import RunRequest
 from emulators.commands.stress_request import StressRequest
 from emulators.commands.sweep_request import SweepRequest
-from emulators.options.run_options import RunOptions
+from emulators.engine.options.run_options import RunOptions
 
 TITLES = {
     "students": "API for devices",
@@ -21,12 +21,12 @@ TITLES = {
 
 RELATED = {
     "students": "emulators.Medium.Timer",
-    "scripts": """emulators.runs.stepping.stepper.Stepper
-        emulators.simulation.stepping_emulator.SteppingEmulator
-        emulators.events.statistics.Statistics emulators.base.errors.Failure
-        emulators.explanation.answer.Why emulators.kernel.drifting_clock.DriftingClock""",
-    "lectures": "emulators.properties.violation.Violation",
-    "suites": "emulators.grading.stories.message_rule.Rule",
+    "scripts": """emulators.execution.runs.stepping.stepper.Stepper
+        emulators.engine.simulation.stepping_emulator.SteppingEmulator
+        emulators.engine.events.statistics.Statistics emulators.support.base.errors.Failure
+        emulators.views.explanation.answer.Why emulators.engine.kernel.drifting_clock.DriftingClock""",
+    "lectures": "emulators.execution.properties.violation.Violation",
+    "suites": "emulators.teaching.grading.stories.message_rule.Rule",
 }
 """Types that users work with, but that the entry module does not export."""
 

@@ -24,7 +24,7 @@ from docs.tools.api_entries import (
 )
 from docs.tools.api_signatures import SignatureFormatter
 from docs.tools.property_page import list_properties
-from emulators.options.declaration import options_of
+from emulators.engine.options.declaration import options_of
 
 _WHERE_THE_REST_IS = """\
 This page is a summary. `help(NAME)` has the details, and the source describes fields and type

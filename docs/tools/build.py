@@ -7,7 +7,7 @@ from pathlib import Path
 from sphinx.cmd.build import build_main
 
 from docs.tools import api_pages, command_page, key_page, property_page
-from emulators.course.catalog import using_course
+from emulators.execution.course.catalog import using_course
 
 ROOT = Path(__file__).resolve().parents[2]
 _GENERATED_NOTICE = (

@@ -9,10 +9,10 @@ from functools import partial
 from unittest import mock
 
 from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
-from emulators.cli.command_table import collect_commands
-from emulators.cli.main import main
-from emulators.cli.options.parser import CommandParser
-from emulators.grading.pytest_hooks.options import OPTIONS
+from emulators.teaching.grading.pytest_hooks.options import OPTIONS
+from emulators.ui.cli.command_table import collect_commands
+from emulators.ui.cli.main import main
+from emulators.ui.cli.options.parser import CommandParser
 
 _INTRODUCTION = """\
 Type `python3 exercise_runner.py COMMAND`, or `exercise-runner COMMAND` if you installed the

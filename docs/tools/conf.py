@@ -8,7 +8,7 @@ import re
 from sphinx.application import Sphinx
 
 from docs.tools.build import render_generated_pages
-from emulators.bootstrap.version import __version__
+from emulators.support.bootstrap.version import __version__
 
 project = html_title = "Exercise Runner"
 version = release = __version__

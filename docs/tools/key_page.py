@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 
 from docs.tools.markdown import format_prose, format_table, format_usage, join_blocks
-from emulators.cli.stepping.step_commands import KEY_HELP
-from emulators.runs.stepping.command_syntax import COMMAND_SYNTAX
-from emulators.window.action_table import ACTIONS
-from emulators.window.start.key_table import START_KEYS
+from emulators.execution.runs.stepping.command_syntax import COMMAND_SYNTAX
+from emulators.ui.cli.stepping.step_commands import KEY_HELP
+from emulators.ui.window.action_table import ACTIONS
+from emulators.ui.window.start.key_table import START_KEYS
 
 _WHERE_THE_REST_IS = """\
 Press `?` in the window to read what each action does. In the terminal, `:help` says more about the

@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 from docs.tools.markdown import format_prose, join_blocks
 from emulators.api.lectures import Lecture
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.property_registry import load_declared_properties
-from emulators.properties.factories import GENERAL_PROPERTIES, PropertyFactory
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.property_registry import load_declared_properties
+from emulators.execution.properties.factories import GENERAL_PROPERTIES, PropertyFactory
 
 _INTRODUCTION = """\
 These are the names that [`--check`](../how-to/properties.md) accepts. `=N` marks a property

@@ -26,11 +26,11 @@ from docs.tools.scene_page import (
     TypeAction,
 )
 from emulators.__main__ import main as run_command
-from emulators.base.device_names import device_name
-from emulators.visualization.annotations import describe_annotation_value
-from emulators.visualization.description import Mark, Step
-from emulators.visualization.sentences import to_plain_text
-from emulators.window.main_window import MainWindow
+from emulators.support.base.device_names import device_name
+from emulators.ui.window.main_window import MainWindow
+from emulators.views.visualization.annotations import describe_annotation_value
+from emulators.views.visualization.description import Mark, Step
+from emulators.views.visualization.sentences import to_plain_text
 
 _TIMEOUT_MS = 30_000
 

@@ -28,8 +28,8 @@ from PyQt6.QtWidgets import QWidget
 
 from docs.tools.scene_page import KeyMoment, Scene, read_scenes
 from docs.tools.scene_player import SceneError, ScenePlayer, use_window
-from emulators.window.main_window import MainWindow
-from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
+from emulators.ui.window.main_window import MainWindow
+from emulators.ui.window.widgets.user_settings import SETTINGS_VARIABLE
 
 WIDTH = 1280
 HEIGHT = 720

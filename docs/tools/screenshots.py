@@ -21,16 +21,16 @@ from PyQt6.QtCore import QCoreApplication, QEventLoop, QSize, pyqtBoundSignal
 from PyQt6.QtGui import QFont, QFontDatabase
 from PyQt6.QtWidgets import QWidget
 
-from emulators.course.catalog import using_course
-from emulators.runs.run import RunConfig
-from emulators.scenarios.actions import Action
-from emulators.window.app import destroy_windows, get_application
-from emulators.window.main_window import MainWindow
-from emulators.window.model.session import Session
-from emulators.window.start.start_window import StartWindow
-from emulators.window.widgets.indexed_image import reduce_colors
-from emulators.window.widgets.theme import apply_theme, get_theme
-from emulators.window.widgets.user_settings import SETTINGS_VARIABLE
+from emulators.engine.scenarios.actions import Action
+from emulators.execution.course.catalog import using_course
+from emulators.execution.runs.run import RunConfig
+from emulators.ui.window.app import destroy_windows, get_application
+from emulators.ui.window.main_window import MainWindow
+from emulators.ui.window.model.session import Session
+from emulators.ui.window.start.start_window import StartWindow
+from emulators.ui.window.widgets.indexed_image import reduce_colors
+from emulators.ui.window.widgets.theme import apply_theme, get_theme
+from emulators.ui.window.widgets.user_settings import SETTINGS_VARIABLE
 
 FOLDER = ROOT / "docs" / "pictures"
 FONT_FAMILY = "DejaVu Sans"

@@ -3,7 +3,7 @@
 An entry module has nothing but imports, which type checkers and import-linter read, and `__all__`:
 
     if TYPE_CHECKING:
-        from emulators.properties.property import Property
+        from emulators.execution.properties.property import Property
     else:
         __getattr__, __dir__ = lazy_exports()
 """

@@ -24,11 +24,24 @@ if TYPE_CHECKING:
         textbook,
         words,
     )
-    from emulators.base.cannot_tell import CannotTell, Missing
-    from emulators.base.errors import StudentError
-    from emulators.base.time_units import ROUND, Limits, seconds, ticks
-    from emulators.base.usage_error import UsageError
-    from emulators.course.declaration import (
+    from emulators.engine.events.causality import happened_before
+    from emulators.engine.events.envelopes import Envelope
+    from emulators.engine.events.model import Event
+    from emulators.engine.inspection.call_spelling import index_for
+    from emulators.engine.inspection.tolerant_readers import (
+        attribute,
+        index_of,
+        parts,
+        required,
+        table,
+    )
+    from emulators.engine.scenarios.byzantine import Liar
+    from emulators.engine.scenarios.corners import Corner
+    from emulators.engine.scenarios.network import Network
+    from emulators.engine.scenarios.workload import ClientRequest, Workload
+    from emulators.engine.simulation.provided_code_api import choosing, draw, observe
+    from emulators.engine.simulation.run_view import RunView
+    from emulators.execution.course.declaration import (
         Algorithm,
         Assumptions,
         Command,
@@ -39,22 +52,15 @@ if TYPE_CHECKING:
         Picture,
         Score,
     )
-    from emulators.course.earlier_templates import EarlierTemplates
-    from emulators.course.key_moments import KeyMoments, Turn
-    from emulators.events.causality import happened_before
-    from emulators.events.envelopes import Envelope
-    from emulators.events.model import Event
-    from emulators.inspection.call_spelling import index_for
-    from emulators.inspection.tolerant_readers import attribute, index_of, parts, required, table
-    from emulators.properties.factories import Declared, PropertyFactory, configured
-    from emulators.properties.property import Property, frozen, when_quiet
-    from emulators.properties.sharing import SharingProperty
-    from emulators.scenarios.byzantine import Liar
-    from emulators.scenarios.corners import Corner
-    from emulators.scenarios.network import Network
-    from emulators.scenarios.workload import ClientRequest, Workload
-    from emulators.simulation.provided_code_api import choosing, draw, observe
-    from emulators.simulation.run_view import RunView
+    from emulators.execution.course.earlier_templates import EarlierTemplates
+    from emulators.execution.course.key_moments import KeyMoments, Turn
+    from emulators.execution.properties.factories import Declared, PropertyFactory, configured
+    from emulators.execution.properties.property import Property, frozen, when_quiet
+    from emulators.execution.properties.sharing import SharingProperty
+    from emulators.support.base.cannot_tell import CannotTell, Missing
+    from emulators.support.base.errors import StudentError
+    from emulators.support.base.time_units import ROUND, Limits, seconds, ticks
+    from emulators.support.base.usage_error import UsageError
 else:
     __getattr__, __dir__ = lazy_exports()
 

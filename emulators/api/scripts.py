@@ -40,10 +40,6 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.AsyncEmulator import AsyncEmulator
-    from emulators.base.time_units import Limits, seconds
-    from emulators.base.usage_error import UsageError
-    from emulators.bootstrap.dependencies import ensure
-    from emulators.bootstrap.hashing import fix_hashes
     from emulators.commands.explore import ExploreResult
     from emulators.commands.grade import GradeResult
     from emulators.commands.grade_class import ClassResult
@@ -52,16 +48,20 @@ if TYPE_CHECKING:
     from emulators.commands.script_functions import explore, grade, grade_class, run, stress, sweep
     from emulators.commands.stress import StressResult
     from emulators.commands.sweep import SweepResult
-    from emulators.events.causality import concurrent, happened_before, vector_clocks
-    from emulators.events.model import Trace
-    from emulators.export.saved_run import save_run
-    from emulators.kernel.scheduler import Scheduler
-    from emulators.runs.config import RunConfig
-    from emulators.runs.run_in_steps import in_steps
-    from emulators.scenarios.network import Network
-    from emulators.simulation.faults.adversary import Adversary
+    from emulators.engine.events.causality import concurrent, happened_before, vector_clocks
+    from emulators.engine.events.model import Trace
+    from emulators.engine.kernel.scheduler import Scheduler
+    from emulators.engine.scenarios.network import Network
+    from emulators.engine.simulation.faults.adversary import Adversary
+    from emulators.execution.runs.config import RunConfig
+    from emulators.execution.runs.run_in_steps import in_steps
+    from emulators.support.base.time_units import Limits, seconds
+    from emulators.support.base.usage_error import UsageError
+    from emulators.support.bootstrap.dependencies import ensure
+    from emulators.support.bootstrap.hashing import fix_hashes
     from emulators.SyncEmulator import SyncEmulator
-    from emulators.visualization.why_questions.inquiry import ask_why
+    from emulators.views.export.saved_run import save_run
+    from emulators.views.visualization.why_questions.inquiry import ask_why
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -23,12 +23,21 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
-    from emulators.explore.fault_model import Faults
-    from emulators.grading.cases.case import case, every_case
-    from emulators.grading.execution.background_work import WorkBeside
-    from emulators.grading.execution.graded_run import Answer, GradedRun, Judgement, result_in
-    from emulators.grading.execution.run_execution import graded_run
-    from emulators.grading.outcome import (
+    from emulators.engine.scenarios.schedule_options import Bounds
+    from emulators.engine.simulation.faults.adversary import Adversary
+    from emulators.pytest_entry import register
+    from emulators.requests import uses_request
+    from emulators.search.explore.fault_model import Faults
+    from emulators.teaching.grading.cases.case import case, every_case
+    from emulators.teaching.grading.execution.background_work import WorkBeside
+    from emulators.teaching.grading.execution.graded_run import (
+        Answer,
+        GradedRun,
+        Judgement,
+        result_in,
+    )
+    from emulators.teaching.grading.execution.run_execution import graded_run
+    from emulators.teaching.grading.outcome import (
         CouldNotRun,
         Failed,
         NotAsked,
@@ -36,13 +45,9 @@ if TYPE_CHECKING:
         NotPassed,
         NotYetImplemented,
     )
-    from emulators.grading.series.runs import Runs
-    from emulators.grading.stories.stage import Stage
-    from emulators.grading.submission import Submission
-    from emulators.pytest_entry import register
-    from emulators.requests import uses_request
-    from emulators.scenarios.schedule_options import Bounds
-    from emulators.simulation.faults.adversary import Adversary
+    from emulators.teaching.grading.series.runs import Runs
+    from emulators.teaching.grading.stories.stage import Stage
+    from emulators.teaching.grading.submission import Submission
 else:
     __getattr__, __dir__ = lazy_exports()
 

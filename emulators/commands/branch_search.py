@@ -8,21 +8,21 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from emulators.base.outcomes import GOOD, count_properties
-from emulators.base.phrases import listed
-from emulators.base.usage_error import UsageError
 from emulators.commands.explore_options import build_search_options, get_current_situation
 from emulators.commands.explore_request import ExploreRequest
-from emulators.explore import budget
-from emulators.explore.answer import UNVIOLATED, Counterexample, ExploreAnswer
-from emulators.explore.counterexample.schedule_replay import choose_violation_to_store
-from emulators.explore.report import format_state_count, format_verdict
-from emulators.explore.run_search import run_search
-from emulators.explore.search.strategies import ProgressCallback
-from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.stepping.breakpoints import violated_property_names
-from emulators.runs.stepping.stepper import Stepper
-from emulators.stand_ins.output_capture import suppress_output
+from emulators.engine.stand_ins.output_capture import suppress_output
+from emulators.execution.runs.config import NO_CHECKS, RunConfig
+from emulators.execution.runs.stepping.breakpoints import violated_property_names
+from emulators.execution.runs.stepping.stepper import Stepper
+from emulators.search.explore import budget
+from emulators.search.explore.answer import UNVIOLATED, Counterexample, ExploreAnswer
+from emulators.search.explore.counterexample.schedule_replay import choose_violation_to_store
+from emulators.search.explore.report import format_state_count, format_verdict
+from emulators.search.explore.run_search import run_search
+from emulators.search.explore.search.strategies import ProgressCallback
+from emulators.support.base.outcomes import GOOD, count_properties
+from emulators.support.base.phrases import listed
+from emulators.support.base.usage_error import UsageError
 
 SEARCH_SECONDS = 20.0
 """The time budget. It is shorter than that of `explore`, because somebody is waiting."""

@@ -12,42 +12,42 @@ from collections.abc import Callable, Iterator
 from importlib.util import find_spec
 from pathlib import Path
 
-from emulators.base.errors import UsageError
-from emulators.base.file_copies import list_copies
-from emulators.base.phrases import replace_unprintable
-from emulators.bootstrap.file_locations import format_command_line
-from emulators.classroom.downloads.download import read_download
-from emulators.classroom.gradebook.decisions import (
+from emulators.commands.grade_request import ClassRequest
+from emulators.execution.course.catalog import current_course
+from emulators.execution.course.declared_names import check_declared_names
+from emulators.support.base.errors import UsageError
+from emulators.support.base.file_copies import list_copies
+from emulators.support.base.phrases import replace_unprintable
+from emulators.support.bootstrap.file_locations import format_command_line
+from emulators.teaching.classroom.downloads.download import read_download
+from emulators.teaching.classroom.gradebook.decisions import (
     Decisions,
     find_decision_files,
     read_decisions,
 )
-from emulators.classroom.gradebook.marks import MarkSheets
-from emulators.classroom.gradebook.ownership import (
+from emulators.teaching.classroom.gradebook.marks import MarkSheets
+from emulators.teaching.classroom.gradebook.ownership import (
     Owner,
     check_same_class,
     lock_results,
     read_owner,
     write_owner,
 )
-from emulators.classroom.gradebook.paths import choose_paths
-from emulators.classroom.gradebook.roster import Roster
-from emulators.classroom.gradebook.table import (
+from emulators.teaching.classroom.gradebook.paths import choose_paths
+from emulators.teaching.classroom.gradebook.roster import Roster
+from emulators.teaching.classroom.gradebook.table import (
     check_gradebook,
     is_workbook,
     match_rows,
     read_gradebook,
 )
-from emulators.classroom.gradebook.written_files import WrittenFiles
-from emulators.classroom.sheets import GradeSheet, check_feedback, read_sheet
-from emulators.classroom.sheets.filling import list_default_targets
-from emulators.commands.grade_request import ClassRequest
-from emulators.course.catalog import current_course
-from emulators.course.declared_names import check_declared_names
-from emulators.grading.cases.case import Case
-from emulators.grading.cases.hidden_summary import read_hidden_cases
-from emulators.grading.cases.suites import load_cases, load_hand_marked_tasks
-from emulators.grading.grades import SheetScale
+from emulators.teaching.classroom.gradebook.written_files import WrittenFiles
+from emulators.teaching.classroom.sheets import GradeSheet, check_feedback, read_sheet
+from emulators.teaching.classroom.sheets.filling import list_default_targets
+from emulators.teaching.grading.cases.case import Case
+from emulators.teaching.grading.cases.hidden_summary import read_hidden_cases
+from emulators.teaching.grading.cases.suites import load_cases, load_hand_marked_tasks
+from emulators.teaching.grading.grades import SheetScale
 
 
 class ClassInput:

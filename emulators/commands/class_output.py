@@ -10,19 +10,19 @@ import sys
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-from emulators.base.phrases import listed
-from emulators.classroom.downloads.download import Download
-from emulators.classroom.downloads.file_names import make_portable
-from emulators.classroom.gradebook.decisions import format_table_header
-from emulators.classroom.gradebook.history import GradeHistory
-from emulators.classroom.gradebook.table import match_rows, read_gradebook, write_gradebook
-from emulators.classroom.gradebook.written_files import SUPERSEDED
-from emulators.classroom.sheets import FilledSheet, StudentPage, write_feedback
-from emulators.classroom.sheets.filling import compose_comment
 from emulators.commands.class_input import ClassInput
 from emulators.commands.grade_request import ClassRequest
-from emulators.grading.grades import Grade, Status
-from emulators.grading.reports import reasons
+from emulators.support.base.phrases import listed
+from emulators.teaching.classroom.downloads.download import Download
+from emulators.teaching.classroom.downloads.file_names import make_portable
+from emulators.teaching.classroom.gradebook.decisions import format_table_header
+from emulators.teaching.classroom.gradebook.history import GradeHistory
+from emulators.teaching.classroom.gradebook.table import match_rows, read_gradebook, write_gradebook
+from emulators.teaching.classroom.gradebook.written_files import SUPERSEDED
+from emulators.teaching.classroom.sheets import FilledSheet, StudentPage, write_feedback
+from emulators.teaching.classroom.sheets.filling import compose_comment
+from emulators.teaching.grading.grades import Grade, Status
+from emulators.teaching.grading.reports import reasons
 
 _MAX_LISTED_BACKUPS = 5
 """How many backups in the results folder are reported by name."""

@@ -11,25 +11,25 @@ from collections import defaultdict
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.base.usage_error import write_text
-from emulators.classroom.batch.isolated_process import GradingJob
-from emulators.classroom.batch.record import GradingRecord
-from emulators.classroom.batch.submitted_files import Entry
-from emulators.classroom.downloads.contents import list_other_files
-from emulators.classroom.downloads.file_names import make_portable
-from emulators.classroom.downloads.hand_in import HandIn
-from emulators.classroom.gradebook.class_results import ClassGrader
-from emulators.classroom.gradebook.decisions import Decision
-from emulators.classroom.gradebook.history import GradeHistory
-from emulators.classroom.gradebook.marks import Work
-from emulators.classroom.gradebook.rows import compute_grade, share_grade
-from emulators.classroom.gradebook.table import is_workbook
 from emulators.commands.class_input import ClassInput
-from emulators.course.catalog import current_course
-from emulators.grading.grades import Concern, Grade
-from emulators.grading.reports.class_page import ClassOverview
-from emulators.grading.reports.student_page import render_student_page
-from emulators.grading.verdicts.report import Report
+from emulators.execution.course.catalog import current_course
+from emulators.support.base.usage_error import write_text
+from emulators.teaching.classroom.batch.isolated_process import GradingJob
+from emulators.teaching.classroom.batch.record import GradingRecord
+from emulators.teaching.classroom.batch.submitted_files import Entry
+from emulators.teaching.classroom.downloads.contents import list_other_files
+from emulators.teaching.classroom.downloads.file_names import make_portable
+from emulators.teaching.classroom.downloads.hand_in import HandIn
+from emulators.teaching.classroom.gradebook.class_results import ClassGrader
+from emulators.teaching.classroom.gradebook.decisions import Decision
+from emulators.teaching.classroom.gradebook.history import GradeHistory
+from emulators.teaching.classroom.gradebook.marks import Work
+from emulators.teaching.classroom.gradebook.rows import compute_grade, share_grade
+from emulators.teaching.classroom.gradebook.table import is_workbook
+from emulators.teaching.grading.grades import Concern, Grade
+from emulators.teaching.grading.reports.class_page import ClassOverview
+from emulators.teaching.grading.reports.student_page import render_student_page
+from emulators.teaching.grading.verdicts.report import Report
 
 
 class ClassReports:

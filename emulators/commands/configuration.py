@@ -13,30 +13,35 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import UsageError
-from emulators.base.input_limits import read_text
-from emulators.base.source_locations import display_path
-from emulators.base.time_units import DEFAULT_LATENCY, ROUND, ticks
-from emulators.base.usage_error import warn
-from emulators.base.user_paths import anchor_path
-from emulators.bootstrap.file_locations import command
 from emulators.commands.example_commands import find_example_runs, suggest_run_options
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
-from emulators.course.catalog import current_course, default_exercises_folder
-from emulators.course.declaration import NO_LECTURE, Lecture
-from emulators.options.declaration import options_of
-from emulators.options.run_options import ConfigOptions, RunOptions
-from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file, program_digest
-from emulators.runs.program import default_device_count, default_network_type
-from emulators.runs.recording_header import config_of, with_recorded_checks
-from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
-from emulators.scenarios.latency import latency_in_seconds
-from emulators.scenarios.network import Network
-from emulators.scenarios.network_options import network_from_options
+from emulators.engine.options.declaration import options_of
+from emulators.engine.options.run_options import ConfigOptions, RunOptions
+from emulators.engine.scenarios.latency import latency_in_seconds
+from emulators.engine.scenarios.network import Network
+from emulators.engine.scenarios.network_options import network_from_options
+from emulators.execution.course.catalog import current_course, default_exercises_folder
+from emulators.execution.course.declaration import NO_LECTURE, Lecture
+from emulators.execution.runs.config import (
+    REAL_PROCESS_TYPES,
+    RunConfig,
+    exercise_file,
+    program_digest,
+)
+from emulators.execution.runs.program import default_device_count, default_network_type
+from emulators.execution.runs.recording_header import config_of, with_recorded_checks
+from emulators.execution.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
+from emulators.support.base.errors import UsageError
+from emulators.support.base.input_limits import read_text
+from emulators.support.base.source_locations import display_path
+from emulators.support.base.time_units import DEFAULT_LATENCY, ROUND, ticks
+from emulators.support.base.usage_error import warn
+from emulators.support.base.user_paths import anchor_path
+from emulators.support.bootstrap.file_locations import command
 
 if TYPE_CHECKING:
-    from emulators.events.recording_reader import Recorded
+    from emulators.engine.events.recording_reader import Recorded
 
 
 def build_run_config(
@@ -254,7 +259,7 @@ def _create_config(fields: dict[str, Any], checks: tuple[str, ...]) -> RunConfig
     if not config.mix:
         return config
 
-    from emulators.runs.corner_cases import resolve_mix, undeclared_corner_cases
+    from emulators.execution.runs.corner_cases import resolve_mix, undeclared_corner_cases
 
     config = resolve_mix(config, may_resize=not has_device_count)
     for name in undeclared_corner_cases(config):

@@ -10,23 +10,23 @@ from dataclasses import replace
 from itertools import zip_longest
 from pathlib import Path
 
-from emulators.base.errors import UNSEEDED_INPUTS
-from emulators.base.files import temporary_folder
-from emulators.base.outcomes import BAD, GOOD
-from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.result import CommandResult
 from emulators.commands.run import RunListener, run_with_progress
 from emulators.commands.run_request import RunRequest
-from emulators.events.recording import RecordingLine
-from emulators.events.recording_reader import Recorded
-from emulators.kernel.decisions import draw_seed
-from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import prepared
-from emulators.runs.replay import describe_recorded_event
-from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
-from emulators.runs.validation import validate_config
-from emulators.stand_ins.output_capture import capture_output
+from emulators.engine.events.recording import RecordingLine
+from emulators.engine.events.recording_reader import Recorded
+from emulators.engine.kernel.decisions import draw_seed
+from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.prepared_run import prepared
+from emulators.execution.runs.replay import describe_recorded_event
+from emulators.execution.runs.stuck_code import on_stuck_code, print_stuck_code
+from emulators.execution.runs.validation import validate_config
+from emulators.support.base.errors import UNSEEDED_INPUTS
+from emulators.support.base.files import temporary_folder
+from emulators.support.base.outcomes import BAD, GOOD
+from emulators.support.bootstrap.progress import Progress
 
 
 def check_determinism(request: RunRequest, listener: RunListener) -> CommandResult:

@@ -8,15 +8,15 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING, NamedTuple
 
-from emulators.bootstrap.course_folders import SUITES_FOLDER
-from emulators.bootstrap.file_locations import IN_BROWSER
-from emulators.course.catalog import current_course
-from emulators.inspection.device_classes import find_algorithms
+from emulators.engine.inspection.device_classes import find_algorithms
+from emulators.execution.course.catalog import current_course
+from emulators.support.bootstrap.course_folders import SUITES_FOLDER
+from emulators.support.bootstrap.file_locations import IN_BROWSER
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from emulators.course.declaration import Lecture
+    from emulators.execution.course.declaration import Lecture
 
 _SUGGESTED_BUDGET_FACTOR = 3
 
@@ -84,7 +84,7 @@ def _read_algorithm_names(file: str) -> list[str]:
 
 
 def _find_default_algorithm(lecture: Lecture) -> str:
-    from emulators.course.roles import algorithms_and_parts, default_algorithm
+    from emulators.execution.course.roles import algorithms_and_parts, default_algorithm
 
     file = _locate_exercise_file(lecture)
     algorithms, _ = algorithms_and_parts(lecture, file)

@@ -1,7 +1,7 @@
 """The command `explore`: searches the schedules of an algorithm for a violated property.
 
-The search itself is in `emulators.explore`. This module starts it, shows its progress, and then
-works out why a counterexample goes wrong.
+The search itself is in `emulators.search.explore`. This module starts it, shows its progress, and
+then works out why a counterexample goes wrong.
 """
 
 from __future__ import annotations
@@ -12,10 +12,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.base.phrases import plural
-from emulators.base.source_locations import SourceLocation
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.progress import Progress
 from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.explore_options import build_search_options, load_recorded_situation
 from emulators.commands.explore_request import SEARCH_ONLY_OPTIONS, ExploreRequest
@@ -29,23 +25,27 @@ from emulators.commands.result import (
     RecordedRun,
 )
 from emulators.commands.run_request import RunRequest
-from emulators.explore import budget
-from emulators.explore.answer import UNKNOWN, VIOLATED, Counterexample, ExploreAnswer
-from emulators.explore.counterexample.prevention import find_preventing_delay
-from emulators.explore.counterexample.schedule_notation import parse_schedule
-from emulators.explore.report import answer_to_json, format_report, format_verdict
-from emulators.explore.run_search import run_search
-from emulators.explore.search_options import GRAPH_CHECKS, SearchOptions
-from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.prepared_run import check_recording_file
-from emulators.runs.signal_handlers import handle_signals
-from emulators.runs.stuck_code import (
+from emulators.engine.simulation.memory import install_psutil
+from emulators.execution.runs.config import NO_CHECKS, RunConfig
+from emulators.execution.runs.prepared_run import check_recording_file
+from emulators.execution.runs.signal_handlers import handle_signals
+from emulators.execution.runs.stuck_code import (
     ENDLESS_LOOP_HINT,
     describe_stuck_code,
     on_stuck_code,
     print_stuck_code,
 )
-from emulators.simulation.memory import install_psutil
+from emulators.search.explore import budget
+from emulators.search.explore.answer import UNKNOWN, VIOLATED, Counterexample, ExploreAnswer
+from emulators.search.explore.counterexample.prevention import find_preventing_delay
+from emulators.search.explore.counterexample.schedule_notation import parse_schedule
+from emulators.search.explore.report import answer_to_json, format_report, format_verdict
+from emulators.search.explore.run_search import run_search
+from emulators.search.explore.search_options import GRAPH_CHECKS, SearchOptions
+from emulators.support.base.phrases import plural
+from emulators.support.base.source_locations import SourceLocation
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.progress import Progress
 
 
 class ExploreResult(CommandResult):

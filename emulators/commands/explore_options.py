@@ -12,25 +12,25 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
-from emulators.base import input_limits
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.explore_request import ExploreRequest
-from emulators.explore.byzantine_values import with_byzantine_devices
-from emulators.explore.counterexample.schedule_notation import parse_schedule
-from emulators.explore.promised_checks import with_promised_checks
-from emulators.explore.search_options import SearchOptions, split_checks
-from emulators.explore.situation import Situation
-from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
-from emulators.runs.recording_header import config_of
-from emulators.runs.recording_reader import read_recording
-from emulators.runs.run_in_steps import config_with_branch, open_recording
-from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.validation import validate_config
-from emulators.runs.verdict import untouched_parts
-from emulators.scenarios.schedule_options import Bounds
-from emulators.stand_ins.output_capture import suppress_output
+from emulators.engine.scenarios.schedule_options import Bounds
+from emulators.engine.stand_ins.output_capture import suppress_output
+from emulators.execution.runs.config import DEFAULT_CHECKS, NO_CHECKS, RunConfig
+from emulators.execution.runs.recording_header import config_of
+from emulators.execution.runs.recording_reader import read_recording
+from emulators.execution.runs.run_in_steps import config_with_branch, open_recording
+from emulators.execution.runs.stepping.stepper import Stepper
+from emulators.execution.runs.validation import validate_config
+from emulators.execution.runs.verdict import untouched_parts
+from emulators.search.explore.byzantine_values import with_byzantine_devices
+from emulators.search.explore.counterexample.schedule_notation import parse_schedule
+from emulators.search.explore.promised_checks import with_promised_checks
+from emulators.search.explore.search_options import SearchOptions, split_checks
+from emulators.search.explore.situation import Situation
+from emulators.support.base import input_limits
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.progress import Progress
 
 
 def build_search_options(

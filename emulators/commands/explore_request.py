@@ -6,14 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.base.usage_error import UsageError, closest_match
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT_GROUP, declare_record_option
-from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.conditions import Predicate
-from emulators.explore.search_options import STRATEGIES
-from emulators.options import values
-from emulators.options.declaration import PathOption, option
+from emulators.engine.options import values
+from emulators.engine.options.declaration import PathOption, option
+from emulators.search.explore.fault_model import Faults
+from emulators.search.explore.monitors.conditions import Predicate
+from emulators.search.explore.search_options import STRATEGIES
+from emulators.support.base.usage_error import UsageError, closest_match
 
 SEARCH_ONLY_OPTIONS = ("budget", "strategy", "depth", "states", "jobs", "prunes", "stages")
 """The options that have no effect when ``--schedule`` selects a single schedule."""

@@ -12,21 +12,6 @@ from collections.abc import Callable, Iterable, Sequence
 from importlib.util import find_spec
 from pathlib import Path
 
-from emulators.base.outcomes import GOOD, OPEN
-from emulators.base.phrases import replace_unprintable
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.progress import Progress, with_progress
-from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
-from emulators.classroom.batch.isolated_process import GradingJob
-from emulators.classroom.batch.os_isolation import (
-    describe_weak_isolation,
-    find_strongest_isolation,
-)
-from emulators.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
-from emulators.classroom.batch.submitted_files import Entry
-from emulators.classroom.downloads.hand_in import HandIn
-from emulators.classroom.gradebook.class_results import ClassGrader
-from emulators.classroom.gradebook.history import GradeHistory
 from emulators.commands.class_input import ClassInput
 from emulators.commands.class_output import (
     report_backups,
@@ -37,9 +22,24 @@ from emulators.commands.class_reports import ClassReports
 from emulators.commands.grade_request import ClassRequest
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_FAILURE, EXIT_SUCCESS, CommandResult, Row, Table
-from emulators.grading.grades import Grade
-from emulators.processes.child_process import available_cores
-from emulators.runs.stepping.bookmark_file import has_bookmarks
+from emulators.execution.processes.child_process import available_cores
+from emulators.execution.runs.stepping.bookmark_file import has_bookmarks
+from emulators.support.base.outcomes import GOOD, OPEN
+from emulators.support.base.phrases import replace_unprintable
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.progress import Progress, with_progress
+from emulators.support.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
+from emulators.teaching.classroom.batch.isolated_process import GradingJob
+from emulators.teaching.classroom.batch.os_isolation import (
+    describe_weak_isolation,
+    find_strongest_isolation,
+)
+from emulators.teaching.classroom.batch.record import SUBMISSION_FOLDER, GradingRecord
+from emulators.teaching.classroom.batch.submitted_files import Entry
+from emulators.teaching.classroom.downloads.hand_in import HandIn
+from emulators.teaching.classroom.gradebook.class_results import ClassGrader
+from emulators.teaching.classroom.gradebook.history import GradeHistory
+from emulators.teaching.grading.grades import Grade
 
 
 class ClassResult(CommandResult):

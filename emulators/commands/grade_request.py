@@ -6,19 +6,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from emulators.base.input_limits import MAX_DURATION
-from emulators.base.usage_error import UsageError
-from emulators.classroom.batch.sandbox import ProcessLimits
 from emulators.commands.request import Request
 from emulators.commands.run_request import RECORD_FLAGS
-from emulators.course.catalog import current_course, default_exercises_folder
-from emulators.course.declaration import NO_LECTURE
-from emulators.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
-from emulators.course.templates.detection import has_original_template
-from emulators.grading.cases.suite_files import describe_known_suites
-from emulators.options import values
-from emulators.options.declaration import PathOption, option
-from emulators.simulation.memory import install_psutil
+from emulators.engine.options import values
+from emulators.engine.options.declaration import PathOption, option
+from emulators.engine.simulation.memory import install_psutil
+from emulators.execution.course.catalog import current_course, default_exercises_folder
+from emulators.execution.course.declaration import NO_LECTURE
+from emulators.execution.course.earlier_templates import ORIGINAL, TEMPLATE_KINDS
+from emulators.execution.course.templates.detection import has_original_template
+from emulators.support.base.input_limits import MAX_DURATION
+from emulators.support.base.usage_error import UsageError
+from emulators.teaching.classroom.batch.sandbox import ProcessLimits
+from emulators.teaching.grading.cases.suite_files import describe_known_suites
 
 # The titles of the sections of the help text.
 SOLUTION_GROUP = "grading one solution"

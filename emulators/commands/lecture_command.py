@@ -12,9 +12,9 @@ from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.run import run
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
-from emulators.runs.program import load_silently
-from emulators.runs.validation import validate_config
-from emulators.stand_ins.output_capture import capture_output
+from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.runs.program import load_silently
+from emulators.execution.runs.validation import validate_config
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path, PurePosixPath
 
-from emulators.classroom.downloads.programs import SubmittedProgram, load_template
-from emulators.course.catalog import current_course
+from emulators.execution.course.catalog import current_course
+from emulators.teaching.classroom.downloads.programs import SubmittedProgram, load_template
 
 
 def detect_lecture(file: Path) -> int | None:

@@ -13,14 +13,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, ClassVar, Self
 
-from emulators.base.usage_error import UsageError, warn
-from emulators.base.user_paths import anchor_path
-from emulators.bootstrap.file_locations import command
-from emulators.course.catalog import using_course
-from emulators.options import values
-from emulators.options.declaration import PathOption, option, options_of
-from emulators.options.run_options import PROGRAM_GROUP, RunOptions
-from emulators.options.values import BadValue
+from emulators.engine.options import values
+from emulators.engine.options.declaration import PathOption, option, options_of
+from emulators.engine.options.run_options import PROGRAM_GROUP, RunOptions
+from emulators.engine.options.values import BadValue
+from emulators.execution.course.catalog import using_course
+from emulators.support.base.usage_error import UsageError, warn
+from emulators.support.base.user_paths import anchor_path
+from emulators.support.bootstrap.file_locations import command
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)

@@ -9,13 +9,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.base.outcomes import BAD, GOOD
-from emulators.base.source_locations import SourceLocation
 from emulators.commands.request import Request
+from emulators.support.base.outcomes import BAD, GOOD
+from emulators.support.base.source_locations import SourceLocation
 
 if TYPE_CHECKING:
-    from emulators.course.declaration import Score
-    from emulators.explanation.answer import Why
+    from emulators.execution.course.declaration import Score
+    from emulators.views.explanation.answer import Why
 
 EXIT_SUCCESS = 0
 EXIT_FAILURE = 1
@@ -157,7 +157,7 @@ class CommandResult:
         """Render the result for a notebook: a player for its run, or else its text."""
         import html
 
-        from emulators.export.notebook_cell import render_recording
+        from emulators.views.export.notebook_cell import render_recording
 
         if self.recorded is not None and (player := render_recording(*self.recorded)):
             return f"<pre>{html.escape(self.summary)}</pre>{player}"

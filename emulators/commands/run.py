@@ -13,39 +13,43 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from emulators.base.time_units import seconds
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE, command
-from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.listener import Listener
 from emulators.commands.result import RecordedRun
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
-from emulators.events.log_files import LogFileWriter
-from emulators.events.text_output import ConsolePrinter
-from emulators.properties.guard import raise_first_mistake
-from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
-from emulators.runs.default_checks import with_default_checks
-from emulators.runs.fingerprint import RunFingerprint, take_fingerprint
-from emulators.runs.prepared_run import Result, Run, prepared
-from emulators.runs.recording_header import with_recorded_violation
-from emulators.runs.recording_reader import (
+from emulators.engine.events.log_files import LogFileWriter
+from emulators.engine.events.text_output import ConsolePrinter
+from emulators.execution.properties.guard import raise_first_mistake
+from emulators.execution.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
+from emulators.execution.runs.default_checks import with_default_checks
+from emulators.execution.runs.fingerprint import RunFingerprint, take_fingerprint
+from emulators.execution.runs.prepared_run import Result, Run, prepared
+from emulators.execution.runs.recording_header import with_recorded_violation
+from emulators.execution.runs.recording_reader import (
     raise_if_damaged,
     read_recording,
     with_recorded_decisions,
 )
-from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, interruptible
-from emulators.runs.stuck_code import finish_if_stuck, on_stuck_code, print_stuck_code
+from emulators.execution.runs.signal_handlers import (
+    TERMINATION_SIGNALS,
+    handle_signals,
+    interruptible,
+)
+from emulators.execution.runs.stuck_code import finish_if_stuck, on_stuck_code, print_stuck_code
+from emulators.support.base.time_units import seconds
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE, command
+from emulators.support.bootstrap.progress import Progress
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from emulators.events.recording_reader import Recorded
-    from emulators.explanation.answer import Why
-    from emulators.properties.violation import Violation
-    from emulators.runs.run_in_processes import LocalDevice, RealRun
-    from emulators.stand_ins.loader import ProgramCode
+    from emulators.engine.events.recording_reader import Recorded
+    from emulators.engine.stand_ins.loader import ProgramCode
+    from emulators.execution.properties.violation import Violation
+    from emulators.execution.runs.run_in_processes import LocalDevice, RealRun
+    from emulators.views.explanation.answer import Why
 
 
 class RunListener(Listener):
@@ -204,7 +208,7 @@ def _run_in_processes(
     request: RunRequest, config: RunConfig, record_path: Path | None, listener: RunListener
 ) -> RunResult:
     """Run each device in its own process, or only this machine's device with ``--hosts``."""
-    from emulators.runs import run_in_processes
+    from emulators.execution.runs import run_in_processes
 
     if request.observers or request.properties or request.adversary:
         raise UsageError("observers, properties and an adversary need a simulated network")
@@ -246,8 +250,8 @@ def _find_local_device(request: RunRequest, config: RunConfig) -> LocalDevice | 
 
     Raises `UsageError` if they do not fit the other options.
     """
-    from emulators.processes.hosts import Hosts
-    from emulators.runs.run_in_processes import LocalDevice
+    from emulators.execution.processes.hosts import Hosts
+    from emulators.execution.runs.run_in_processes import LocalDevice
 
     if request.hosts is None or request.index is None:
         return None
@@ -299,7 +303,7 @@ def _trace_violation(
 
     `program` is the compiled code of the `original` run, if known.
     """
-    from emulators.explanation.queries import explain
+    from emulators.views.explanation.queries import explain
 
     if config.type in REAL_PROCESS_TYPES:
         config = replace(config, type="async")

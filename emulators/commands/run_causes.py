@@ -14,16 +14,21 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from emulators.base.device_names import report_with_names, with_names
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
-from emulators.base.outcomes import describe_violated
-from emulators.events.model import Event
-from emulators.explanation.answer import Why
-from emulators.explanation.report_helpers import format_failure_chain, has_chain
-from emulators.properties.describe_violations import format_violation
-from emulators.properties.violation import Violation
-from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import RunVerdict, is_deadlock, unfinished_parts, violation_order
+from emulators.engine.events.model import Event
+from emulators.execution.properties.describe_violations import format_violation
+from emulators.execution.properties.violation import Violation
+from emulators.execution.runs.prepared_run import Result
+from emulators.execution.runs.verdict import (
+    RunVerdict,
+    is_deadlock,
+    unfinished_parts,
+    violation_order,
+)
+from emulators.support.base.device_names import report_with_names, with_names
+from emulators.support.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
+from emulators.support.base.outcomes import describe_violated
+from emulators.views.explanation.answer import Why
+from emulators.views.explanation.report_helpers import format_failure_chain, has_chain
 
 _MAX_CAUSES = 3
 """The limit on traced violations. Tracing one costs at least two repetitions of the run."""

@@ -9,14 +9,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
-from emulators.options import values
-from emulators.options.declaration import PathOption, option
-from emulators.options.values import BadValue
+from emulators.engine.options import values
+from emulators.engine.options.declaration import PathOption, option
+from emulators.engine.options.values import BadValue
+from emulators.support.base.usage_error import UsageError
 
 if TYPE_CHECKING:
-    from emulators.simulation.faults.adversary import Adversary
+    from emulators.engine.simulation.faults.adversary import Adversary
 
 # The titles of two sections of the help text.
 OUTPUT_GROUP = "output"
@@ -42,8 +42,8 @@ def _require_instance(value: object) -> object:
 
 def _to_property(value: Any) -> object:
     """Convert a `Property`, a subclass of it, or a function of the devices to a `Property`."""
-    from emulators.properties.factories import factory_of
-    from emulators.properties.property import Property
+    from emulators.execution.properties.factories import factory_of
+    from emulators.execution.properties.property import Property
 
     if isinstance(value, str):
         raise BadValue(f"pass a name as checks=[{value!r}]")

@@ -6,27 +6,27 @@ from collections.abc import Callable, Sequence
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from emulators.base.errors import Failure, format_grouped_failures, group_failures
-from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, format_not_implemented
 from emulators.commands.result import EXIT_FAILURE, EXIT_INTERRUPTED, EXIT_SUCCESS, CommandResult
-from emulators.course.catalog import current_course
-from emulators.course.declaration import NO_LECTURE, Score
-from emulators.events.statistics import Statistics
-from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
-from emulators.properties.property_verdict import PropertyVerdict
-from emulators.properties.violation import Violation
-from emulators.runs.advice import find_hint_and_location
-from emulators.runs.config import REAL_PROCESS_TYPES
-from emulators.runs.device_results import capture_results, mark_byzantine_lines
-from emulators.runs.loaded_run import may_have_names
-from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import RunVerdict, is_cut_short, untouched_parts, verdict_of
-from emulators.simulation.deadlock import explain_standstill
-from emulators.simulation.hints.uncalled_methods import find_stored_methods
+from emulators.engine.events.statistics import Statistics
+from emulators.engine.simulation.deadlock import explain_standstill
+from emulators.engine.simulation.hints.uncalled_methods import find_stored_methods
+from emulators.execution.course.catalog import current_course
+from emulators.execution.course.declaration import NO_LECTURE, Score
+from emulators.execution.properties.describe_violations import format_verdicts, verdict_as_dict
+from emulators.execution.properties.property_verdict import PropertyVerdict
+from emulators.execution.properties.violation import Violation
+from emulators.execution.runs.advice import find_hint_and_location
+from emulators.execution.runs.config import REAL_PROCESS_TYPES
+from emulators.execution.runs.device_results import capture_results, mark_byzantine_lines
+from emulators.execution.runs.loaded_run import may_have_names
+from emulators.execution.runs.prepared_run import Result
+from emulators.execution.runs.verdict import RunVerdict, is_cut_short, untouched_parts, verdict_of
+from emulators.support.base.errors import Failure, format_grouped_failures, group_failures
+from emulators.support.base.outcomes import BAD, NOT_IMPLEMENTED, format_not_implemented
 
 if TYPE_CHECKING:  # a run that passes needs neither
     from emulators.commands.run_causes import FailureCause
-    from emulators.explanation.answer import Why
+    from emulators.views.explanation.answer import Why
 
 
 class RunResult(CommandResult):
@@ -105,7 +105,7 @@ class RunResult(CommandResult):
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]
         """What the run has achieved, in a lecture that is a game."""
-        from emulators.course.layout import LectureLayout
+        from emulators.execution.course.layout import LectureLayout
 
         layout = LectureLayout(self.run.config.declared_lecture.picture)
         return layout.score(self.run.devices)
@@ -221,7 +221,7 @@ class RunResult(CommandResult):
 
         lines = []
         if reports:
-            from emulators.base.device_names import report_with_names
+            from emulators.support.base.device_names import report_with_names
 
             if len(reports) > 1 and not self.causes:
                 lines.append(f"{len(reports)} failures")
@@ -238,7 +238,7 @@ class RunResult(CommandResult):
     def format_repeat_hint(self) -> list[str]:
         """If the run went wrong, return a line on how to step through it or to repeat it."""
         if self.causes and self.repeat_command:
-            from emulators.runs.replay_hint import format_stepping_hint
+            from emulators.execution.runs.replay_hint import format_stepping_hint
 
             return [f"  {format_stepping_hint(self.repeat_command)}"]
 
@@ -287,7 +287,7 @@ class RunResult(CommandResult):
             "departure": run.departure,
         }
         if self.failed:
-            from emulators.explanation.report_helpers import add_fallback_line
+            from emulators.views.explanation.report_helpers import add_fallback_line
 
             failure_location = self.failures[0].place if self.failures else None
             data["why"] = add_fallback_line(self.why, failure_location).as_dict()

@@ -14,9 +14,6 @@ from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import Any, Protocol
 
-from emulators.base.usage_error import UsageError, closest_match
-from emulators.base.user_paths import anchor_path, keeping_users_folder
-from emulators.bootstrap.host import is_notebook
 from emulators.commands.request import ProgramRequest, Request
 from emulators.commands.result import EXIT_INTERRUPTED, CommandResult
 from emulators.commands.script_classes import (
@@ -25,11 +22,14 @@ from emulators.commands.script_classes import (
     get_scratch_folder,
     reject_stale_references,
 )
-from emulators.course.catalog import default_exercises_folder, using_course
-from emulators.course.roles import algorithms_and_parts, default_algorithm
-from emulators.options.declaration import Option, options_of
-from emulators.options.values import ensure_list
-from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file
+from emulators.engine.options.declaration import Option, options_of
+from emulators.engine.options.values import ensure_list
+from emulators.execution.course.catalog import default_exercises_folder, using_course
+from emulators.execution.course.roles import algorithms_and_parts, default_algorithm
+from emulators.execution.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file
+from emulators.support.base.usage_error import UsageError, closest_match
+from emulators.support.base.user_paths import anchor_path, keeping_users_folder
+from emulators.support.bootstrap.host import is_notebook
 
 ProgramArgument = type | str | int | Request | None
 """A device class, its name, the number of a lecture, or a whole request."""

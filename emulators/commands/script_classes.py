@@ -18,20 +18,24 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from emulators.base.errors import describe
-from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
-from emulators.course.catalog import current_course
 from emulators.Device import Device
-from emulators.inspection.copy_differences import CopyDifference, find_copy_differences
-from emulators.inspection.referenced_classes import classes_used_by
-from emulators.inspection.script_extraction import DefinitionNotFound, extract_definitions
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler, activate_scheduler
+from emulators.engine.inspection.copy_differences import CopyDifference, find_copy_differences
+from emulators.engine.inspection.referenced_classes import classes_used_by
+from emulators.engine.inspection.script_extraction import DefinitionNotFound, extract_definitions
+from emulators.engine.kernel.decisions import Seeded
+from emulators.engine.kernel.scheduler import Scheduler, activate_scheduler
+from emulators.engine.stand_ins.loader import Loader
+from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.course.catalog import current_course
 from emulators.MessageStub import MessageStub, complete_message_classes
-from emulators.stand_ins.loader import Loader
-from emulators.stand_ins.output_capture import capture_output
+from emulators.support.base.errors import describe
+from emulators.support.base.source_locations import (
+    is_framework_file,
+    is_library_file,
+    is_per_run_file,
+)
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 
 
 class ScriptProgram:

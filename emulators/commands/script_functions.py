@@ -10,8 +10,6 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from emulators.base.usage_error import UsageError
-from emulators.base.user_paths import keeping_users_folder
 from emulators.commands import explore as explore_command
 from emulators.commands import grade as grade_command
 from emulators.commands import grade_class as grade_class_command
@@ -40,9 +38,11 @@ from emulators.commands.script_classes import (
 )
 from emulators.commands.stress_request import StressRequest
 from emulators.commands.sweep_request import SweepRequest, list_variable_options
-from emulators.kernel.decisions import ReplayDiverged
-from emulators.options.run_options import RunOptions
-from emulators.options.values import ensure_list
+from emulators.engine.kernel.decisions import ReplayDiverged
+from emulators.engine.options.run_options import RunOptions
+from emulators.engine.options.values import ensure_list
+from emulators.support.base.usage_error import UsageError
+from emulators.support.base.user_paths import keeping_users_folder
 
 
 def _run(request: RunRequest) -> RunResult:

@@ -1,7 +1,7 @@
 """The command `stress`: an adversary looks for a run that violates a property, and shrinks it.
 
-The search and the shrinker are in `emulators.stress`. This module drives them, handles Ctrl-C, and
-turns a counterexample into a narrative, an explanation and a recording.
+The search and the shrinker are in `emulators.search.stress`. This module drives them, handles
+Ctrl-C, and turns a counterexample into a narrative, an explanation and a recording.
 """
 
 from __future__ import annotations
@@ -12,12 +12,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from emulators.base.device_names import with_names
-from emulators.base.outcomes import BAD, OPEN, format_not_implemented
-from emulators.base.source_locations import SourceLocation
-from emulators.base.usage_error import UsageError
-from emulators.bootstrap.file_locations import command
-from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.example_commands import format_budget_hint
 from emulators.commands.listener import Listener
@@ -30,21 +24,19 @@ from emulators.commands.result import (
     RecordedRun,
 )
 from emulators.commands.stress_request import StressRequest
-from emulators.events.header_schema import StoredViolation
-from emulators.explanation.answer import Why
-from emulators.explanation.replay import DIVERGENCE_REASON
-from emulators.processes.child_process import available_cores
-from emulators.runs.config import RunConfig
-from emulators.runs.failure_model import FailureModel
-from emulators.runs.recording_header import with_recorded_violation
-from emulators.runs.recording_reader import read_recording, with_recorded_decisions
-from emulators.runs.replay_hint import replay_hint_lines
-from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
-from emulators.runs.stuck_code import on_stuck_code
-from emulators.runs.verdict import unfinished_parts, untouched_parts, verdict_of
-from emulators.scenarios.fault_kinds import MODEL_FAULTS
-from emulators.stress import report, search
-from emulators.stress.counterexamples import (
+from emulators.engine.events.header_schema import StoredViolation
+from emulators.engine.scenarios.fault_kinds import MODEL_FAULTS
+from emulators.execution.processes.child_process import available_cores
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.failure_model import FailureModel
+from emulators.execution.runs.recording_header import with_recorded_violation
+from emulators.execution.runs.recording_reader import read_recording, with_recorded_decisions
+from emulators.execution.runs.replay_hint import replay_hint_lines
+from emulators.execution.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
+from emulators.execution.runs.stuck_code import on_stuck_code
+from emulators.execution.runs.verdict import unfinished_parts, untouched_parts, verdict_of
+from emulators.search.stress import report, search
+from emulators.search.stress.counterexamples import (
     StressCounterexample,
     confirm,
     record_to_file,
@@ -52,12 +44,20 @@ from emulators.stress.counterexamples import (
     shrink_failure,
     shrink_run,
 )
-from emulators.stress.model import models_of, resolve_check_names
-from emulators.stress.narrative import RunNarrative
-from emulators.stress.repetition import truncate_at_repetition
-from emulators.stress.search import StressOutcome
-from emulators.stress.series import StressTally
-from emulators.stress.series_runner import SeriesRunner
+from emulators.search.stress.model import models_of, resolve_check_names
+from emulators.search.stress.narrative import RunNarrative
+from emulators.search.stress.repetition import truncate_at_repetition
+from emulators.search.stress.search import StressOutcome
+from emulators.search.stress.series import StressTally
+from emulators.search.stress.series_runner import SeriesRunner
+from emulators.support.base.device_names import with_names
+from emulators.support.base.outcomes import BAD, OPEN, format_not_implemented
+from emulators.support.base.source_locations import SourceLocation
+from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.file_locations import command
+from emulators.support.bootstrap.progress import Progress
+from emulators.views.explanation.answer import Why
+from emulators.views.explanation.replay import DIVERGENCE_REASON
 
 _SHRINKING_TITLE = "Shrinking the counterexample"
 _EXIT_STATUS_BY_VERDICT = {

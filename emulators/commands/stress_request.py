@@ -6,17 +6,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.base import input_limits
-from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import OUTPUT_GROUP, declare_record_option
-from emulators.course.declaration import NO_LECTURE
-from emulators.options import values
-from emulators.options.declaration import PathOption, option, options_of
-from emulators.options.values import BadValue
-from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import check_recording_file
-from emulators.scenarios.fault_kinds import MODEL_FAULTS
+from emulators.engine.options import values
+from emulators.engine.options.declaration import PathOption, option, options_of
+from emulators.engine.options.values import BadValue
+from emulators.engine.scenarios.fault_kinds import MODEL_FAULTS
+from emulators.execution.course.declaration import NO_LECTURE
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.prepared_run import check_recording_file
+from emulators.support.base import input_limits
+from emulators.support.base.usage_error import UsageError
 
 _DEFAULT_BUDGET_SECONDS = 30.0
 _MIN_DEVICES = 2

@@ -1,6 +1,7 @@
 """The command `sweep`: measures many runs, and reports a table, growth rates and a figure.
 
-`sweep_plan` turns the request into a plan, and `emulators.experiments` executes and evaluates it.
+`sweep_plan` turns the request into a plan, and `emulators.search.experiments` executes and
+evaluates it.
 """
 
 from __future__ import annotations
@@ -9,26 +10,26 @@ import signal
 from collections.abc import Sequence
 from typing import Any
 
-from emulators.base import input_limits
-from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, UNDECIDED, VIOLATED
-from emulators.base.phrases import listed
-from emulators.base.usage_error import warn
-from emulators.bootstrap.dependencies import install_group
-from emulators.bootstrap.file_locations import IN_BROWSER
-from emulators.bootstrap.required_packages import SetupError
 from emulators.commands.listener import Listener
 from emulators.commands.result import EXIT_INTERRUPTED, CommandResult, Row, Table
 from emulators.commands.run_request import RunRequest
 from emulators.commands.sweep_plan import plan_sweep
 from emulators.commands.sweep_request import SweepRequest
-from emulators.experiments import report
-from emulators.experiments.execution import ExecutionOptions, run_experiment
-from emulators.experiments.experiment import Experiment, ensure_matplotlib
-from emulators.experiments.findings import needs_fit
-from emulators.experiments.plan import ExperimentPlan, distinct
-from emulators.experiments.results import ExperimentResults
-from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
-from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
+from emulators.execution.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
+from emulators.execution.runs.stuck_code import on_stuck_code, print_stuck_code
+from emulators.search.experiments import report
+from emulators.search.experiments.execution import ExecutionOptions, run_experiment
+from emulators.search.experiments.experiment import Experiment, ensure_matplotlib
+from emulators.search.experiments.findings import needs_fit
+from emulators.search.experiments.plan import ExperimentPlan, distinct
+from emulators.search.experiments.results import ExperimentResults
+from emulators.support.base import input_limits
+from emulators.support.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, UNDECIDED, VIOLATED
+from emulators.support.base.phrases import listed
+from emulators.support.base.usage_error import warn
+from emulators.support.bootstrap.dependencies import install_group
+from emulators.support.bootstrap.file_locations import IN_BROWSER
+from emulators.support.bootstrap.required_packages import SetupError
 
 
 class SweepResult(Experiment, CommandResult):

@@ -1,7 +1,7 @@
 """Builds the plan of a sweep, which has one point for each combination of the request's values.
 
 Every point's program is loaded here once, so that mistakes are reported before any run starts.
-`emulators.experiments` then executes the plan.
+`emulators.search.experiments` then executes the plan.
 """
 
 from __future__ import annotations
@@ -17,10 +17,6 @@ from itertools import product
 from types import ModuleType
 from typing import Any
 
-from emulators.base import input_limits
-from emulators.base.usage_error import UsageError, closest_match, warn
-from emulators.bootstrap.file_locations import command
-from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import build_run_config, prepare_data
 from emulators.commands.sweep_request import (
     PointRequest,
@@ -28,9 +24,18 @@ from emulators.commands.sweep_request import (
     SweepRequest,
     check_row_count,
 )
-from emulators.course.declaration import Measure
-from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_PER_ENTRY, ROUNDS, TIME
-from emulators.experiments.plan import (
+from emulators.engine.options import values as option_values
+from emulators.engine.options.value_lists import expand_range, is_list_of_numbers
+from emulators.engine.options.values import BadValue
+from emulators.execution.course.declaration import Measure
+from emulators.execution.properties.property_files import parse_reference
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.default_checks import with_default_checks
+from emulators.execution.runs.load_errors import Misfit, UnknownAlgorithm
+from emulators.execution.runs.program import constant_of, load_silently
+from emulators.execution.runs.validation import validate_config
+from emulators.search.experiments.measures import BUILTIN_MEASURES, MESSAGES_PER_ENTRY, ROUNDS, TIME
+from emulators.search.experiments.plan import (
     DEVICES,
     PROGRAM_OPTIONS,
     ExperimentPlan,
@@ -38,15 +43,10 @@ from emulators.experiments.plan import (
     distinct,
     first_point_per_program,
 )
-from emulators.options import values as option_values
-from emulators.options.value_lists import expand_range, is_list_of_numbers
-from emulators.options.values import BadValue
-from emulators.properties.property_files import parse_reference
-from emulators.runs.config import RunConfig
-from emulators.runs.default_checks import with_default_checks
-from emulators.runs.load_errors import Misfit, UnknownAlgorithm
-from emulators.runs.program import constant_of, load_silently
-from emulators.runs.validation import validate_config
+from emulators.support.base import input_limits
+from emulators.support.base.usage_error import UsageError, closest_match, warn
+from emulators.support.bootstrap.file_locations import command
+from emulators.support.bootstrap.progress import Progress
 
 Axes = Sequence[Sequence[SweepChoice]]
 """For each option or constant that a sweep varies, the values to try."""

@@ -14,15 +14,15 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from emulators.base import input_limits
-from emulators.base.output_checks import check_output_file
-from emulators.base.usage_error import UsageError
 from emulators.commands.request import ProgramRequest, Request
-from emulators.options import values
-from emulators.options.declaration import Option, PathOption, option, options_of
-from emulators.options.run_options import PROGRAM_GROUP, RunOptions
-from emulators.options.value_lists import expand_range
-from emulators.options.values import BadValue
+from emulators.engine.options import values
+from emulators.engine.options.declaration import Option, PathOption, option, options_of
+from emulators.engine.options.run_options import PROGRAM_GROUP, RunOptions
+from emulators.engine.options.value_lists import expand_range
+from emulators.engine.options.values import BadValue
+from emulators.support.base import input_limits
+from emulators.support.base.output_checks import check_output_file
+from emulators.support.base.usage_error import UsageError
 
 _DEFAULT_SEED_COUNT = 10
 _CONVERTERS_WITHOUT_RANGES = (None, values.scenario, values.path, values.python_file)

@@ -1,5 +1,12 @@
 """The built-in Byzantine classes, which scenarios and recordings name as ``module:Class``."""
 
-from emulators.scenarios.byzantine import Divider, DoubleVoter, Liar, Pretender, Stubborn, TwoFaced
+from emulators.engine.scenarios.byzantine import (
+    Divider,
+    DoubleVoter,
+    Liar,
+    Pretender,
+    Stubborn,
+    TwoFaced,
+)
 
 __all__ = ["Divider", "DoubleVoter", "Liar", "Pretender", "Stubborn", "TwoFaced"]

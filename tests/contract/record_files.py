@@ -18,9 +18,9 @@ from pathlib import Path
 import msgspec
 
 from emulators import __version__
-from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import prepared
-from emulators.scenarios.schedule_options import ScheduleOptions
+from emulators.engine.scenarios.schedule_options import ScheduleOptions
+from emulators.execution.runs.config import RunConfig
+from emulators.execution.runs.prepared_run import prepared
 from tests.contract.helpers import ARCHIVE, FOLDER, GRADE_CLASS, split_line
 from tests.framework.command_line import ROOT
 

@@ -10,8 +10,8 @@ from docs.tools.api_entries import ApiIndex
 from docs.tools.command_page import capture_parser
 from emulators import __version__
 from emulators.api import students, suites
-from emulators.cli.command_table import collect_commands
-from emulators.grading.pytest_hooks.options import OPTIONS
+from emulators.teaching.grading.pytest_hooks.options import OPTIONS
+from emulators.ui.cli.command_table import collect_commands
 from tests.contract.helpers import PUBLISHED, collect_json_keys, format_parameters, read_table
 from tests.framework.command_line import ROOT, command
 from tests.manual.pages import LECTURE_PAGES, PAGES, blocks_of, text_of

@@ -9,7 +9,7 @@ import pytest
 from docs.tools.api_entries import ApiIndex
 from docs.tools.command_page import capture_parser
 from emulators.api import scripts
-from emulators.grading.pytest_hooks.options import OPTIONS
+from emulators.teaching.grading.pytest_hooks.options import OPTIONS
 from tests.contract.helpers import (
     PUBLISHED,
     VERSIONS,
@@ -31,7 +31,7 @@ LECTURES = sorted(int(file.stem[8:]) for file in PUBLISHED.glob("templates/exerc
 
 @pytest.mark.parametrize("module", IMPORTS)
 def test_import_resolves(module):
-    import_module("emulators.course")  # finds the modules of lectures
+    import_module("emulators.execution.course")  # finds the modules of lectures
     exec(f"from {module} import {', '.join(' '.join(IMPORTS[module]).split())}", {})
 
 

@@ -10,9 +10,9 @@ import pytest
 from packaging.version import Version
 
 from emulators import __version__
-from emulators.classroom.batch.record import load_record
-from emulators.grading.cases.suites import load_cases
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
+from emulators.teaching.classroom.batch.record import load_record
+from emulators.teaching.grading.cases.suites import load_cases
 from tests.contract.helpers import FOLDER, GRADE_CLASS, VERSIONS, run
 from tests.framework.command_line import ROOT, process
 from tests.manual.reader import Reader
@@ -24,9 +24,9 @@ OLD_FAULT = "the release that made this recording was at fault"
 CORRECTED_STATUS = msgspec.toml.decode((FOLDER / "corrected_statuses.toml").read_bytes())
 """For each release, the recordings of failed runs that it replayed with status 0."""
 SHOW_SETTINGS = """
-from emulators.window.app import get_application
-from emulators.window.start.start_window import StartWindow
-from emulators.window.widgets.user_settings import read_theme_name
+from emulators.ui.window.app import get_application
+from emulators.ui.window.start.start_window import StartWindow
+from emulators.ui.window.widgets.user_settings import read_theme_name
 application = get_application()
 print(read_theme_name(), *StartWindow().build_arguments())
 """

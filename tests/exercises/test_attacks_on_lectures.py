@@ -2,10 +2,10 @@
 
 import pytest
 
-from emulators.grading.mutants import SOLUTIONS, load_mutants
-from emulators.runs.config import RunConfig
-from emulators.stress.model import models_of
-from emulators.stress.search import stress
+from emulators.execution.runs.config import RunConfig
+from emulators.search.stress.model import models_of
+from emulators.search.stress.search import stress
+from emulators.teaching.grading.mutants import SOLUTIONS, load_mutants
 
 pytestmark = pytest.mark.content
 

@@ -7,7 +7,7 @@ import pytest
 from benchmarks.runaways import load_runaways
 from tests.exercise_runs import run
 from tests.framework.command_line import command
-from tests.framework.grading.suites import judging
+from tests.framework.teaching.grading.suites import judging
 from tests.solutions.exercise1 import telephone_calls
 
 pytestmark = pytest.mark.content

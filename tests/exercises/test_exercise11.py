@@ -4,8 +4,8 @@ import random
 
 import pytest
 
-from emulators.course.templates.harness import changed_harness_parts
-from emulators.runs.load_errors import Misfit
+from emulators.execution.course.templates.harness import changed_harness_parts
+from emulators.execution.runs.load_errors import Misfit
 from exercises import exercise11 as template
 from tests.exercise_runs import EXERCISES, run
 

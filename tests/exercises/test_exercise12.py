@@ -5,11 +5,11 @@ import random
 
 import pytest
 
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import SOLUTIONS
-from emulators.grading.outcome import Outcome
-from emulators.grading.submission import Submission
-from emulators.grading.verdicts.single_case import grade_case
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import SOLUTIONS
+from emulators.teaching.grading.outcome import Outcome
+from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.single_case import grade_case
 from exercises import exercise12 as template
 from tests.exercise_runs import run
 from tests.framework.command_line import command

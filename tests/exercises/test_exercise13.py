@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from emulators.runs.run import RunConfig, prepared
+from emulators.execution.runs.run import RunConfig, prepared
 from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
 from lectures.lecture13_bank.record_rules import ClosingRule, MoneyRules
 from tests.exercise_runs import SOLUTIONS, run
@@ -57,7 +57,9 @@ def test_without_fifo_snapshots_are_wrong():
 
 
 def test_the_records_of_a_correct_bank_are_checked_without_copying_a_node(monkeypatch):
-    monkeypatch.delattr("emulators.properties.snapshots.plain_snapshot.SnapshotCache.snapshot")
+    monkeypatch.delattr(
+        "emulators.execution.properties.snapshots.plain_snapshot.SnapshotCache.snapshot"
+    )
     rules = [ClosingRule(), MoneyRules()]
     run(13, "Bank", "async", devices=8, solution=True, properties=rules)
     assert [(rule.violation, rule.not_judged()) for rule in rules] == [(None, "")] * 2

@@ -3,17 +3,17 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.base.time_units import Limits
-from emulators.explanation.queries import explain
-from emulators.grading.mutants import Mutant
-from emulators.properties import subjects
-from emulators.properties.violation import Violation
-from emulators.runs.run import RunConfig, in_steps
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
+from emulators.execution.properties import subjects
+from emulators.execution.properties.violation import Violation
+from emulators.execution.runs.run import RunConfig, in_steps
+from emulators.support.base.time_units import Limits
 from emulators.SyncEmulator import SyncEmulator
+from emulators.teaching.grading.mutants import Mutant
+from emulators.views.explanation.queries import explain
 from tests.exercise_runs import EXERCISES, SOLUTIONS, run
-from tests.framework.grading.suites import Outcome, judging, told
 from tests.framework.stepping_helpers import picture
+from tests.framework.teaching.grading.suites import Outcome, judging, told
 from tests.solutions.exercise14 import MonitorDevice
 
 pytestmark = pytest.mark.content

@@ -5,14 +5,14 @@ from inspect import signature
 import pytest
 
 from emulators.api.suites import Submission
-from emulators.base.errors import UsageError
-from emulators.cli import main as command_line
-from emulators.course.templates.harness import changed_harness_parts
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import Mutant
-from emulators.grading.verdicts.provided_changes import describe_provided_changes
-from emulators.grading.verdicts.single_case import grade_case
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
+from emulators.execution.course.templates.harness import changed_harness_parts
+from emulators.support.base.errors import UsageError
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import Mutant
+from emulators.teaching.grading.verdicts.provided_changes import describe_provided_changes
+from emulators.teaching.grading.verdicts.single_case import grade_case
+from emulators.ui.cli import main as command_line
 from lectures.lecture15_game.server import Server
 from tests.exercise_runs import EXERCISES, run
 

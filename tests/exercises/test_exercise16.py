@@ -5,12 +5,12 @@ from itertools import combinations
 
 import pytest
 
-from emulators.grading.mutants import Mutant
-from emulators.runs.run import EXERCISES
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
+from emulators.execution.runs.run import EXERCISES
+from emulators.teaching.grading.mutants import Mutant
 from exercises.exercise16 import coterie_of
 from tests.exercise_runs import SOLUTIONS, run
-from tests.framework.grading.suites import judging, told
+from tests.framework.teaching.grading.suites import judging, told
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

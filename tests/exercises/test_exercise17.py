@@ -2,12 +2,12 @@
 
 import pytest
 
-from emulators.events.event_text import EventDescriber
-from emulators.grading.cases.suites import collect_cases
-from emulators.grading.submission import Submission
-from emulators.grading.verdicts.single_case import grade_case
+from emulators.engine.events.event_text import EventDescriber
+from emulators.engine.scenarios.network import Network
 from emulators.operations import Invocation
-from emulators.scenarios.network import Network
+from emulators.teaching.grading.cases.suites import collect_cases
+from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.single_case import grade_case
 from lectures.lecture17_rpc.picture import PICTURE
 from tests.exercise_runs import SOLUTIONS, run
 from tests.lectures import test_lecture17

@@ -5,15 +5,15 @@ import io
 import pytest
 
 from emulators.api.suites import Submission
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export.captioned_run import load_captioned_run
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.execution.run_execution import graded_run
-from emulators.grading.mutants import Mutant, load_mutants
-from emulators.grading.verdicts.single_case import grade_case
-from emulators.runs.run import RunConfig
-from emulators.scenarios.network import Network
-from emulators.visualization.sentences import to_plain_text
+from emulators.engine.scenarios.network import Network
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.run import RunConfig
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.execution.run_execution import graded_run
+from emulators.teaching.grading.mutants import Mutant, load_mutants
+from emulators.teaching.grading.verdicts.single_case import grade_case
+from emulators.views.export.captioned_run import load_captioned_run
+from emulators.views.visualization.sentences import to_plain_text
 from lectures.lecture18_raft.log_table import format_log_table, format_logs
 from lectures.lecture18_raft.messages import Entry
 from lectures.lecture18_raft.server_state import ServerState

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from emulators.base.errors import UsageError
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
+from emulators.support.base.errors import UsageError
 from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
 

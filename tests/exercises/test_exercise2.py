@@ -4,7 +4,7 @@ from collections import deque
 
 import pytest
 
-from emulators.runs.run import EXERCISES
+from emulators.execution.runs.run import EXERCISES
 from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content

@@ -3,11 +3,11 @@
 import pytest
 
 from emulators.api.suites import Submission
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import load_mutants
-from emulators.grading.verdicts.single_case import grade_case
-from emulators.properties.guarded_calls import takes_raw_events
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
+from emulators.execution.properties.guarded_calls import takes_raw_events
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import load_mutants
+from emulators.teaching.grading.verdicts.single_case import grade_case
 from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.properties import (
     Convergence,

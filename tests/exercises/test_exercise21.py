@@ -4,9 +4,9 @@ import io
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export.captioned_run import load_captioned_run
-from emulators.visualization.sentences import to_plain_text
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.views.export.captioned_run import load_captioned_run
+from emulators.views.visualization.sentences import to_plain_text
 from lectures.lecture21_shards.store import INITIAL_VALUES, Operation
 from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command

@@ -2,10 +2,10 @@
 
 import pytest
 
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
 from tests.exercise_runs import SOLUTIONS, run
 from tests.framework.command_line import command
-from tests.framework.grading.suites import judging
+from tests.framework.teaching.grading.suites import judging
 
 pytestmark = pytest.mark.content
 

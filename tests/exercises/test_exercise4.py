@@ -5,13 +5,13 @@ from itertools import combinations
 
 import pytest
 
-from emulators.grading.mutants import Mutant, load_mutants
-from emulators.runs.config import RunConfig
-from emulators.stress.model import models_of
-from emulators.stress.search import stress
+from emulators.execution.runs.config import RunConfig
+from emulators.search.stress.model import models_of
+from emulators.search.stress.search import stress
+from emulators.teaching.grading.mutants import Mutant, load_mutants
 from tests.exercise_runs import EXERCISES, run
 from tests.framework.command_line import command
-from tests.framework.grading.suites import judging, told
+from tests.framework.teaching.grading.suites import judging, told
 
 pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]

@@ -11,12 +11,12 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.base.time_units import Limits
 from emulators.Device import Device
-from emulators.events.model import Trace
-from emulators.grading.mutants import Mutant, load_mutants
+from emulators.engine.events.model import Trace
+from emulators.engine.stand_ins.loader import Loader
 from emulators.MessageStub import MessageStub
-from emulators.stand_ins.loader import Loader
+from emulators.support.base.time_units import Limits
+from emulators.teaching.grading.mutants import Mutant, load_mutants
 from exercises.exercise5 import (
     BasicMulticast,
     COMulticast,
@@ -31,7 +31,7 @@ from exercises.exercise5 import (
     Vote,
 )
 from tests.exercise_runs import run
-from tests.framework.grading.suites import judging, told
+from tests.framework.teaching.grading.suites import judging, told
 from tests.solutions.exercise5 import FifoTOSEQMulticast, ReliableFifoTOSEQMulticast
 from tests.solutions.exercise5 import ISISMulticast as SolvedISISMulticast
 

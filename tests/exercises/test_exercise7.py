@@ -4,10 +4,10 @@ import pytest
 
 import exercises.exercise7 as template
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.events.model import Trace
+from emulators.engine.events.model import Trace
 from emulators.SyncEmulator import SyncEmulator
 from tests.exercise_runs import SOLUTIONS, run
-from tests.framework.grading.suites import judging, told
+from tests.framework.teaching.grading.suites import judging, told
 from tests.solutions import exercise7 as solutions
 
 pytestmark = pytest.mark.content

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.base.errors import UsageError
+from emulators.support.base.errors import UsageError
 from ex9data.files import read_counts
 from ex9data.unpack import PROJECT, ensure_books
 from exercises import exercise9 as template

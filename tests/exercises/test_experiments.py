@@ -6,7 +6,7 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_experiments import HERE, SOLUTIONS, TEMPLATES, find_sweeps
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import in_one_process
 
 pytestmark = pytest.mark.content

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.runs.run import RunConfig, in_steps
-from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.visualization.failure.wording import promote_failure_to_headline
-from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import to_plain_text
+from emulators.engine.stand_ins.loader import PROJECT_ROOT
+from emulators.execution.runs.run import RunConfig, in_steps
+from emulators.views.visualization.failure.wording import promote_failure_to_headline
+from emulators.views.visualization.lookahead import Lookahead
+from emulators.views.visualization.sentences import to_plain_text
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 

@@ -1,17 +1,17 @@
 """Key moments that no scene shows: those of other algorithms, and what is said of mistakes.
 
-The key moments of the scenes are checked by tests/framework/window/test_scenes.py.
+The key moments of the scenes are checked by tests/framework/ui/window/test_scenes.py.
 """
 
 import pytest
 
-from emulators.grading.mutants import load_mutants
-from emulators.runs.run import EXERCISES, RunConfig, prepared
-from emulators.scenarios.network import Network
-from emulators.stand_ins.output_capture import suppress_output
-from emulators.visualization.description import Step
-from emulators.visualization.narration.narrator import Narrator
-from emulators.visualization.sentences import to_plain_text
+from emulators.engine.scenarios.network import Network
+from emulators.engine.stand_ins.output_capture import suppress_output
+from emulators.execution.runs.run import EXERCISES, RunConfig, prepared
+from emulators.teaching.grading.mutants import load_mutants
+from emulators.views.visualization.description import Step
+from emulators.views.visualization.narration.narrator import Narrator
+from emulators.views.visualization.sentences import to_plain_text
 from tests.exercise_runs import SOLUTIONS
 
 pytestmark = pytest.mark.content

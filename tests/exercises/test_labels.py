@@ -5,9 +5,9 @@ from contextlib import closing
 
 import pytest
 
-from emulators.runs.run import RunConfig, in_steps
-from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.visualization.lookahead import Lookahead
+from emulators.engine.stand_ins.loader import PROJECT_ROOT
+from emulators.execution.runs.run import RunConfig, in_steps
+from emulators.views.visualization.lookahead import Lookahead
 
 SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
 

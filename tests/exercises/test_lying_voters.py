@@ -2,9 +2,9 @@
 
 import pytest
 
+from emulators.engine.scenarios.byzantine import Pretender, set_payload
+from emulators.engine.scenarios.network import Network
 from emulators.MessageStub import MessageStub
-from emulators.scenarios.byzantine import Pretender, set_payload
-from emulators.scenarios.network import Network
 from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content

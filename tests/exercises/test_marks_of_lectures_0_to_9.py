@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.visualization.annotations import parse_annotations
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.views.visualization.annotations import parse_annotations
 from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content

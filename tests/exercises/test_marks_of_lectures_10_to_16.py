@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
-from emulators.cli.handlers.watch import build_watch_config
-from emulators.cli.stepping.step_text import format_annotation
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export.watch_file import read_watch_file
-from emulators.runs.run import in_steps
-from emulators.visualization.annotations import parse_annotations
-from emulators.visualization.lookahead import Lookahead
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.run import in_steps
+from emulators.ui.cli.handlers.watch import build_watch_config
+from emulators.ui.cli.stepping.step_text import format_annotation
+from emulators.views.export.watch_file import read_watch_file
+from emulators.views.visualization.annotations import parse_annotations
+from emulators.views.visualization.lookahead import Lookahead
 
 pytestmark = pytest.mark.content
 SOLUTIONS = Path(__file__).parents[1] / "solutions"

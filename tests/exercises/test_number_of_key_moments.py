@@ -4,11 +4,11 @@ from contextlib import closing, suppress
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.runs.run import EXERCISES, RunConfig, in_steps
-from emulators.visualization.annotation_search import seek_key_moment
-from emulators.visualization.lookahead import Lookahead, NoChange
-from emulators.visualization.sentences import to_plain_text
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.run import EXERCISES, RunConfig, in_steps
+from emulators.views.visualization.annotation_search import seek_key_moment
+from emulators.views.visualization.lookahead import Lookahead, NoChange
+from emulators.views.visualization.sentences import to_plain_text
 from tests.exercise_runs import SOLUTIONS
 
 pytestmark = [pytest.mark.content, pytest.mark.slow]

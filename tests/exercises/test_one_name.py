@@ -4,12 +4,12 @@ import re
 
 import pytest
 
-from emulators.base.device_names import device_name
-from emulators.events.message_selectors import selects_message
-from emulators.events.text_output import ConsolePrinter
-from emulators.events.value_text import format_message
-from emulators.runs.program import load
-from emulators.runs.run import EXERCISES, RunConfig, prepared
+from emulators.engine.events.message_selectors import selects_message
+from emulators.engine.events.text_output import ConsolePrinter
+from emulators.engine.events.value_text import format_message
+from emulators.execution.runs.program import load
+from emulators.execution.runs.run import EXERCISES, RunConfig, prepared
+from emulators.support.base.device_names import device_name
 from tests.exercise_runs import SOLUTIONS
 
 RUNS = [

@@ -8,16 +8,16 @@ from typing import NamedTuple
 
 import pytest
 
-from emulators.base.input_limits import read_toml
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.export import run_data
-from emulators.runs.default_checks import with_default_checks
-from emulators.runs.run import RunConfig, prepared
-from emulators.stand_ins.loader import PROJECT_ROOT
-from emulators.website import answer
+from emulators.engine.stand_ins.loader import PROJECT_ROOT
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.default_checks import with_default_checks
+from emulators.execution.runs.run import RunConfig, prepared
+from emulators.support.base.input_limits import read_toml
+from emulators.ui.website import answer
+from emulators.views.export import run_data
 from exercises.exercise15 import LEVELS, ClientWriteRequest
 from tests.exercise_runs import run
-from tests.framework.website.page import ask
+from tests.framework.ui.website.page import ask
 
 pytestmark = pytest.mark.content
 READ = 'todo("Node.process_read_request: determine the value and return it")'

@@ -2,8 +2,8 @@
 
 import pytest
 
-from emulators.base.time_units import ROUND
-from emulators.events.model import as_event
+from emulators.engine.events.model import as_event
+from emulators.support.base.time_units import ROUND
 from lectures.lecture15_game.score import Score
 
 pytestmark = pytest.mark.content

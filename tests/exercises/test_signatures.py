@@ -13,10 +13,10 @@ import msgspec
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.course.catalog import BUILTIN_COURSE
 from emulators.Device import Device
+from emulators.engine.stand_ins.loader import Loader
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from emulators.MessageStub import MessageStub, complete_message_classes
-from emulators.stand_ins.loader import Loader
 
 TABLE = msgspec.toml.decode(Path(__file__).with_name("signatures.toml").read_bytes())
 CLASSES = [

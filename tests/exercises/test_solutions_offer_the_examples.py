@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from emulators.course.catalog import current_course
-from emulators.course.roles import algorithms_and_parts
+from emulators.execution.course.catalog import current_course
+from emulators.execution.course.roles import algorithms_and_parts
 
 ROOT = Path(__file__).parents[2]
 

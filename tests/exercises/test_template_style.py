@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from tests.exercise_runs import EXERCISES
 from tests.untouched import find_changed_exercises
 

@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.roles import algorithms_and_parts
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.roles import algorithms_and_parts
 from tests.exercise_runs import EXERCISES, run
 from tests.exercises.pasted_solutions import pasted
 from tests.framework.command_line import ROOT, refusal

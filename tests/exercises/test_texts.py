@@ -5,9 +5,9 @@ import re
 import pytest
 
 from docs.lectures.pictures.draw_runs import RUNS, draw_run
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.handout.task_texts import parse_tasks
-from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.engine.stand_ins.loader import PROJECT_ROOT
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.teaching.handout.task_texts import parse_tasks
 
 FOLDER = PROJECT_ROOT / "docs" / "lectures"
 TEXTS = {path.stem: path.read_text(encoding="utf-8") for path in FOLDER.glob("[0-9][0-9].md")}

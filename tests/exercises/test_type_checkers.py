@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from tests.framework.command_line import ROOT, command
-from tests.framework.handout.courses import hand_out
+from tests.framework.teaching.handout.courses import hand_out
 from tests.framework.type_checkers import CHECKERS, errors
 from tests.untouched import find_changed_exercises, read_published_digests
 

@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from emulators.cli.host import Host
-from emulators.cli.main import main
+from emulators.ui.cli.host import Host
+from emulators.ui.cli.main import main
 
 ROOT = Path(__file__).resolve().parents[2]
 FAILURES = Path(__file__).resolve().parent / "data" / "failures"

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from emulators.events.envelopes import Envelope
-from emulators.events.model import Event
+from emulators.engine.events.envelopes import Envelope
+from emulators.engine.events.model import Event
 from tests.required_tools import require_tools
 from tests.untouched import skip_changed
 
@@ -35,7 +35,9 @@ def counted_time(monkeypatch):
     looks = itertools.count()
     searches = ("search.default_search", "search.strategies")
     for name in ("budget", "explorer", "device.process_automaton", *searches):
-        monkeypatch.setattr(f"emulators.explore.{name}.running_time", lambda: next(looks) / 5000)
+        monkeypatch.setattr(
+            f"emulators.search.explore.{name}.running_time", lambda: next(looks) / 5000
+        )
 
 
 @pytest.fixture

@@ -10,12 +10,12 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.base.time_units import Limits
 from emulators.Device import Device
-from emulators.events.model import Trace
-from emulators.events.recording import encode_lines, event_to_line
+from emulators.engine.events.model import Trace
+from emulators.engine.events.recording import encode_lines, event_to_line
+from emulators.engine.stand_ins.loader import Loader
 from emulators.MessageStub import MessageStub
-from emulators.stand_ins.loader import Loader
+from emulators.support.base.time_units import Limits
 from emulators.SyncEmulator import SyncEmulator
 
 both = pytest.mark.parametrize("emulator", [SyncEmulator, AsyncEmulator])

@@ -2,7 +2,7 @@
 
 import json
 
-from emulators.base.time_units import ROUND
+from emulators.support.base.time_units import ROUND
 
 STEP_KINDS = ("send", "receive", "undeliverable", "request", "timeout", "idle")
 DEVICE_KINDS = ("send", "receive", "undeliverable", "request", "timeout", "switch")

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from emulators.base.errors import StudentError, Unresponsive, describe
-from emulators.base.source_locations import is_framework_file
-from emulators.simulation.diagnostics import Diagnostics
+from emulators.engine.simulation.diagnostics import Diagnostics
+from emulators.support.base.errors import StudentError, Unresponsive, describe
+from emulators.support.base.source_locations import is_framework_file
 
 
 def _innermost(error: BaseException) -> str:

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.inspection.device_classes import find_algorithms
-from emulators.runs.run import RunConfig, prepared
+from emulators.engine.inspection.device_classes import find_algorithms
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.run import RunConfig, prepared
 from tests.framework.command_line import ROOT
 from tests.untouched import find_changed_exercises
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import random
 from typing import Any
 
-from emulators.base.time_units import Limits
 from emulators.Device import WorkerDevice
-from emulators.events.model import Event
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler
-from emulators.runs.stepping.stepper import Stepper
+from emulators.engine.events.model import Event
+from emulators.engine.kernel.decisions import Seeded
+from emulators.engine.kernel.scheduler import Scheduler
+from emulators.execution.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
-from emulators.visualization.narration.state_reader import DeviceStateReader
+from emulators.support.base.time_units import Limits
+from emulators.views.visualization.narration.state_reader import DeviceStateReader
 from tests.framework.device_runs import Note
 
 LIMITS = Limits(rounds=40, time=4.0, messages=300)

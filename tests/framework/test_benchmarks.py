@@ -21,8 +21,8 @@ from benchmarks import (
 from benchmarks.support.installations import CURRENT
 from benchmarks.support.measuring import measure_rates, take_turns
 from benchmarks.support.paths import SOLUTIONS
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.runs.config import RunConfig
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.config import RunConfig
 
 NETWORK_TYPES = ["sync", "async"]
 

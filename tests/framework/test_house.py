@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from tests.untouched import find_changed_exercises
 from tests.windows_lacks import need_rust
 
@@ -117,12 +117,12 @@ def test_no_string_imports_a_higher_layer():
 @pytest.mark.parametrize(
     "source",
     [
-        'import_module("emulators.export.html_page")',
+        'import_module("emulators.views.export.html_page")',
         'importlib.import_module(f"emulators.{name}")',
         'import_module("emulators." + name)',
         'import_module("..page", __package__)',
         '__import__("emulators", fromlist=["page"])',
-        'code = f"{CHILD} from emulators.runs.device_process import main"',
+        'code = f"{CHILD} from emulators.execution.runs.device_process import main"',
         'code = "from emulators import errors, cli"',
     ],
 )
@@ -157,9 +157,11 @@ def test_the_engine_names_no_lecture():
 )
 def test_only_inspection_reads_a_programs(reading):
     files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "lectures").rglob("*.py")]
-    outside = (file for file in files if file.parent != ROOT / "emulators" / "inspection")
+    outside = (
+        file for file in files if file.parent != ROOT / "emulators" / "engine" / "inspection"
+    )
     found = [file for file in outside if re.search(reading, file.read_text("utf-8"))]
-    assert found == [], "use emulators/inspection/"
+    assert found == [], "use emulators/engine/inspection/"
 
 
 @pytest.mark.slow

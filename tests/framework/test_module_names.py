@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from emulators.base.old_rules import FIRST_BYZANTINE_MODULE
+from emulators.support.base.old_rules import FIRST_BYZANTINE_MODULE
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCES = (
@@ -28,9 +28,9 @@ SOURCES = (
 FULL_NAME = re.compile(r"\bemulators(?:(?:\.(?!py\b)\w+)+|/[\w/.-]*\w)")
 NOT_IN_A_CHECKOUT = (
     FIRST_BYZANTINE_MODULE,
-    "emulators/course/files",  # in a wheel
+    "emulators/execution/course/files",  # in a wheel
     "emulators/LICENSE",  # in a handout
-    "emulators/website/greenlet.py",  # on the website
+    "emulators/ui/website/greenlet.py",  # on the website
 )
 
 

@@ -9,12 +9,12 @@ import textwrap
 import pytest
 
 from emulators.api import scripts
-from emulators.course.declaration import NO_LECTURE
-from emulators.explore.run_search import explore as search
-from emulators.website import answer
+from emulators.execution.course.declaration import NO_LECTURE
+from emulators.search.explore.run_search import explore as search
+from emulators.ui.website import answer
 from tests.framework.command_line import command, process, words_of
-from tests.framework.website.conftest import course, write  # noqa: F401
-from tests.framework.website.page import ask, do
+from tests.framework.ui.website.conftest import course, write  # noqa: F401
+from tests.framework.ui.website.page import ask, do
 
 PROGRAMS = {
     "right": ("", ""),

@@ -9,12 +9,12 @@ from unittest import mock
 
 import pytest
 
-from emulators.base.old_rules import OldRules
 from emulators.commands import branch_search
 from emulators.commands.explore_request import ExploreRequest
-from emulators.explore import run_search
-from emulators.runs.config import RunConfig
-from emulators.simulation.deadlock import DeadlockDetector
+from emulators.engine.simulation.deadlock import DeadlockDetector
+from emulators.execution.runs.config import RunConfig
+from emulators.search.explore import run_search
+from emulators.support.base.old_rules import OldRules
 from tests.framework.command_line import command
 from tests.framework.recordings import as_old_recording
 

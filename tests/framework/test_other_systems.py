@@ -10,8 +10,8 @@ from types import SimpleNamespace
 import psutil
 import pytest
 
-from emulators.processes.process_tree import ProcessTree
-from emulators.simulation import memory
+from emulators.engine.simulation import memory
+from emulators.execution.processes.process_tree import ProcessTree
 from tests.framework.command_line import PING, ROOT, command, process, write_exercise
 
 # -- text files
@@ -77,7 +77,7 @@ def test_a_recording_may_be_thrown_away():
 @pytest.mark.slow
 @pytest.mark.parametrize("before", ["pass", "vars(signal).pop('SIGPIPE', None)"])
 def test_a_closed_pipe_ends_a_run_without_a_word_with_or_without_sigpipe(before):
-    code = f"import signal; {before}; from emulators.cli.main import main; main()"
+    code = f"import signal; {before}; from emulators.ui.cli.main import main; main()"
     reader, writer = os.pipe()
     os.close(reader)
     with open(writer, "wb") as output:
@@ -121,7 +121,9 @@ def test_a_search_learns_that_memory_is_short(monkeypatch, least, is_short):
 
 @pytest.mark.slow
 def test_a_plain_run_does_not_import_psutil():
-    code = "import sys; from emulators.cli.main import main; main(); print('psutil' in sys.modules)"
+    code = (
+        "import sys; from emulators.ui.cli.main import main; main(); print('psutil' in sys.modules)"
+    )
     arguments = ["--lecture", "4", "--algorithm", "Centralised", "--seed", "1"]
     assert process("-c", code, *arguments).stdout.splitlines()[-1] == "False"
 
@@ -158,7 +160,7 @@ def test_a_tree_of_processes_is_killed_whole_even_after_its_root_has_ended():
 @pytest.mark.slow
 def test_a_restarted_command_ends_with_the_process_that_was_started():
     restarted = [sys.executable, "-c", WAITING]
-    code = f"from emulators.bootstrap.restart import restart; restart({restarted!r}, {{}})"
+    code = f"from emulators.support.bootstrap.restart import restart; restart({restarted!r}, {{}})"
     with subprocess.Popen([sys.executable, "-c", code], cwd=ROOT, stdout=subprocess.PIPE) as root:
         leaf = int(root.stdout.readline())
         root.kill()
@@ -170,7 +172,7 @@ def test_a_restarted_command_ends_with_the_process_that_was_started():
 @pytest.mark.parametrize(("hard", "status"), [("hard", 0), (16, 2)])
 def test_real_processes_raise_the_limit_on_open_files_or_name_it(hard, status):
     code = f"""import resource, sys
-from emulators.cli.main import main
+from emulators.ui.cli.main import main
 hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
 resource.setrlimit(resource.RLIMIT_NOFILE, (16, {hard}))
 sys.exit(main())"""

@@ -4,8 +4,8 @@ import pytest
 
 from tests.selection import MAX_TESTS_FOR_CHANGES, SHARES, choose_left_out
 
-MUTANT = "tests/framework/grading/test_suites.py::test_a_mutant[4-early]"
-WINDOW = "tests/framework/window/test_walk.py::test_it_walks"
+MUTANT = "tests/framework/teaching/grading/test_suites.py::test_a_mutant[4-early]"
+WINDOW = "tests/framework/ui/window/test_walk.py::test_it_walks"
 PAGE = "tests/manual/test_examples.py::test_a_page"
 
 
@@ -37,9 +37,9 @@ def test_the_promises_and_the_type_checker_always_run(file):
         ("tests/lectures/lecture04/checks.py", MUTANT),
         ("lectures/lecture04_mutual_exclusion/__init__.py", MUTANT),
         ("exercises/exercise4.py", MUTANT),
-        ("emulators/window/views/caption.py", WINDOW),
-        ("tests/framework/window/window_helpers.py", WINDOW),
-        ("tests/framework/window/test_walk.py", WINDOW),
+        ("emulators/ui/window/views/caption.py", WINDOW),
+        ("tests/framework/ui/window/window_helpers.py", WINDOW),
+        ("tests/framework/ui/window/test_walk.py", WINDOW),
         ("docs/how-to/debug.md", PAGE),
     ],
 )
@@ -51,5 +51,5 @@ def test_a_change_selects_its_own_tests(file, test):
 
 def test_the_newer_change_comes_first_if_time_is_short():
     pages = [f"{PAGE}[{number}]" for number in range(2 * MAX_TESTS_FOR_CHANGES)]
-    assert count_runs(WINDOW, [["README.md"], ["emulators/window/app.py"]], pages) == 1
-    assert count_runs(WINDOW, [["emulators/window/app.py"], ["README.md"]], pages) == SHARES
+    assert count_runs(WINDOW, [["README.md"], ["emulators/ui/window/app.py"]], pages) == 1
+    assert count_runs(WINDOW, [["emulators/ui/window/app.py"], ["README.md"]], pages) == SHARES

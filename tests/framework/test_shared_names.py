@@ -7,8 +7,8 @@ import re
 
 import pytest
 
-from emulators.base import outcomes
-from emulators.grading.outcome import Outcome
+from emulators.support.base import outcomes
+from emulators.teaching.grading.outcome import Outcome
 from tests.framework.command_line import ROOT
 
 
@@ -32,7 +32,7 @@ def test_typescript_has_the_signs_and_the_names_of_outcomes():
 
 def test_the_start_window_has_a_button_with_the_name_of_each_command():
     labels = re.findall(
-        r'button\(\s*"([^"]+)"', source_of("emulators/window/start/window_layout.py")
+        r'button\(\s*"([^"]+)"', source_of("emulators/ui/window/start/window_layout.py")
     )
     names = {label.replace("&", "").removeprefix("▶ ") for label in labels}
     assert set(typescript_table("COMMANDS").values()) <= names
@@ -64,8 +64,9 @@ def test_an_unfinished_case_is_named_like_an_unfinished_run_and_keeps_its_value(
 
 def test_a_case_that_could_not_run_is_red_everywhere():
     assert Outcome.COULD_NOT_RUN.tone == outcomes.BAD
-    assert '"could not run": BAD' in source_of("emulators/window/start/case_summary.py")
+    assert '"could not run": BAD' in source_of("emulators/ui/window/start/case_summary.py")
     assert '"could not run": SIGNS.bad' in source_of("web/site/src/screen/task_card.ts")
     assert re.search(
-        r"could-not-run[^{]*\{[^}]*--error", source_of("emulators/grading/reports/page.css")
+        r"could-not-run[^{]*\{[^}]*--error",
+        source_of("emulators/teaching/grading/reports/page.css"),
     )

@@ -7,9 +7,9 @@ from benchmarks.support.paths import DATA
 from benchmarks.support.report_scoring import ReportScore, parse_code_rows, score_report
 from benchmarks.support.wrong_programs import write_mutant
 from benchmarks.why import find_run_options
-from emulators.explanation.answer import Why, WhyLine, WhyStep
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import load_mutants
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import load_mutants
+from emulators.views.explanation.answer import Why, WhyLine, WhyStep
 
 SOURCE = '''\
 def f(a):

@@ -30,7 +30,7 @@ QApplication.exec = run_briefly
 del sys.argv[0]
 sys.path[0] = os.path.dirname(os.path.abspath(sys.argv[0]))
 # The offscreen platform will do as a display.
-import_module("emulators.cli.terminal.display_check").find_display_problem = lambda: ""
+import_module("emulators.ui.cli.terminal.display_check").find_display_problem = lambda: ""
 try:
     runpy.run_path(sys.argv[0], run_name="__main__")
 finally:

@@ -36,8 +36,8 @@ def project(tmp_path_factory):
 @pytest.fixture(scope="session")
 def handout(tmp_path_factory):
     """A handout of the lectures that the manual uses. Tests must not change it."""
-    from emulators.handout.folder import plan_changes, write_handout
-    from emulators.handout.student_files import collect_student_files
+    from emulators.teaching.handout.folder import plan_changes, write_handout
+    from emulators.teaching.handout.student_files import collect_student_files
     from tests.manual.reader import Reader
 
     folder = tmp_path_factory.mktemp("handout")

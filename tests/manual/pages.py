@@ -21,7 +21,7 @@ import shlex
 from textwrap import dedent
 from typing import NamedTuple
 
-from emulators.handout.markdown import parse_markdown
+from emulators.teaching.handout.markdown import parse_markdown
 from tests.framework.command_line import ROOT
 
 _BLOCK = re.compile(

@@ -14,7 +14,7 @@ import yaml
 
 from docs.tools.command_page import capture_parser
 from emulators.api import scripts, students
-from emulators.course.manual import files_for_students
+from emulators.execution.course.manual import files_for_students
 from tests.framework.command_line import ROOT
 from tests.manual.pages import LECTURE_PAGES, PAGES, blocks_of, is_part_of
 from tests.manual.reader import Reader

@@ -3,7 +3,7 @@
 import pytest
 
 from docs.tools.build import render_generated_pages
-from emulators.handout.markdown import parse_markdown
+from emulators.teaching.handout.markdown import parse_markdown
 from tests.manual.pages import text_of
 
 pytestmark = pytest.mark.slow

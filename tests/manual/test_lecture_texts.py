@@ -13,9 +13,9 @@ from functools import cache
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import ROOT, command
-from tests.framework.handout.courses import hand_out
+from tests.framework.teaching.handout.courses import hand_out
 from tests.manual.pages import LECTURE_PAGES, blocks_of, is_part_of, text_of
 from tests.manual.reader import Reader
 
@@ -32,7 +32,7 @@ class PingRing(PingPong):
             self.medium.wait_for_message()
 """
 _PAGES = [page for page in LECTURE_PAGES if not page.endswith("scenes.md")]
-"""The commands of the scenes are run by tests/framework/window/test_scenes.py."""
+"""The commands of the scenes are run by tests/framework/ui/window/test_scenes.py."""
 _QUIT = 130
 """The exit status after `quit`, which these tests type after one step."""
 

@@ -9,15 +9,15 @@ import re
 
 import pytest
 
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.handout.front_pages import build_front_pages
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.teaching.handout.front_pages import build_front_pages
 from tests.framework.command_line import ROOT
 from tests.manual.pages import PAGES, blocks_of, text_of
 
 TEXTS = [
     *PAGES,
     *("tests/README.md", "tests/contract/README.md", "ex9data/README.md"),
-    "emulators/course/example/text.md.in",
+    "emulators/execution/course/example/text.md.in",
 ]
 SOURCES = (
     *(

@@ -9,16 +9,21 @@ import pytest
 from docs.tools.api_contents import MEMBERS
 from emulators.api.lectures import Lecture
 from emulators.api.students import Medium, WorkerDevice
-from emulators.base.input_limits import MAX_DEVICES, MAX_HOSTS, MAX_PROCESSES, MAX_SEARCH_DEVICES
-from emulators.course import manual
-from emulators.experiments.measures import BUILTIN_MEASURES
-from emulators.handout import links
-from emulators.runs.stepping.breakpoints import (
+from emulators.engine.scenarios.network import Network
+from emulators.execution.course import manual
+from emulators.execution.runs.stepping.breakpoints import (
     CONDITION_NAMES,
     parse_annotation_name,
     parse_condition,
 )
-from emulators.scenarios.network import Network
+from emulators.search.experiments.measures import BUILTIN_MEASURES
+from emulators.support.base.input_limits import (
+    MAX_DEVICES,
+    MAX_HOSTS,
+    MAX_PROCESSES,
+    MAX_SEARCH_DEVICES,
+)
+from emulators.teaching.handout import links
 from tests.framework.command_line import ROOT
 from tests.framework.stepping_helpers import stepper
 from tests.manual.pages import (

@@ -1,5 +1,5 @@
 /**
- * Builds the player as a single HTML file, `emulators/export/player.html`.
+ * Builds the player as a single HTML file, `emulators/views/export/player.html`.
  * With `--tests`, it bundles the tests into `build/` instead.
  */
 
@@ -10,7 +10,7 @@ import { buildPlayerPage } from "./page_builder.mjs";
 
 const ROOT = import.meta.dirname;
 const TEST_FOLDER = join(ROOT, "tests");
-const TARGET = join(ROOT, "..", "..", "emulators", "export", "player.html");
+const TARGET = join(ROOT, "..", "..", "emulators", "views", "export", "player.html");
 
 async function buildPage() {
   const page = await buildPlayerPage(join(ROOT, "src", "main.ts"));

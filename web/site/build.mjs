@@ -9,7 +9,7 @@ import { build } from "esbuild";
 import { buildPlayerPage } from "../player/page_builder.mjs";
 
 const ROOT = import.meta.dirname;
-const OUTPUT_FOLDER = join(ROOT, "../../emulators/export/site");
+const OUTPUT_FOLDER = join(ROOT, "../../emulators/views/export/site");
 
 const BANNER = "/* Generated from web/site/src by `npm run build`. Do not edit. */\n";
 
@@ -107,7 +107,7 @@ function removeHashes(outputFiles) {
 /** Return index.html with the early script inlined, and with a preload link for each chunk. */
 function buildIndex(earlyScript, chunks) {
   const tags = [
-    '<script id="edition"></script>', // filled in by emulators/handout/site_edition.py
+    '<script id="edition"></script>', // filled in by emulators/teaching/handout/site_edition.py
     `<script>${earlyScript.trim()}</script>`,
     ...chunks.map((name) => `<link rel="modulepreload" href="${name}">`),
   ];

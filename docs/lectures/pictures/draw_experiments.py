@@ -16,12 +16,12 @@ HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
 sys.path.insert(0, str(PROJECT))
 
-from emulators.bootstrap.dependencies import ensure  # noqa: E402
+from emulators.support.bootstrap.dependencies import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()
 
-from emulators.cli.main import main  # noqa: E402
+from emulators.ui.cli.main import main  # noqa: E402
 
 TEMPLATES = PROJECT / "exercises"
 SOLUTIONS = PROJECT / "tests" / "solutions"

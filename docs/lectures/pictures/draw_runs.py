@@ -16,16 +16,16 @@ HERE = Path(__file__).resolve().parent
 PROJECT = HERE.parents[2]
 sys.path.insert(0, str(PROJECT))
 
-from emulators.bootstrap.dependencies import ensure  # noqa: E402
+from emulators.support.bootstrap.dependencies import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()
 
 from msgspec.structs import replace  # noqa: E402
 
-from emulators.cli.main import main  # noqa: E402
-from emulators.export.repeated_run import load_recorded_data  # noqa: E402
-from emulators.export.svg_diagram import render_story_svg, unpack_diagram_story  # noqa: E402
+from emulators.ui.cli.main import main  # noqa: E402
+from emulators.views.export.repeated_run import load_recorded_data  # noqa: E402
+from emulators.views.export.svg_diagram import render_story_svg, unpack_diagram_story  # noqa: E402
 
 TEMPLATES = PROJECT / "exercises"
 SOLUTIONS = PROJECT / "tests" / "solutions"

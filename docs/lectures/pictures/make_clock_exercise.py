@@ -17,16 +17,16 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[2]))
 
-from emulators.bootstrap.dependencies import ensure  # noqa: E402
+from emulators.support.bootstrap.dependencies import ensure  # noqa: E402
 
 if __name__ == "__main__":
     ensure()
 
 from emulators.AsyncEmulator import AsyncEmulator  # noqa: E402
-from emulators.base.time_units import Limits  # noqa: E402
 from emulators.Device import Device  # noqa: E402
-from emulators.events.model import Trace  # noqa: E402
+from emulators.engine.events.model import Trace  # noqa: E402
 from emulators.MessageStub import MessageStub  # noqa: E402
+from emulators.support.base.time_units import Limits  # noqa: E402
 
 DEVICES = 3
 STEPS = 4

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.properties.subjects import (
+    from emulators.execution.properties.subjects import (
         Subject,
         call,
         device,

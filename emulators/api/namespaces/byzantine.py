@@ -9,7 +9,13 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.scenarios.byzantine import Divider, DoubleVoter, Pretender, Stubborn, TwoFaced
+    from emulators.engine.scenarios.byzantine import (
+        Divider,
+        DoubleVoter,
+        Pretender,
+        Stubborn,
+        TwoFaced,
+    )
 else:
     __getattr__, __dir__ = lazy_exports()
 

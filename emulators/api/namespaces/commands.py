@@ -5,13 +5,13 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.bootstrap.progress import Progress
     from emulators.commands.lecture_command import LectureCommand
     from emulators.commands.listener import Listener
     from emulators.commands.result import CommandResult, Row, Table
     from emulators.commands.run_request import RunRequest
-    from emulators.options import values
-    from emulators.options.declaration import PathOption, option
+    from emulators.engine.options import values
+    from emulators.engine.options.declaration import PathOption, option
+    from emulators.support.bootstrap.progress import Progress
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -5,14 +5,14 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.properties.textbook.consensus import (
+    from emulators.execution.properties.textbook.consensus import (
         Agreement,
         ByzantineIntegrity,
         Consensus,
         Decision,
         Validity,
     )
-    from emulators.properties.textbook.paxos import OneChosen, OwnNumbers
+    from emulators.execution.properties.textbook.paxos import OneChosen, OwnNumbers
 else:
     __getattr__, __dir__ = lazy_exports()
 

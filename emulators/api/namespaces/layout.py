@@ -5,8 +5,8 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.course.layout import column, matrix, row
-    from emulators.scenarios.topology import circle
+    from emulators.engine.scenarios.topology import circle
+    from emulators.execution.course.layout import column, matrix, row
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.simulation.live.program_access import (
+    from emulators.engine.simulation.live.program_access import (
         await_answer,
         defined,
         defines,

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.simulation.mix import count, has, node, pause, value
+    from emulators.engine.simulation.mix import count, has, node, pause, value
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -5,8 +5,8 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.properties.textbook.order import CONTENTS, Contents, seen_among
-    from emulators.properties.textbook.reliable_multicast import (
+    from emulators.execution.properties.textbook.order import CONTENTS, Contents, seen_among
+    from emulators.execution.properties.textbook.reliable_multicast import (
         ADDRESSED,
         Agreement,
         Delivered,

@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from emulators.inspection.attributes import PROGRAM, attributes_of, author_of, variables_of
+from emulators.engine.inspection.attributes import PROGRAM, attributes_of, author_of, variables_of
 
 __all__ = [
     "attribute",
@@ -56,7 +56,7 @@ def own_attributes(owner: object) -> Mapping[str, Any]:
 @lru_cache(maxsize=256)
 def _get_attribute_reader(cls: type) -> Callable[[object], Mapping[str, Any]]:
     """Return a function that reads the user-defined attributes of an instance of a class."""
-    from emulators.inspection.own_attributes import OwnAttributes
+    from emulators.engine.inspection.own_attributes import OwnAttributes
 
     return OwnAttributes(cls).of
 

@@ -5,24 +5,26 @@ from typing import TYPE_CHECKING
 from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
-    from emulators.properties.linearizability.checker import linearize
-    from emulators.properties.linearizability.describe_conflicts import explain
-    from emulators.properties.linearizability.history import History, Operation
-    from emulators.properties.linearizability.linearizable import Linearizable
-    from emulators.properties.linearizability.sequential_objects import SequentialSpecification
-    from emulators.properties.textbook.deadlock_and_termination import (
+    from emulators.execution.properties.linearizability.checker import linearize
+    from emulators.execution.properties.linearizability.describe_conflicts import explain
+    from emulators.execution.properties.linearizability.history import History, Operation
+    from emulators.execution.properties.linearizability.linearizable import Linearizable
+    from emulators.execution.properties.linearizability.sequential_objects import (
+        SequentialSpecification,
+    )
+    from emulators.execution.properties.textbook.deadlock_and_termination import (
         Deadlock,
         MessageBudget,
         Termination,
     )
-    from emulators.properties.textbook.mutex import (
+    from emulators.execution.properties.textbook.mutex import (
         EntryOrder,
         EveryoneEnters,
         Fairness,
         MutualExclusion,
     )
-    from emulators.properties.textbook.order import Causal, Fifo, TotalOrder
-    from emulators.properties.textbook.reception import AllReceived
+    from emulators.execution.properties.textbook.order import Causal, Fifo, TotalOrder
+    from emulators.execution.properties.textbook.reception import AllReceived
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.runs.run import RunConfig, prepared
+from emulators.execution.runs.run import RunConfig, prepared
 from tests.exercise_runs import run
 from tests.exercises.pasted_solutions import pasted
 

@@ -4,11 +4,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
+from emulators.support.base.cannot_tell import Missing
 from exercises.exercise10 import Block, Blockchain
 from lectures.lecture10_blockchain import original
-from tests.framework.properties.histories import asked, device, guilty, verdict
+from tests.framework.execution.properties.histories import asked, device, guilty, verdict
 
 pytestmark = pytest.mark.content
 

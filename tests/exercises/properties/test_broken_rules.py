@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.grading.mutants import load_mutants
+from emulators.teaching.grading.mutants import load_mutants
 from tests.exercise_runs import run
 
 pytestmark = pytest.mark.content

@@ -5,12 +5,19 @@ from types import SimpleNamespace
 
 import pytest
 
-from emulators.base.cannot_tell import Missing
-from emulators.events.envelopes import duplicate_envelope
-from emulators.events.model import as_event
+from emulators.engine.events.envelopes import duplicate_envelope
+from emulators.engine.events.model import as_event
 from emulators.MessageStub import MessageStub
+from emulators.support.base.cannot_tell import Missing
 from lectures.lecture11_chord import original
-from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict
+from tests.framework.execution.properties.histories import (
+    asked,
+    device,
+    event,
+    guilty,
+    reason,
+    verdict,
+)
 
 pytestmark = pytest.mark.content
 

@@ -3,7 +3,7 @@
 import pytest
 
 from exercises.exercise16 import Release, Request, Yes
-from tests.framework.properties.histories import asked, reason
+from tests.framework.execution.properties.histories import asked, reason
 
 pytestmark = pytest.mark.content
 CLASSES = {"request": Request, "yes": Yes, "release": Release}

@@ -5,7 +5,7 @@ import pytest
 from exercises import exercise2, exercise4, exercise5, exercise7, exercise16
 from lectures.lecture03_time.time_service import Answer, Request
 from lectures.lecture07_bully.rules import ElectionRules
-from tests.framework.properties.histories import Letter, asked, reason
+from tests.framework.execution.properties.histories import Letter, asked, reason
 
 pytestmark = pytest.mark.content
 LATER = [("log", 0, "")] * 25

@@ -2,11 +2,18 @@
 
 import pytest
 
-from emulators.base.cannot_tell import Missing
-from emulators.course.property_registry import available_properties
-from emulators.events.model import as_event
+from emulators.engine.events.model import as_event
+from emulators.execution.course.property_registry import available_properties
 from emulators.MessageStub import MessageStub
-from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict
+from emulators.support.base.cannot_tell import Missing
+from tests.framework.execution.properties.histories import (
+    asked,
+    device,
+    event,
+    guilty,
+    reason,
+    verdict,
+)
 
 pytestmark = pytest.mark.content
 

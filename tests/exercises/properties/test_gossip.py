@@ -2,10 +2,10 @@
 
 import pytest
 
-from emulators.base.cannot_tell import CannotTell, Missing
 from emulators.MessageStub import MessageStub
+from emulators.support.base.cannot_tell import CannotTell, Missing
 from tests.exercise_runs import run
-from tests.framework.properties.histories import asked, device, guilty, reason, verdict
+from tests.framework.execution.properties.histories import asked, device, guilty, reason, verdict
 
 pytestmark = pytest.mark.content
 

@@ -4,10 +4,10 @@ import os
 
 import pytest
 
-from emulators.base.cannot_tell import Missing
-from emulators.course.property_registry import available_properties
+from emulators.execution.course.property_registry import available_properties
 from emulators.MessageStub import MessageStub
-from tests.framework.properties.histories import Step, asked, device, verdict
+from emulators.support.base.cannot_tell import Missing
+from tests.framework.execution.properties.histories import Step, asked, device, verdict
 
 pytestmark = pytest.mark.content
 

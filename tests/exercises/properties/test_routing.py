@@ -4,10 +4,10 @@ from itertools import pairwise
 
 import pytest
 
-from emulators.base.cannot_tell import Missing
 from emulators.MessageStub import MessageStub
+from emulators.support.base.cannot_tell import Missing
 from tests.exercise_runs import run
-from tests.framework.properties.histories import asked, device, guilty, reason, verdict
+from tests.framework.execution.properties.histories import asked, device, guilty, reason, verdict
 
 pytestmark = pytest.mark.content
 LINE = {0: [1], 1: [0, 2], 2: [1]}

@@ -2,8 +2,8 @@
 
 import pytest
 
-from emulators.scenarios.byzantine import DoubleVoter, Liar, TwoFaced
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.byzantine import DoubleVoter, Liar, TwoFaced
+from emulators.engine.scenarios.network import Network
 from lectures.lecture06_consensus import original_properties as original
 from tests.exercise_runs import SOLUTIONS, run
 

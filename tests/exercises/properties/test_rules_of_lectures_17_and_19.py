@@ -2,7 +2,7 @@
 
 import pytest
 
-from emulators.scenarios.network import Network
+from emulators.engine.scenarios.network import Network
 from tests.exercise_runs import SOLUTIONS, run
 
 pytestmark = pytest.mark.content

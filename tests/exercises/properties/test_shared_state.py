@@ -3,7 +3,7 @@
 import pytest
 
 from exercises.exercise14 import MonitorRequest, MonitorToken
-from tests.framework.properties.histories import asked, guilty, reason
+from tests.framework.execution.properties.histories import asked, guilty, reason
 
 pytestmark = pytest.mark.content
 

@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from emulators.base.time_units import NEVER, ticks
-from emulators.runs.default_checks import with_default_checks
-from emulators.runs.run import RunConfig, in_steps
-from emulators.runs.run_in_steps import config_of_branch
-from emulators.runs.stepping.stepper import Stepper
-from emulators.runs.verdict import RunVerdict, verdict_of
-from emulators.stand_ins.output_capture import capture_output
-from emulators.visualization.lookahead import build_current_result
+from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.runs.default_checks import with_default_checks
+from emulators.execution.runs.run import RunConfig, in_steps
+from emulators.execution.runs.run_in_steps import config_of_branch
+from emulators.execution.runs.stepping.stepper import Stepper
+from emulators.execution.runs.verdict import RunVerdict, verdict_of
+from emulators.support.base.time_units import NEVER, ticks
+from emulators.views.visualization.lookahead import build_current_result
 from tests.exercise_runs import SOLUTIONS
 
 SCRATCH = "a folder of the test"

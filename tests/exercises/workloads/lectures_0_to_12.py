@@ -1,6 +1,6 @@
 """Cases of the requests that lectures 0 to 12 declare."""
 
-from emulators.runs.run import EXERCISES
+from emulators.execution.runs.run import EXERCISES
 from tests.exercises.workloads.cases import SCRATCH, Case
 
 

@@ -2,10 +2,10 @@
 
 import pytest
 
-from emulators.base.outcomes import BAD, UNDECIDED
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.course.workloads import load_workload
-from emulators.runs.run import open_recording, save_recording
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.workloads import load_workload
+from emulators.execution.runs.run import open_recording, save_recording
+from emulators.support.base.outcomes import BAD, UNDECIDED
 from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_21
 from tests.exercises.workloads.cases import played
 from tests.framework.stepping_helpers import events

@@ -2,12 +2,12 @@
 
 import pytest
 
-from emulators.base.outcomes import BAD
-from emulators.base.usage_error import UsageError
-from emulators.grading.mutants import load_mutants
-from emulators.runs.default_checks import with_default_checks
-from emulators.runs.run import RunConfig
-from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.engine.stand_ins.loader import PROJECT_ROOT
+from emulators.execution.runs.default_checks import with_default_checks
+from emulators.execution.runs.run import RunConfig
+from emulators.support.base.outcomes import BAD
+from emulators.support.base.usage_error import UsageError
+from emulators.teaching.grading.mutants import load_mutants
 from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import played
 from tests.exercises.workloads.lectures_13_to_21 import logged, results

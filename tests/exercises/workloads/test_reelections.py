@@ -5,17 +5,17 @@ from dataclasses import replace
 
 import pytest
 
-from emulators.base.old_rules import OldRules
-from emulators.base.outcomes import BAD, GOOD, OPEN
-from emulators.base.usage_error import UsageError
-from emulators.export.saved_run import save_run
-from emulators.runs.prepared_run import replay_silently
-from emulators.runs.recording_reader import read_recording
-from emulators.runs.run import EXERCISES, RunConfig, prepared
-from emulators.runs.run_in_steps import in_steps, open_recording
-from emulators.scenarios.actions import Action
-from emulators.visualization.failure.indicators import list_indicator_labels
-from emulators.visualization.lookahead import Lookahead
+from emulators.engine.scenarios.actions import Action
+from emulators.execution.runs.prepared_run import replay_silently
+from emulators.execution.runs.recording_reader import read_recording
+from emulators.execution.runs.run import EXERCISES, RunConfig, prepared
+from emulators.execution.runs.run_in_steps import in_steps, open_recording
+from emulators.support.base.old_rules import OldRules
+from emulators.support.base.outcomes import BAD, GOOD, OPEN
+from emulators.support.base.usage_error import UsageError
+from emulators.views.export.saved_run import save_run
+from emulators.views.visualization.failure.indicators import list_indicator_labels
+from emulators.views.visualization.lookahead import Lookahead
 from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.cases import Case, played
 from tests.framework.recordings import as_old_recording

@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 import pytest
 
-from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import format_event_row
+from emulators.views.visualization.lookahead import Lookahead
+from emulators.views.visualization.sentences import format_event_row
 from lectures.lecture20_eventual_consistency.contents import annotate_contents
 from tests.exercise_runs import SOLUTIONS
 from tests.exercises.workloads.test_lectures_13_to_21 import OTHER_STYLES, SET, play

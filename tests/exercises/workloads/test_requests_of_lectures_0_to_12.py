@@ -2,11 +2,11 @@
 
 import pytest
 
-from emulators.base.outcomes import BAD, GOOD
-from emulators.base.usage_error import UsageError
-from emulators.grading.mutants import load_mutants
-from emulators.runs.run import EXERCISES
-from emulators.visualization.narration.controls import ControlTracker
+from emulators.execution.runs.run import EXERCISES
+from emulators.support.base.outcomes import BAD, GOOD
+from emulators.support.base.usage_error import UsageError
+from emulators.teaching.grading.mutants import load_mutants
+from emulators.views.visualization.narration.controls import ControlTracker
 from tests.exercises.workloads.cases import Case, played
 from tests.exercises.workloads.lectures_0_to_12 import CASES
 from tests.framework.command_line import ROOT
@@ -14,7 +14,7 @@ from tests.untouched import find_changed_exercises
 
 pytestmark = pytest.mark.content
 FIRST = {case.lecture: case for case in reversed(CASES)}
-ORIGINALS = ROOT / "tests" / "framework" / "grading" / "originals"
+ORIGINALS = ROOT / "tests" / "framework" / "teaching" / "grading" / "originals"
 
 
 def ended(case, scratch, script=None, **changes):

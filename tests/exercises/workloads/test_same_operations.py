@@ -8,16 +8,16 @@ from typing import Any, NamedTuple
 import pytest
 
 from emulators.api.scripts import RunConfig
-from emulators.course.catalog import BUILTIN_COURSE
-from emulators.events.model import as_event
-from emulators.runs.prepared_run import prepared
-from emulators.scenarios.actions import Action
-from emulators.scenarios.corners import EQUAL_VALUES
-from emulators.scenarios.network import Network
-from emulators.stand_ins.output_capture import capture_output
-from emulators.stress.model import models_of
-from emulators.stress.series import Series
-from emulators.stress.series_runner import SeriesRunner
+from emulators.engine.events.model import as_event
+from emulators.engine.scenarios.actions import Action
+from emulators.engine.scenarios.corners import EQUAL_VALUES
+from emulators.engine.scenarios.network import Network
+from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.course.catalog import BUILTIN_COURSE
+from emulators.execution.runs.prepared_run import prepared
+from emulators.search.stress.model import models_of
+from emulators.search.stress.series import Series
+from emulators.search.stress.series_runner import SeriesRunner
 from tests.exercise_runs import SOLUTIONS
 
 pytestmark = pytest.mark.content

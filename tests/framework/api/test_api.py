@@ -9,11 +9,11 @@ from types import FunctionType, ModuleType
 
 import pytest
 
-from emulators.classroom.batch import tamper_detection
-from emulators.cli.handlers.new_lecture import _render_files as scaffold
-from emulators.events.envelopes import Envelope
-from emulators.events.model import Event
-from emulators.inspection.device_classes import find_algorithms
+from emulators.engine.events.envelopes import Envelope
+from emulators.engine.events.model import Event
+from emulators.engine.inspection.device_classes import find_algorithms
+from emulators.teaching.classroom.batch import tamper_detection
+from emulators.ui.cli.handlers.new_lecture import _render_files as scaffold
 from tests.framework.command_line import ROOT
 
 API = ROOT / "emulators" / "api"

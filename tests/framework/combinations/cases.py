@@ -12,10 +12,10 @@ from functools import cache
 from pathlib import Path
 from random import Random
 
-from emulators.grading.cases.suite_files import list_lectures_with_suites
-from emulators.grading.cases.suites import load_cases
-from emulators.grading.mutants import load_mutants
-from emulators.runs.config import RunConfig
+from emulators.execution.runs.config import RunConfig
+from emulators.teaching.grading.cases.suite_files import list_lectures_with_suites
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import load_mutants
 from tests.framework.command_line import ROOT, command
 
 KINDS = (

@@ -18,8 +18,8 @@ from pathlib import Path
 from random import Random
 from typing import Any
 
-from emulators.grading.outcome import Outcome
-from emulators.scenarios.fault_kinds import FAULT_KINDS
+from emulators.engine.scenarios.fault_kinds import FAULT_KINDS
+from emulators.teaching.grading.outcome import Outcome
 from tests.framework.combinations.cases import (
     REAL_PROCESSES,
     SEARCH_OPTIONS,

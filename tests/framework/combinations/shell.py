@@ -24,8 +24,8 @@ from pathlib import Path
 from typing import NoReturn
 from unittest import mock
 
-from emulators.cli.main import main
 from emulators.commands import branch_search
+from emulators.ui.cli.main import main
 
 RUNNER = "exercise_runner.py"
 CPU_SECONDS = 20

@@ -191,7 +191,9 @@ def test_a_fault_breaks_its_law(law, step, fault):
 @pytest.mark.slow
 @pytest.mark.parametrize("step", [RUN, STEPPING], ids=lambda step: step.kind)
 def test_a_broken_invariant_is_a_fault(step, monkeypatch):
-    monkeypatch.setattr("emulators.simulation.timing.round_timing.RoundTiming.put", mock.Mock())
+    monkeypatch.setattr(
+        "emulators.engine.simulation.timing.round_timing.RoundTiming.put", mock.Mock()
+    )
     fault = try_case(FaultyShell(), [step]).fault
     assert fault.law == laws.no_framework_error.__name__
 

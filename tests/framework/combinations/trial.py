@@ -8,7 +8,7 @@ from collections import Counter
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from tests.framework.combinations import laws
 from tests.framework.combinations.cases import (
     REAL_PROCESSES,
@@ -202,7 +202,7 @@ def try_grading(shell: Shell, step: Step, recording: str) -> str | None:
         shell.history.append(f"mkdir -p {SUBMISSION}; cp {file} {SUBMISSION}")
     else:
         code = (
-            "from pathlib import Path; from emulators.grading.mutants import load_mutants; "
+            "from pathlib import Path; from emulators.teaching.grading.mutants import load_mutants; "
             f"mutants = {{mutant.name: mutant for mutant in load_mutants({lecture})}}; "
             f'mutants["{step.submission}"].write(Path("{SUBMISSION}"))'
         )

@@ -16,7 +16,7 @@ import pytest
 from emulators.api.scripts import Network, Trace, UsageError, explore, grade, run, stress, sweep
 from emulators.api.students import Device, MessageStub
 from emulators.commands.script_classes import ScriptProgram
-from emulators.course.catalog import BUILTIN_COURSE
+from emulators.execution.course.catalog import BUILTIN_COURSE
 from exercises.demo import PingMessage, PingPong
 from tests.framework.command_line import PING, ROOT, command, process
 from tests.solutions.exercise1 import Gossip, ImprovedGossip

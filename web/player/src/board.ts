@@ -1,6 +1,6 @@
 /**
  * The parts of the network picture that Python draws in advance, because they do not depend on the size of the page.
- * `emulators/visualization/network/board.py` and its imports define the format. Lengths are in em.
+ * `emulators/views/visualization/network/board.py` and its imports define the format. Lengths are in em.
  */
 
 import type { Shape } from "./drawing";

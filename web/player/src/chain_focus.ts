@@ -1,6 +1,6 @@
 /**
  * Adds the messages and the faults of a failure's report to what its diagram highlights.
- * The Python counterpart is `emulators/visualization/failure/chain_focus.py`.
+ * The Python counterpart is `emulators/views/visualization/failure/chain_focus.py`.
  */
 
 import { sortNumbers } from "./collections";

@@ -1,6 +1,6 @@
 /**
  * The description of a run that Python embeds in the page, as far as the player reads it.
- * `emulators/visualization/description.py` and `story.py` define the format.
+ * `emulators/views/visualization/description.py` and `story.py` define the format.
  *
  * Three kinds of numbers locate something in a run:
  * - A *row* is the index of an event in `Story.rows`.
@@ -317,7 +317,7 @@ export interface Story {
   kinds: EventKinds;
 }
 
-/** How the window shows each kind of event. `emulators/export/html_page.py` takes this from the window's own tables. */
+/** How the window shows each kind of event. `emulators/views/export/html_page.py` takes this from the window's own tables. */
 export interface EventKinds {
   /** Events that happen to a message in transit. */
   on_arrow: string[];

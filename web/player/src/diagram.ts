@@ -1,8 +1,8 @@
 /**
  * Lays out the space-time diagram, with a lane for each device and an arrow for each message.
  *
- * The result is a list of shapes, which spacetime.ts renders. `emulators/visualization/diagram/layout.py` does the same
- * for the window, and tests/diagram.test.ts checks that the two agree shape by shape. Lengths are in em.
+ * The result is a list of shapes, which spacetime.ts renders. `emulators/views/visualization/diagram/layout.py` does
+ * the same for the window, and tests/diagram.test.ts checks that the two agree shape by shape. Lengths are in em.
  */
 
 import { minBy } from "./collections";

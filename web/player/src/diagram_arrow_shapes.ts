@@ -1,6 +1,6 @@
 /**
  * Draws the arrows that diagram_arrows.ts has laid out, and keeps labels away from their heads.
- * The Python counterpart is `emulators/visualization/diagram/arrow_shapes.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/arrow_shapes.py`.
  */
 
 import {

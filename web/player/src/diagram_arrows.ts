@@ -1,6 +1,6 @@
 /**
  * Lays out the arrows of the space-time diagram: where each message runs, and how much it stands out.
- * diagram_arrow_shapes.ts draws them. The Python counterpart is `emulators/visualization/diagram/arrows.py`.
+ * diagram_arrow_shapes.ts draws them. The Python counterpart is `emulators/views/visualization/diagram/arrows.py`.
  */
 
 import { clamp, minBy } from "./collections";

@@ -1,6 +1,6 @@
 /**
  * The horizontal axis of the space-time diagram. It converts the positions of events, in columns, to x coordinates.
- * The Python counterpart is `emulators/visualization/diagram/axis.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/axis.py`.
  */
 
 import { countBelow, deduplicate, pairwise, range, sortNumbers, sum } from "./collections";

@@ -1,6 +1,6 @@
 /**
  * Draws the background of the space-time diagram: the headings, the lanes with their names, partitions and the banner.
- * The Python counterpart is `emulators/visualization/diagram/background.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/background.py`.
  */
 
 import { clamp, pairwise } from "./collections";

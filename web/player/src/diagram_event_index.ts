@@ -1,5 +1,5 @@
 /**
- * Indexes the events of a story for the space-time diagram, as `emulators/visualization/history.py` does for the
+ * Indexes the events of a story for the space-time diagram, as `emulators/views/visualization/history.py` does for the
  * window.
  *
  * The diagram of a step must not reveal later events, so most queries take the `rowCount` of events so far.

@@ -1,6 +1,6 @@
 /**
  * Decides which texts the space-time diagram has, and in which order they are placed. Earlier ones get the better
- * positions. The Python counterpart is `emulators/visualization/diagram/event_labels.py`.
+ * positions. The Python counterpart is `emulators/views/visualization/diagram/event_labels.py`.
  */
 
 import { compareTrueFirst } from "./collections";

@@ -1,6 +1,6 @@
 /**
  * Draws the events of the space-time diagram: their markers, the bars of operations, and the cuts of snapshots.
- * The Python counterpart is `emulators/visualization/diagram/events.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/events.py`.
  */
 
 import { appendTo, clamp, pairwise } from "./collections";

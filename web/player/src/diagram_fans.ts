@@ -1,6 +1,6 @@
 /**
  * Summarizes the messages of a dense diagram: a fan for each broadcast, and a count for each column.
- * The Python counterpart is `emulators/visualization/diagram/fans.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/fans.py`.
  */
 
 import { appendTo, deduplicate, sum } from "./collections";

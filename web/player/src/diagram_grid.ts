@@ -1,6 +1,6 @@
 /**
  * The grid of the space-time diagram: its lanes with their names, its axis, and the banner that folds or unfolds a
- * failure. The Python counterpart is `emulators/visualization/diagram/grid.py`.
+ * failure. The Python counterpart is `emulators/views/visualization/diagram/grid.py`.
  */
 
 import { clamp, pairwise, sortNumbers } from "./collections";

@@ -1,6 +1,6 @@
 /**
  * Proposes positions for the labels of the space-time diagram. diagram_labels.ts picks the one that hides the least.
- * The Python counterpart is `emulators/visualization/diagram/label_places.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/label_places.py`.
  */
 
 import { getPointOnArrow, type PlacedArrow } from "./diagram_arrows";

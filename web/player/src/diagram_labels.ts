@@ -2,7 +2,7 @@
  * Places the labels of the space-time diagram. Each label takes the position where it hides the least.
  *
  * A label stays at what it is about, or is left out. It never covers another label. Anything else that it covers has a
- * cost. The Python counterpart is `emulators/visualization/diagram/labels.py`.
+ * cost. The Python counterpart is `emulators/views/visualization/diagram/labels.py`.
  */
 
 import { sum } from "./collections";

@@ -3,7 +3,7 @@
  *
  * A label lies on its own arrow, or at the point from which its broadcast starts. An ordinary one is left out if it
  * would touch an arrow that it does not describe. Equal messages of one column share a label.
- * The Python counterpart is `emulators/visualization/diagram/message_labels.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/message_labels.py`.
  */
 
 import { appendTo, compareTrueFirst } from "./collections";

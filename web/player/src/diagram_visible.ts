@@ -1,6 +1,6 @@
 /**
  * Selects what the space-time diagram has in view at a step, and locates events on their lanes.
- * The Python counterpart is `emulators/visualization/diagram/visible.py`.
+ * The Python counterpart is `emulators/views/visualization/diagram/visible.py`.
  */
 
 import { clamp, sortNumbers } from "./collections";

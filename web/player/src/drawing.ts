@@ -2,7 +2,7 @@
 
 import type { Point } from "./geometry";
 
-/** A shape, in the format of `emulators/visualization/drawing.py`. */
+/** A shape, in the format of `emulators/views/visualization/drawing.py`. */
 export interface Shape {
   kind: "box" | "disc" | "line" | "polygon" | "curve" | "text";
   /**

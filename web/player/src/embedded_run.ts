@@ -5,7 +5,7 @@ import { getElement } from "./elements";
 import { type Packed, unpack } from "./packing";
 import type { Why } from "./why";
 
-/** What `emulators/export/html_page.py` embeds in the page. */
+/** What `emulators/views/export/html_page.py` embeds in the page. */
 export interface RunData {
   story: Packed;
   /** The explanation of the run's failure. */

@@ -1,6 +1,6 @@
 /**
  * Shows the text above the pictures: the headline of a step, its aside, the failure, the caption and the key moment.
- * The wording of failures follows `emulators/visualization/failure/wording.py`.
+ * The wording of failures follows `emulators/views/visualization/failure/wording.py`.
  */
 
 import type { Caption, PrintedLine, Step } from "./description";

@@ -1,6 +1,6 @@
 /**
  * The indicator in the header that says whether the run's properties hold. A click on it opens the list of all of them.
- * Its texts come from `emulators/visualization/failure/indicators.py`.
+ * Its texts come from `emulators/views/visualization/failure/indicators.py`.
  */
 
 import type { IndicatorLabel, PropertyStatus, Step } from "./description";

@@ -1,6 +1,6 @@
 /**
  * Lays out the table whose rows continue as the lanes of the space-time diagram. It shows no messages, because the
- * diagram beside it does. The Python counterpart is `emulators/visualization/network/lane_table.py`.
+ * diagram beside it does. The Python counterpart is `emulators/views/visualization/network/lane_table.py`.
  */
 
 import type { LaneBoard, Table } from "./board";

@@ -1,6 +1,6 @@
 /**
  * Finds places for the labels of links and for the pills that show the content of messages, and draws them.
- * The Python counterpart is `emulators/visualization/network/link_labels.py`.
+ * The Python counterpart is `emulators/views/visualization/network/link_labels.py`.
  */
 
 import type { Link, Pill, PillVariant } from "./board";

@@ -1,6 +1,6 @@
 /**
  * Draws the links and messages of the network picture, along the curves of link_routing.ts and with the labels of
- * link_labels.ts. The Python counterpart is `emulators/visualization/network/link_layout.py`.
+ * link_labels.ts. The Python counterpart is `emulators/views/visualization/network/link_layout.py`.
  */
 
 import type { Link, Pill } from "./board";

@@ -1,6 +1,6 @@
 /**
  * Chooses the curve along which a link or a message runs from one device to another.
- * The Python counterpart is `emulators/visualization/network/curves.py`.
+ * The Python counterpart is `emulators/views/visualization/network/curves.py`.
  */
 
 import { minBy } from "./collections";

@@ -1,7 +1,7 @@
 /**
  * The names of commands and outcomes, for the player and the site.
  *
- * They repeat those of `emulators/base/outcomes.py` and of the start window's buttons.
+ * They repeat those of `emulators/support/base/outcomes.py` and of the start window's buttons.
  * `tests/framework/test_shared_names.py` keeps them equal. It reads each table as JSON, so the keys must be quoted and
  * there must be no trailing comma.
  */

@@ -1,6 +1,6 @@
 /**
  * Places the cards with the annotations of devices: beside their discs, or enlarged in a panel.
- * The Python counterparts are `card_layout.py` and `detail_panel.py` in `emulators/visualization/network`.
+ * The Python counterparts are `card_layout.py` and `detail_panel.py` in `emulators/views/visualization/network`.
  */
 
 import { type Board, type CardVariant, isCrowd, type PlacedTile, type Tile } from "./board";

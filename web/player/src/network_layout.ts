@@ -2,7 +2,7 @@
  * Fits the board of a step into a frame, so that nothing covers a text. Lengths are in em.
  *
  * The devices stand in a table if the board has one that fits, and otherwise they are spread over the frame.
- * `layout.py` and `table_layout.py` in `emulators/visualization/network` do the same for the window, and
+ * `layout.py` and `table_layout.py` in `emulators/views/visualization/network` do the same for the window, and
  * tests/network.test.ts checks that the two pictures agree shape by shape.
  */
 

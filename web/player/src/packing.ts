@@ -1,5 +1,5 @@
 /**
- * Reads the compact format in which `emulators/visualization/packing.py` writes a description.
+ * Reads the compact format in which `emulators/views/visualization/packing.py` writes a description.
  *
  * Each distinct value is stored once, in a pool. An entry of the pool is a string, or a list that starts with the index
  * of its type and continues with its fields. Trailing fields that have their default values are left out.

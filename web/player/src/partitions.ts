@@ -1,4 +1,4 @@
-/** Network partitions, as `emulators/visualization/partitions.py` describes them. */
+/** Network partitions, as `emulators/views/visualization/partitions.py` describes them. */
 
 import { getDeviceColor, type Shape } from "./drawing";
 

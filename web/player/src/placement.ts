@@ -2,7 +2,7 @@
  * Positions the devices of a network that is not shown as a table, and ranks the sides on which their cards can stand.
  *
  * Both depend only on the stage and the frame, so nothing jumps from one step to the next. The Python counterpart is
- * `emulators/visualization/network/placement.py`.
+ * `emulators/views/visualization/network/placement.py`.
  */
 
 import { isCrowd, type Stage } from "./board";

@@ -2,7 +2,7 @@
  * Draws the regions of a partition: a tinted area for each group, and the borders between them.
  *
  * Each point belongs to the nearest device, as in a Voronoi diagram, so the borders are right wherever the devices
- * stand. The Python counterpart is `emulators/visualization/network/regions.py`.
+ * stand. The Python counterpart is `emulators/views/visualization/network/regions.py`.
  */
 
 import { sortNumbers } from "./collections";

@@ -1,6 +1,6 @@
 /**
  * Collects the pieces of the network picture during layout, and tracks which areas they occupy. Lengths are in em.
- * The Python counterpart is `emulators/visualization/network/layout_canvas.py`.
+ * The Python counterpart is `emulators/views/visualization/network/layout_canvas.py`.
  */
 
 import type { Tile } from "./board";

@@ -1,8 +1,8 @@
 /**
  * Estimates the width of text, and wraps it. Widths are in em.
  *
- * The estimates are those of `emulators/visualization/drawing.py`. They do not depend on the browser's fonts, so the
- * page and the window lay out a picture in the same way.
+ * The estimates are those of `emulators/views/visualization/drawing.py`. They do not depend on the browser's fonts, so
+ * the page and the window lay out a picture in the same way.
  */
 
 import { minBy, range, sum } from "./collections";

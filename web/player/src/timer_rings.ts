@@ -1,4 +1,4 @@
-/** Draws running timers as rings. The Python counterpart is `emulators/visualization/network/timer_rings.py`. */
+/** Draws running timers as rings. The Python counterpart is `emulators/views/visualization/network/timer_rings.py`. */
 
 import { range } from "./collections";
 import type { RunningTimer } from "./description";

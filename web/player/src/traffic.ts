@@ -1,6 +1,6 @@
 /**
  * Draws the messages in transit where they are at a given simulated time, for playing a run in real time.
- * The Python counterpart is `emulators/visualization/network/traffic.py`.
+ * The Python counterpart is `emulators/views/visualization/network/traffic.py`.
  */
 
 import { computeTravelingTriangle, type Curve, flattenCurve, getPointOnCurve } from "./curves";

@@ -1,4 +1,4 @@
-/** The explanation that answers a "why" question. `emulators/explanation/answer.py` defines the format. */
+/** The explanation that answers a "why" question. `emulators/views/explanation/answer.py` defines the format. */
 
 /** A step that matters for the answer. */
 export interface WhyStep {

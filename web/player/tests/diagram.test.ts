@@ -18,7 +18,7 @@ const TOLERANCE = 0.01;
 
 function drawWithPython(): [Story, Case[]][] {
   const file = `${tempFolder}/diagrams.json`;
-  runPython("-m", "tests.framework.visualization.diagrams", file);
+  runPython("-m", "tests.framework.views.visualization.diagrams", file);
   return JSON.parse(readFileSync(file, "utf8"));
 }
 

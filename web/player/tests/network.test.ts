@@ -38,7 +38,7 @@ const TOLERANCE = 0.02;
 const NETWORKS_FILE = `${tempFolder}/networks.json`;
 const TABLES_FILE = `${tempFolder}/tables.json`;
 
-if (!skip) runPython("-m", "tests.framework.visualization.networks", NETWORKS_FILE, TABLES_FILE);
+if (!skip) runPython("-m", "tests.framework.views.visualization.networks", NETWORKS_FILE, TABLES_FILE);
 
 function readCases<Case>(file: string): Case[] {
   return JSON.parse(readFileSync(file, "utf8"));

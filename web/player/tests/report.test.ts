@@ -9,8 +9,8 @@ import { assertNothingFailed, open, page, runPython, skip, tempFolder } from "./
 const WRITE_REPORT = `
 import sys
 from pathlib import Path
-from emulators.grading.reports.student_page import render_local_page
-from tests.framework.grading.small_submissions import CASES, handed_in, report
+from emulators.teaching.grading.reports.student_page import render_local_page
+from tests.framework.teaching.grading.small_submissions import CASES, handed_in, report
 
 folder = Path(sys.argv[1])
 program = handed_in(folder, "self.medium.send(MessageStub(self.index, 1 // (1 - self.index)))")

@@ -1,4 +1,4 @@
-/** The page shows the same texts as the window. `tests/framework/export/window_and_page_texts.py` records those of the window. */
+/** The page shows the same texts as the window. `tests/framework/views/export/window_and_page_texts.py` records those of the window. */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -14,7 +14,7 @@ interface WindowRecording {
 }
 
 function recordWindow(): Record<string, WindowRecording> {
-  runPython("-m", "tests.framework.export.window_and_page_texts", tempFolder);
+  runPython("-m", "tests.framework.views.export.window_and_page_texts", tempFolder);
   return JSON.parse(readFileSync(`${tempFolder}/window.json`, "utf8"));
 }
 

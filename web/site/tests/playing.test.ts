@@ -1,6 +1,6 @@
 /**
  * Playing the network, as far as only a browser can show it; the rest is in
- * tests/framework/website/test_playing.py.
+ * tests/framework/ui/website/test_playing.py.
  */
 
 import assert from "node:assert/strict";

@@ -1,4 +1,4 @@
-/** The data of a course, as `emulators/handout/site_content.py` writes it. */
+/** The data of a course, as `emulators/teaching/handout/site_content.py` writes it. */
 
 /** The content of `course.json`, which is all that the front page needs. */
 export interface Course {

@@ -1,6 +1,6 @@
 /**
  * An edition is one consistent set of the site's files. Each file's URL contains its digest, so no
- * cache can mix two editions. `emulators/handout/site_edition.py` writes them.
+ * cache can mix two editions. `emulators/teaching/handout/site_edition.py` writes them.
  */
 
 export interface Edition {

@@ -1,6 +1,7 @@
 /**
  * Works out what the user can do to each message, device and link at a step.
- * `emulators/simulation/faults/interventions.py` carries the actions out, and has the last word on what is allowed.
+ * `emulators/engine/simulation/faults/interventions.py` carries the actions out, and has the last word on what is
+ * allowed.
  */
 
 import { range } from "../../../player/src/collections.js";

@@ -12,7 +12,7 @@ import type { Opening } from "./messages.js";
 import { type InteractionData, NO_INTERACTION } from "./offers.js";
 import { SitePlayer } from "./site_player.js";
 
-/** What `emulators/website/player_data.py` sends. */
+/** What `emulators/ui/website/player_data.py` sends. */
 interface SiteRunData extends RunData {
   /** What a student can do in the run. */
   playing?: Packed;

@@ -1,6 +1,6 @@
 /**
  * The actions that the website offers in a run, and the commands that carry them out.
- * `emulators/website/player_data.py` and `emulators/visualization/device_menu.py` define the format.
+ * `emulators/ui/website/player_data.py` and `emulators/views/visualization/device_menu.py` define the format.
  */
 
 import type { RequestView } from "../../../player/src/description.js";

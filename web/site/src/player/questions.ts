@@ -1,4 +1,4 @@
-/** The "why" questions that a student can ask at a step. `emulators/website/why_requests.py` answers them. */
+/** The "why" questions that a student can ask at a step. `emulators/ui/website/why_requests.py` answers them. */
 
 import { type DeviceView, hasStopped, type Step } from "../../../player/src/description.js";
 import type { Run } from "../../../player/src/run.js";

@@ -1,6 +1,6 @@
 /**
  * A stroke that the user draws across the network, and the two groups of devices that it separates. Lengths are in
- * pixels. The Python counterpart is `emulators/visualization/network/partition_gesture.py`.
+ * pixels. The Python counterpart is `emulators/views/visualization/network/partition_gesture.py`.
  */
 
 import { pairwise, sum } from "../../../player/src/collections.js";

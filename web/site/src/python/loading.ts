@@ -1,4 +1,4 @@
-/** Loads Pyodide and the course into a worker. `emulators/handout/site_python.py` packs them. */
+/** Loads Pyodide and the course into a worker. `emulators/teaching/handout/site_python.py` packs them. */
 
 import { XzReadableStream } from "xz-decompress";
 import { getOwnEdition, SITE_ROOT } from "../offline/edition.js";

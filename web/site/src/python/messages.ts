@@ -1,4 +1,4 @@
-/** The messages between the page and Python. The other side is `emulators/website/messages.py`. */
+/** The messages between the page and Python. The other side is `emulators/ui/website/messages.py`. */
 
 import type { Why } from "../../../player/src/why.js";
 

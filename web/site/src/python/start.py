@@ -20,28 +20,28 @@ signal.signal(signal.SIGALRM, lambda number, frame: None)
 greenlet = types.ModuleType("greenlet")
 sys.modules["greenlet"] = greenlet
 # The module's frames lie under those of every device. This path marks them as the framework's.
-greenlet.__file__ = "/course/emulators/website/greenlet.py"
+greenlet.__file__ = "/course/emulators/ui/website/greenlet.py"
 exec(compile(globals()["GREENLET_SOURCE"], greenlet.__file__, "exec"), vars(greenlet))
 
-from emulators.kernel.coroutines import GreenletCoroutine  # noqa: E402
-from emulators.website import work as work  # noqa: E402, PLC0414  (the worker calls it)
-from emulators.website.limits import adapt_library  # noqa: E402
+from emulators.engine.kernel.coroutines import GreenletCoroutine  # noqa: E402
+from emulators.ui.website import work as work  # noqa: E402, PLC0414  (the worker calls it)
+from emulators.ui.website.limits import adapt_library  # noqa: E402
 
 GreenletCoroutine.frames = greenlet.greenlet.frames
 adapt_library()
-importlib.import_module("emulators.cli.handlers.run")
+importlib.import_module("emulators.ui.cli.handlers.run")
 gc.enable()
 
 _MODULES_TO_PRELOAD = [
-    "emulators.export.run_data",
-    "emulators.export.html_page",
-    "emulators.website.commands",
-    "emulators.grading.cases.suites",
-    "emulators.grading.series.runs",
-    "emulators.grading.grader",
-    "emulators.website.checklist",
-    "emulators.website.interactive_runs",
-    "emulators.website.why_requests",
+    "emulators.views.export.run_data",
+    "emulators.views.export.html_page",
+    "emulators.ui.website.commands",
+    "emulators.teaching.grading.cases.suites",
+    "emulators.teaching.grading.series.runs",
+    "emulators.teaching.grading.grader",
+    "emulators.ui.website.checklist",
+    "emulators.ui.website.interactive_runs",
+    "emulators.ui.website.why_requests",
 ]
 """Modules that the first run and the first grading need. They are imported one at a time, so that
 a job never waits for all of them."""

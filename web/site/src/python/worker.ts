@@ -8,7 +8,7 @@ import type { Job, SourceLocation, Verdict, WorkerMessage } from "./messages.js"
 import { OutputThrottle } from "./printing.js";
 import startupSource from "./start.py";
 
-/** Python gets this signal as a heartbeat. Its handler is in `emulators/website/heartbeat.py`. */
+/** Python gets this signal as a heartbeat. Its handler is in `emulators/ui/website/heartbeat.py`. */
 const SIGALRM = 14;
 const NO_SIGNAL = 0;
 const HEARTBEAT_INTERVAL_MS = 250;

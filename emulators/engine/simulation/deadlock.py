@@ -1,0 +1,427 @@
+"""Deadlock detection: finds devices that wait forever, and says what each of them waits for.
+
+Devices that block are easy to notice, because the scheduler runs out of work. Devices that poll
+their inbox in a loop keep it busy, and are found by comparing states instead. A device is
+deterministic: if its variables have the same values at two times, and in between it has received
+nothing, read no clock and drawn no number, then it will repeat itself forever.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from types import FrameType
+from typing import TYPE_CHECKING, Any, Protocol
+
+from emulators.Device import WorkerDevice, serves
+from emulators.engine.events.envelopes import as_envelope
+from emulators.engine.kernel.scheduler import Scheduler, Task
+from emulators.engine.simulation.hints.suspicious_lines import hint_for_swallowed_error
+from emulators.engine.simulation.timing.interface import A_MESSAGE
+from emulators.support.base import phrases
+from emulators.support.base.deadlock_rules import (
+    QUIET_PERIOD,
+    are_requests_stuck,
+    forbids_idling,
+    is_stuck,
+)
+from emulators.support.base.errors import DEADLOCK_PROBLEM, RECORDED_DEADLOCK, Failure
+from emulators.support.base.old_rules import OldRules
+from emulators.support.base.source_locations import (
+    SourceLocation,
+    is_framework_file,
+    is_library_file,
+)
+from emulators.support.base.time_units import NEVER, ticks
+
+if TYPE_CHECKING:
+    from emulators.engine.simulation.critical_section import CriticalSection
+    from emulators.engine.simulation.device_lifecycle import DeviceLifecycle
+    from emulators.engine.simulation.diagnostics import Diagnostics
+    from emulators.engine.simulation.faults.fault_injector import FaultInjector
+    from emulators.engine.simulation.port import Port
+    from emulators.engine.simulation.servers import ServerMonitor
+    from emulators.engine.simulation.timing.interface import Timing
+    from emulators.engine.simulation.transport import Transport
+
+    class _WatchedRun(Protocol):
+        """What the deadlock detector needs of its `Simulation`."""
+
+        scheduler: Scheduler
+        timing: Timing
+        transport: Transport
+        lifecycle: DeviceLifecycle
+        diagnostics: Diagnostics
+        critical_section: CriticalSection
+        server_monitor: ServerMonitor
+        fault_injector: FaultInjector | None
+        ports: dict[Any, Port]
+        detects_deadlock: bool
+        old_rules: OldRules
+
+        def running_ports(self) -> list[Port]: ...
+        def describe_time(self) -> str: ...
+
+
+_SNAPSHOT_GAP = ticks(0.2)
+"""The least number of ticks between two snapshots that are compared."""
+_MAX_DESCRIBED_WAITS = 20
+
+_WaitingDevices = dict[tuple[str, SourceLocation | None], list[int]]
+"""The indices of waiting devices, grouped by what they wait for and the line at which they wait."""
+
+
+class DeadlockDetector:
+    """Detects that all devices poll for messages in loops that never end.
+
+    It only reads the run, until it reports a deadlock and stops it. When all devices wait forever,
+    the run is at a *standstill*. `deadlock_rules` says whether that is a deadlock.
+    """
+
+    def __init__(self, run: _WatchedRun) -> None:
+        self._run = run
+        self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
+        """The time, in ticks, at which the timing model should call `check`."""
+        self.promises: tuple[str, ...] = ()
+        """The names of the properties that the algorithm must satisfy."""
+        self.may_stop: Callable[[], bool] = lambda: True
+        """Returns whether a deadlock may be reported now. A replay replaces this function, so that
+        it reports one only where its recording has a failure."""
+        self.standstill = False
+        """Whether all devices were found to wait forever, be it in a deadlock or as servers."""
+        self.is_stuck = False
+        """Whether that standstill is a deadlock, even if `may_stop` has kept it from ending the
+        run."""
+        self.deadlocked = False
+        """Whether a deadlock has been reported as a failure of the run."""
+        self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
+        self._check_interval = QUIET_PERIOD
+        self._first_snapshot: tuple[int, bytes] | None = None  # from `snapshot_state`
+        self._first_snapshot_time = 0
+
+    def schedule_check(self) -> None:
+        """Have the scheduler call `check` at the current time, when no device is running."""
+        self.next_check_time = NEVER
+        scheduler = self._run.scheduler
+        scheduler.call_at(scheduler.now, self.check)
+
+    def check(self) -> bool:
+        """Stop the run if its devices are deadlocked, and return whether they are."""
+        run = self._run
+        if not run.detects_deadlock or run.server_monitor.only_servers_remain:
+            self.next_check_time = NEVER
+            return False
+        if not self._check_for_repetition():
+            return False
+        return self.handle_standstill()
+
+    def handle_standstill(self) -> bool:
+        """Record that all devices wait forever. If that is a deadlock, report it and stop the run.
+
+        Return whether the run is deadlocked.
+        """
+        self.standstill = True
+        self.is_stuck = self.has_stuck_device()
+        if self.is_stuck and self.may_stop():
+            self.report()
+            self._run.scheduler.stop("deadlock")
+        return self.deadlocked
+
+    def has_stuck_device(self, awaits_user: bool = False) -> bool:
+        """Return whether a standstill of this run is a deadlock. It never is after a `todo`."""
+        run = self._run
+        section = run.critical_section
+        if run.diagnostics.todos or (awaits_user and section.inside):
+            return False
+        requesting = [] if section.requests is None else section.requests.waiting_devices
+        tasks = run.scheduler.tasks
+        active_ports = {task.owner for task in tasks if not run.timing.is_blocked(task)}
+        has_workers = any(isinstance(device, WorkerDevice) for device in run.lifecycle.devices)
+        return any(
+            is_stuck(
+                has_work=port.index in requesting or getattr(port.device, "_has_work", False),
+                is_blocked=port not in active_ports and port.timeout is None,
+                must_act=forbids_idling(self.promises, has_workers) or run.transport.sent == 0,
+                awaits_user=awaits_user,
+            )
+            for port in run.running_ports()
+            if not serves(port.device)
+        )
+
+    def is_stuck_at_limit(self) -> bool:
+        """Return whether a limit has ended a run whose requests to enter are stuck."""
+        run = self._run
+        if run.scheduler.stop_reason not in ("rounds", "time"):
+            return False
+        if run.diagnostics.has_failed or run.diagnostics.todos:
+            return False
+        return self.has_stuck_requests() and self.may_stop()
+
+    def has_stuck_requests(self, further_ticks: int = 0) -> bool:
+        """Return whether requests to enter are stuck, after `further_ticks` more of silence."""
+        run = self._run
+        requests = run.critical_section.requests
+        if requests is None:
+            return False
+        return are_requests_stuck(
+            requests.waiting_devices,
+            run.critical_section.inside,
+            in_transit=len(run.transport.in_transit()),
+            quiet_ticks=run.scheduler.now + further_ticks - requests.last_event_time,
+        )
+
+    def report(self) -> None:
+        """Report a deadlock as a failure of the run, with the line at which each device waits."""
+        self.deadlocked = True
+        summary, details, hint = explain_standstill(self._run)
+        failure = Failure(
+            device=None,
+            when=self._run.describe_time(),
+            kind="deadlock",
+            problem=DEADLOCK_PROBLEM,
+            recorded_problem=RECORDED_DEADLOCK,
+            details=details,
+            hint=hint,
+            summary=f"Stopped: {summary}",
+        )
+        self._run.diagnostics.report(failure)
+
+    def _check_for_repetition(self) -> bool:
+        """Return whether all devices are proven to repeat themselves, and set `next_check_time`.
+
+        In a quiet period, one call takes a snapshot. A later one compares it, once every task that
+        was asleep has run. Snapshots are expensive, so the interval doubles with every attempt.
+        """
+        run = self._run
+        scheduler = run.scheduler
+        first_snapshot = self._first_snapshot
+        self._first_snapshot = None
+        # An input is a random draw or a look at the clock. Either may change what a device does.
+        activity = (run.transport.sent, scheduler.input_count)
+        if activity != self._last_activity:
+            self._last_activity = activity
+            self._check_interval = QUIET_PERIOD
+        elif first_snapshot is None:
+            self._first_snapshot = self.snapshot_state()
+            self._first_snapshot_time = scheduler.now
+            self._check_interval *= 2
+        else:
+            serial, _state = first_snapshot
+            if self._is_any_task_asleep_since(serial, self._first_snapshot_time):
+                if not run.old_rules.deadlock_check_is_coarse:
+                    self._first_snapshot = first_snapshot
+            elif self.snapshot_state(serial) == first_snapshot:
+                self.next_check_time = NEVER
+                return True
+        delay = self._check_interval if self._first_snapshot is None else _SNAPSHOT_GAP
+        self.next_check_time = scheduler.now + delay
+        return False
+
+    def _is_any_task_asleep_since(self, serial: int, time: int) -> bool:
+        """Return whether a task is still in a sleep or a timeout that began before a snapshot.
+
+        `serial` is the scheduler's serial number at that snapshot, and `time` is when it was taken.
+        """
+        run = self._run
+        # Serial numbers only grow, so a task that has slept again since then has a higher one.
+        older = [item for _, number, item in run.scheduler.timers if number <= serial]
+        if run.old_rules.deadlock_check_is_coarse:
+            return bool(older)
+        for port in run.running_ports():
+            if port.timeout is not None:
+                local_start, _duration = port.timeout
+                if local_start - port.ticks_ahead <= time:
+                    return True
+        return any(not item.is_done for item in older)
+
+    def knows_timeout_of(self, task: Task) -> bool:
+        """Return whether a task's timeout is waited out here, and so need not count as an input."""
+        run = self._run
+        if run.old_rules.deadlock_check_is_coarse or not run.detects_deadlock:
+            return False
+        return task is task.owner.main_task and task.owner.timeout is not None
+
+    def snapshot_state(
+        self, serial: int | None = None, is_live: bool = False
+    ) -> tuple[int, bytes] | None:
+        """Return a serial number of the scheduler, and bytes that are equal for equal states.
+
+        Whatever is scheduled after the snapshot gets a higher serial number. To compare with an
+        earlier snapshot, pass its `serial`. The result is None if a timer or a message is about to
+        change the state, or if the state cannot be serialized.
+
+        `is_live` says that the run stays open for the user. Messages on their way then do not
+        prevent a snapshot, because the user may hold one back forever.
+        """
+        if self._expects_change(is_live=is_live):
+            return None
+        run = self._run
+        if is_live or run.old_rules.deadlock_check_is_coarse:  # Stored runs depend on this.
+            state = self._serialize_state(with_loops=False)
+        elif self._has_long_wait():
+            threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
+            if threads:  # Their waits can drift apart, which no snapshot shows.
+                return None
+            state = self._serialize_state(with_loops=True)
+        else:
+            state = self._serialize_state(with_loops=True)
+            if state is None:
+                # A loop cannot be read, such as one over a generator. Among short waits, it would
+                # need dozens of equal items to seem endless.
+                state = self._serialize_state(with_loops=False)
+        if state is None:
+            return None
+        if serial is None:
+            serial = self._run.scheduler.next_serial()
+        return serial, state
+
+    def _expects_change(self, *, is_live: bool) -> bool:
+        """Return whether a timer or a message is about to change the state.
+
+        `is_live` says that the run stays open for the user, who may hold a message back forever.
+        Then messages do not count.
+        """
+        run = self._run
+        timers = [item for _, _, item in run.scheduler.timers if type(item) is not Task]
+        if is_live:
+            return not all(timer.is_done for timer in timers)
+        if run.old_rules.deadlock_check_is_coarse:
+            return bool(timers) or self._expects_message()
+
+        # The timeout of a wait for a message changes no more than the end of a sleep does.
+        timeouts = [port.wake for port in run.running_ports() if port.timeout is not None]
+        has_timer = any(not timer.is_done and timer.resume not in timeouts for timer in timers)
+        return has_timer or self._expects_message()
+
+    def _has_long_wait(self) -> bool:
+        """Return whether a task awaits a message with a timeout, or will sleep two more rounds."""
+        run = self._run
+        if any(port.timeout is not None for port in run.running_ports()):
+            return True
+        soon = run.scheduler.now + _SNAPSHOT_GAP
+        return any(time > soon and not item.is_done for time, _, item in run.scheduler.timers)
+
+    def _expects_message(self) -> bool:
+        """Return whether a message is on its way, or a restart or a fault is still to come."""
+        run = self._run
+        if run.lifecycle.pending_restarts or run.transport.held_messages():
+            return True
+        if run.fault_injector is not None and run.fault_injector.has_pending_round_faults:
+            return True
+        now = run.scheduler.now
+        for port in run.ports.values():
+            if port.arriving or any(as_envelope(raw).arrives > now for raw in port.inbox):
+                return True
+        return False
+
+    def _serialize_state(self, *, with_loops: bool) -> bytes | None:
+        """Serialize all on which the devices' future depends, or return None if that is hidden.
+
+        That is the position, the variables and the loops of each suspended function, the variables
+        of their modules and of the devices' classes, the devices, and the sizes of the inboxes.
+        """
+        # Imported here, because few runs come this far.
+        from emulators.engine.inspection.code_analysis import NotComparable
+        from emulators.engine.inspection.frames import local_variables, position_in_code
+        from emulators.engine.inspection.value_stack import loop_iterators
+        from emulators.engine.simulation.state_bytes import serialize_state
+
+        run = self._run
+        devices = run.lifecycle.devices
+        frames = _suspended_frames(run.scheduler)
+        calls = [
+            (id(frame.f_code), position_in_code(frame), local_variables(frame)) for frame in frames
+        ]
+        try:
+            loops = [loop_iterators(frame) for frame in frames if with_loops]
+        except NotComparable:
+            return None
+
+        # The variables of a library such as `threading` are not the program's, and do not pickle.
+        frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
+        modules = {id(frame.f_globals): frame.f_globals for frame in frames}
+        classes = {cls for device in devices for cls in type(device).__mro__ if cls is not object}
+        shared_values = [_defined_values(namespace) for namespace in modules.values()]
+        shared_values += [_defined_values(vars(cls)) for cls in classes]
+
+        inbox_sizes = [len(port.inbox) for port in run.ports.values()]
+        state = (calls, loops, shared_values, devices, inbox_sizes)
+        return serialize_state(state, with_closures=with_loops)
+
+
+def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:
+    """Return the frames in which the tasks are suspended, except those of the framework."""
+    frames: list[FrameType] = []
+    for task in scheduler.tasks:
+        if task.coroutine is not None:
+            frames += task.coroutine.frames()
+    return [frame for frame in frames if not is_framework_file(frame.f_code.co_filename)]
+
+
+def _defined_values(namespace: Mapping[str, Any]) -> list[Any]:
+    """Return the values in a module or class, without those that Python itself puts there."""
+    return [value for name, value in namespace.items() if not name.startswith("__")]
+
+
+def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:
+    """Describe a run in which all devices wait.
+
+    Return a summary, the lines that say where each device waits, and a hint on what to try.
+    """
+    groups = _group_waiting_devices(run)
+    reasons = {reason for reason, _ in groups}
+    waiting = [index for indices in groups.values() for index in indices]
+    if len(run.ports) > 1 and len(waiting) == len(run.ports):
+        subject = f"all {len(waiting)} devices"
+    else:
+        subject = phrases.devices(waiting)
+    awaited = next(iter(reasons)) if len(reasons) == 1 else "each other"
+    summary = f"{subject} {phrases.wait_or_waits(waiting)} for {awaited}"
+
+    details = _describe_waits(groups)
+    if run.critical_section.requests is not None:
+        details += run.critical_section.requests.describe_waits()
+
+    hint = "find the device that should have sent or released what the others are waiting for"
+    if A_MESSAGE in reasons:
+        summary += ", and none is in transit"
+        if run.transport.sent == 0 and len(run.ports) > 1:
+            details.append("no message was sent at all")
+            hint = "make a device send before it waits: no device reached a self.medium.send(…)"
+    else:
+        summary += ", and no device can continue"
+    more_specific_hint = hint_for_swallowed_error(run.lifecycle.devices)
+    return summary, details, more_specific_hint or hint
+
+
+def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:
+    """Group the unfinished devices by what they wait for, and by the line at which they wait."""
+    groups: _WaitingDevices = {}
+    for index, known_location in run.lifecycle.waiting_locations().items():
+        port = run.ports[index]
+        if run.lifecycle.closed:
+            location = known_location
+        else:
+            # While the frames still exist, prefer the student's own line to one in provided code.
+            location = port.waiting_location(run.diagnostics.is_provided)
+        task = None if port.ended else port.main_task
+        reason = A_MESSAGE
+        if task is not None and task.wait_reason:
+            reason = task.wait_reason
+        groups.setdefault((reason, location), []).append(index)
+    return groups
+
+
+def _describe_waits(groups: _WaitingDevices) -> list[str]:
+    """Return a line for each group of waiting devices, followed by the code at which they wait."""
+    lines = []
+    for (reason, location), indices in list(groups.items())[:_MAX_DESCRIBED_WAITS]:
+        line = f"{phrases.devices(indices)} {phrases.wait_or_waits(indices)} for {reason}"
+        if location is None:
+            lines.append(line)
+            continue
+        lines.append(f"{line} at {location}")
+        if location.source:
+            lines.append(f"    {location.source}")
+    if len(groups) > _MAX_DESCRIBED_WAITS:
+        lines.append("…")
+    return lines

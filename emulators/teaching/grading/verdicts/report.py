@@ -1,0 +1,102 @@
+"""`Report`: all verdicts on one submission, with their totals. The package `reports` formats it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
+
+from emulators.support.base.outcomes import BAD, GOOD, OPEN
+from emulators.teaching.grading.outcome import Outcome
+from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.verdict import Verdict
+
+if TYPE_CHECKING:
+    from emulators.teaching.grading.verdicts.findings import Findings
+
+
+def is_nothing_tested(verdicts: Iterable[Verdict]) -> bool:
+    """Return whether no case could be tested, as with a file that does not load.
+
+    That is a failure even if all cases are a bonus.
+    """
+    return all(verdict.outcome is Outcome.COULD_NOT_RUN for verdict in verdicts)
+
+
+@dataclass(frozen=True)
+class Report:
+    """The result of grading one submission."""
+
+    submission: Submission
+    verdicts: tuple[Verdict, ...]
+    """The verdict on each case, in the order of the suite."""
+    template: str = ""
+    """The template that the file is based on, if the lecture has more than one."""
+    require_all: bool = True
+    """Whether a case that is not implemented yet counts as a failure, unless it is a bonus."""
+    note: str = ""
+    """Which provided code the submission has changed, if any."""
+    findings: Findings | None = None
+    """The result of ``--locate``, if that was asked for."""
+    can_locate: bool = False
+    """Whether ``--locate`` is still worth offering. It is not for a grade from a sandbox."""
+    hand_marked: Mapping[str, float] = field(default_factory=dict)
+    """The points of each task that a person has yet to mark, by names such as ``task 1``."""
+
+    @property
+    def points(self) -> float:
+        """The points that the submission has earned, including bonus points."""
+        return sum(verdict.points for verdict in self.verdicts)
+
+    @property
+    def max_points(self) -> float:
+        """The points of a full grade, without bonus points."""
+        return self.max_case_points + sum(self.hand_marked.values())
+
+    @property
+    def max_case_points(self) -> float:
+        """The points that the required cases can earn."""
+        return sum(verdict.case.points for verdict in self.verdicts if not verdict.case.bonus)
+
+    @property
+    def max_bonus(self) -> float:
+        """The bonus points that can be earned."""
+        return sum(verdict.case.points for verdict in self.verdicts if verdict.case.bonus)
+
+    @property
+    def counts(self) -> Counter[Outcome]:
+        """The number of cases with each outcome."""
+        return Counter(verdict.outcome for verdict in self.verdicts)
+
+    @property
+    def notes(self) -> list[str]:
+        """The notes of all verdicts, without duplicates."""
+        notes: list[str] = []
+        for verdict in self.verdicts:
+            notes.extend(verdict.notes)
+        return list(dict.fromkeys(notes))
+
+    def is_failure(self, verdict: Verdict) -> bool:
+        """Return whether one of the verdicts gives `grade` the exit status 1."""
+        return verdict.is_failure(self.require_all) or is_nothing_tested(self.verdicts)
+
+    @property
+    def exit_status(self) -> int:
+        """The exit status of `grade`: 1 if a verdict `is_failure`, and otherwise 0."""
+        return 1 if any(map(self.is_failure, self.verdicts)) else 0
+
+    @property
+    def tone(self) -> str:
+        """`BAD` for the exit status 1, `GOOD` for full points, and `OPEN` for anything between.
+
+        If there are only bonus points to earn, `GOOD` takes some, and no mistake in any case.
+        """
+        if self.exit_status:
+            return BAD
+        is_complete = all(
+            verdict.has_full_points or verdict.case.bonus for verdict in self.verdicts
+        )
+        has_mistake = any(verdict.outcome.tone == BAD for verdict in self.verdicts)
+        is_good = is_complete and self.points and (self.max_case_points or not has_mistake)
+        return GOOD if is_good else OPEN

@@ -1,0 +1,42 @@
+"""The window that a report's command opens names the failure of that report."""
+
+from emulators.api.suites import Submission
+from emulators.execution.runs.config import RunConfig
+from emulators.teaching.grading.cases.suites import load_cases
+from emulators.teaching.grading.mutants import load_mutants
+from emulators.teaching.grading.verdicts.single_case import grade_case
+from emulators.ui.window.model.session import Session
+from emulators.views.visualization.failure.indicators import list_indicator_labels
+from tests.framework.teaching.grading.small_submissions import handed_in, verdicts
+from tests.framework.ui.window.window_helpers import settled
+
+
+def open_recording(verdict, lecture, folder):
+    """Return the step at which the window opens the recording of a failed case."""
+    config = RunConfig(lecture, verdict.case.algorithm, "async", 2, exercises=folder)
+    session = Session(config, verdict.evidence.recording)
+    session.start()
+    settled(session)
+    assert session.close()
+    return session.snapshot.step
+
+
+def text_of(sentence):
+    return "".join(part.text for part in sentence).lower()
+
+
+def test_the_reported_failure_leads_although_the_run_is_a_deadlock(app, tmp_path):
+    mutant = next(other for other in load_mutants(1) if other.name == "news_are_not_passed_on")
+    submission = Submission(1, mutant.write(tmp_path), out=tmp_path / "out")
+    verdict = grade_case(mutant.select_cases(load_cases(1))[0], submission)
+    step = open_recording(verdict, 1, tmp_path)
+    assert text_of(step.failure.sentence) == verdict.happened
+    assert "the check “everybody learns everything” fails" in str(verdict.evidence.played)
+
+
+def test_the_reported_failure_is_named_after_a_print_was_added(app, tmp_path):
+    verdict = verdicts(handed_in(tmp_path, says="self.index", out=tmp_path / "out"))[0]
+    handed_in(tmp_path, says="self.index", then="print('here')")
+    step = open_recording(verdict, 0, tmp_path)
+    assert verdict.happened in text_of(step.sentence)
+    assert "not checked" in list_indicator_labels(step.lights, has_ended=True)[0].text

@@ -1,0 +1,189 @@
+"""The tree of a device's state, and what is marked in it."""
+
+import enum
+import queue
+import sys
+import threading
+from collections import defaultdict, deque
+from dataclasses import dataclass
+from typing import NamedTuple
+
+import pytest
+
+from emulators.Device import WorkerDevice
+from emulators.MessageStub import MessageStub
+from emulators.views.visualization.narration.state_changes import (
+    find_changed_lines,
+    summarize_changes,
+)
+from emulators.views.visualization.narration.state_reader import DeviceStateReader
+
+Phase = enum.Enum("Phase", "IDLE WANTED")
+
+
+class Pair(NamedTuple):
+    term: int
+    value: object
+
+
+@dataclass(slots=True)
+class Acceptor:
+    promised: int = 0
+    accepted: object = None
+
+
+class Spiteful:
+    def __init__(self):
+        self.__secret = 1
+
+    def __repr__(self):
+        raise RuntimeError
+
+
+class Vote(MessageStub):
+    def __init__(self, name):
+        super().__init__(0, 1)
+        self.name = name
+
+
+class Mine(WorkerDevice):
+    def __init__(self, **attributes):
+        super().__init__(0, 3, None)
+        vars(self).update(attributes)
+
+
+def text(state):
+    return "|".join(f"{'.' * line.depth}{line.name} {line.text}" for line in state.lines)
+
+
+def shown(value):
+    return text(DeviceStateReader().read(Mine(x=value), {}))
+
+
+def ring():
+    first = Acceptor()
+    first.accepted = first
+    return first
+
+
+def waiting(entry):
+    made = queue.Queue()
+    made.put(entry)
+    return made
+
+
+@pytest.mark.parametrize(
+    ("value", "lines"),
+    [
+        (Acceptor(4, Pair(2, "A")), "x Acceptor|.promised 4|.accepted Pair(term=2, value='A')"),
+        ({16, 8, 1}, "x {1, 8, 16}"),
+        ({"b", 2, "a"}, "x {2, 'a', 'b'}"),
+        (deque([Phase.IDLE, (1,)]), "x [IDLE, (1,)]"),
+        (defaultdict(set, {(1, 2): {3}}), "x {(1, 2): {3}}"),
+        (Vote("Ada"), "x Vote(name='Ada'), from device 0 to device 1"),
+        (Spiteful(), "x Spiteful|.secret 1"),
+        (ring(), "x Acceptor|.promised 0|.accepted the same as x"),
+        ([ring()], "x 1 entry|.[0] Acceptor|..promised 0|..accepted Acceptor(…)"),
+        (waiting("job"), "x ['job']"),
+        pytest.param(10**5000, "x a number of 16,610 bits", id="number"),
+        (set(range(10_000)), "x {… 10,000 in all}"),
+        (threading.Lock(), ""),
+        (threading.Timer(1, print), ""),
+        (Mine(), ""),
+    ],
+    ids=lambda value: type(value).__name__,
+)
+def test_a_value_is_shown_without_our_internals(value, lines):
+    assert shown(value) == lines
+
+
+def test_of_a_huge_value_the_last_entries_are_shown():
+    lines = shown([list(range(1000))] * 100_000).split("|")
+    assert lines[:2] == ["x 100,000 entries, the last 3:", ".[99997] 1,000 entries, the last 30:"]
+    assert len(lines) <= 101
+
+
+LONG = ["the first of all the entries"]
+
+
+@pytest.mark.sampled(every=5)
+@pytest.mark.parametrize(
+    ("before", "now", "marked", "words"),
+    [
+        ([0, 2, 0], [0, 9, 0], ["x"], ["x[1]: 2 → 9"]),
+        ([1, 2], [2, 3], ["x"], ["x: [1, 2] → [2, 3]"]),
+        (LONG, [*LONG, "second"], ["[1]"], ["x: 'second' added"]),
+        (list(range(20)), list(range(1, 20)), ["x"], ["x: 0 removed"]),
+        (list(range(20)), list(range(1, 22)), ["[19]", "[20]"], ["x: 0 removed", "x: 20 added"]),
+        (list(range(999)), list(range(1000)), ["[999]"], ["x: 999 added"]),
+        ([0] * 99, [1] + [0] * 98, ["x"], ["x[0]: 0 → 1"]),
+        ({1}, {1, 2}, ["x"], ["x: 2 added"]),
+        ({"a": 1, "b": 2}, {"b": 2}, ["x"], ["x['a'] removed"]),
+        (Acceptor(1), Acceptor(4), ["promised"], ["promised: 1 → 4"]),
+        (None, Acceptor(4), ["x"], ["x: None → Acceptor(promised=4, accepted=None)"]),
+        ((1, "A"), (2, "A"), ["x"], ["x: (1, 'A') → (2, 'A')"]),
+        ([1], [True], ["x"], ["x[0]: 1 → True"]),
+        ({Pair(1, 2)}, {Pair(1, 2)}, [], []),
+    ],
+)
+def test_only_the_changed_leaf_is_marked(before, now, marked, words):
+    states = DeviceStateReader()
+    device = Mine(other=0, x=before)
+    first = states.read(device, {})
+    device.x = now
+    second = states.read(device, {})
+    assert [
+        second.lines[change.line].name for change in find_changed_lines(first, second)
+    ] == marked
+    assert list(summarize_changes(first, second)) == words
+    assert second.lines == DeviceStateReader().read(device, {}).lines
+
+
+def test_a_change_within_a_value_is_seen_and_an_unchanged_state_is_the_same():
+    states = DeviceStateReader()
+    device = Mine(x=([Acceptor()],))
+    first = states.read(device, {})
+    assert states.read(device, {}) is first
+    device.x[0][0].promised = 7
+    assert summarize_changes(first, states.read(device, {})) == ("promised: 0 → 7",)
+
+
+def test_each_call_of_a_function_has_its_own_variables():
+    def down(self, votes, depth):
+        if depth:
+            return down(self, votes, depth - 1)
+        return DeviceStateReader().read(self, {1: [sys._getframe(0), sys._getframe(1)]})
+
+    device = Mine(votes=[1])
+    call = "down() |.depth "
+    assert text(down(device, device.votes, 1)) == f"votes [1]|{call}1|{call}0"
+
+
+@pytest.mark.parametrize("new_row", [[1, "y"], [True, "x"], [1, "x", 0], [1]])
+def test_a_row_of_a_table_that_changes_in_place_is_read_again(new_row):
+    states = DeviceStateReader()
+    device = Mine(table={0: [1, "x"]})
+    states.read(device, {})
+    device.table[0][:] = new_row
+    assert text(states.read(device, {})) == f"table {{0: {new_row}}}"
+
+
+def test_a_row_that_becomes_an_attribute_refers_to_it():
+    states = DeviceStateReader()
+    device = Mine(table={0: ["a long text, so that the row has a line of its own"]})
+    states.read(device, {})
+    device.row = device.table[0]
+    assert "[0] the same as row" in text(states.read(device, {}))
+
+
+def test_the_variable_of_a_comprehension_hides_that_of_an_enclosing_function():
+    peer = "outer"
+
+    def read():
+        return DeviceStateReader().read(Mine(), {1: [sys._getframe(1)]})
+
+    def greet():
+        assert peer
+        return [read() for peer in ["inner"]]
+
+    assert ".peer 'inner'" in text(greet()[0])
