@@ -1,7 +1,7 @@
 """Exercise Runner, a framework for teaching distributed algorithms.
 
 A run is a program plus a schedule, so the same program with the same schedule always gives the
-same run. In the repository, README.md in this folder says what each package does.
+same run. In the repository, README.md in this folder says what each folder is for.
 """
 
 import sys

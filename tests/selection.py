@@ -82,7 +82,7 @@ def build_test_pattern(file):
     """Return a regular expression for the names of the tests that concern a file."""
     if lecture := re.search(r"(?:lecture|lectures/|exercise|variants)0?(\d+)", file):
         return rf"(lecture|lectures/|exercise|\[)0?{lecture[1]}\b"
-    if package := re.match(r"(?:emulators|tests/framework)/(\w+)/(?!.*test_)", file):
+    if package := re.match(r"(?:emulators|tests/framework)/(api|\w+/\w+|\w+)/(?!.*test_)", file):
         return f"^tests/framework/{package[1]}/"
     if file.startswith(("docs/", "README.md")):
         return "^tests/manual/"

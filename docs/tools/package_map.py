@@ -9,24 +9,26 @@ FILE = Path(__file__).parents[1] / "pictures" / "package-map.svg"
 
 
 class Group(NamedTuple):
-    """One row of the map: a group, and a few words about each of its packages."""
+    """One row of the map: a folder of `emulators`, and a few words about each of its packages."""
 
     name: str
     packages: dict[str, str]
 
 
 GROUPS = (
-    Group("Public API", {"api": "what users import"}),
+    Group("api", {"api": "what users import"}),
     Group(
-        "User interfaces",
-        {"cli": "the terminal", "window": "the Qt windows", "website": "Python in the browser"},
+        "ui",
+        {
+            "cli": "the terminal",
+            "window": "the Qt windows",
+            "website": "Python in the browser",
+            "checklists": "a student's tasks and verdicts",
+        },
     ),
+    Group("commands", {"commands": "from a request to a result"}),
     Group(
-        "Commands",
-        {"commands": "from a request to a result", "checklists": "a student's tasks and verdicts"},
-    ),
-    Group(
-        "Grading",
+        "teaching",
         {
             "grading": "test cases, points and reports",
             "classroom": "a whole class and its gradebook",
@@ -34,7 +36,7 @@ GROUPS = (
         },
     ),
     Group(
-        "Search",
+        "search",
         {
             "explore": "the model checker",
             "stress": "the adversary",
@@ -42,7 +44,7 @@ GROUPS = (
         },
     ),
     Group(
-        "Explanation",
+        "views",
         {
             "explanation": "from a failure to its lines",
             "visualization": "each step as a picture",
@@ -50,36 +52,28 @@ GROUPS = (
         },
     ),
     Group(
-        "Runs",
+        "execution",
         {
             "runs": "from options to a verdict",
             "properties": "what a run must satisfy",
             "course": "declarations of lectures",
+            "processes": "runs in real processes",
             "workers": "the process pool",
         },
     ),
     Group(
-        "Engine",
+        "engine",
         {
             "simulation": "ports, timing",
-            "kernel": "scheduler",
-            "inspection": "reading code",
-            "scenarios": "fault data",
-            "network": "built-in files",
-            "events": "recordings",
             "stand_ins": "time, threads",
-            "processes": "real runs",
-            "monitor": "a lock library",
+            "events": "recordings",
+            "scenarios": "faults as data",
+            "options": "options of a run",
+            "inspection": "reading code",
+            "kernel": "the scheduler",
         },
     ),
-    Group(
-        "Support",
-        {
-            "options": "declarations of options",
-            "base": "errors, limits and files",
-            "bootstrap": "installing packages",
-        },
-    ),
+    Group("support", {"base": "errors, limits and files", "bootstrap": "installing packages"}),
 )
 
 WIDTH = 1000
@@ -91,14 +85,14 @@ HEIGHT = len(GROUPS) * ROW_HEIGHT + GAP
 HEAD = f"""\
 <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {HEIGHT}" \
 font-family="Helvetica, Arial, sans-serif" font-size="13" text-anchor="middle" fill="#123">
-<title>The packages of Exercise Runner, in nine groups</title>
+<title>The packages of Exercise Runner, in the folders of its layers</title>
 <rect width="{WIDTH}" height="{HEIGHT}" fill="white"/>"""
 
 
 def draw_group(group: Group, top: int) -> list[str]:
     """Return the SVG elements of one row, in which the packages share the width equally."""
     elements = [
-        f'<text x="{GAP}" y="{top + 29}" text-anchor="start" font-size="15">{group.name}</text>'
+        f'<text x="{GAP}" y="{top + 29}" text-anchor="start" font-size="15">{group.name}/</text>'
     ]
     column_width = (WIDTH - LABEL_WIDTH) // len(group.packages)
     box_width = column_width - GAP

@@ -6,7 +6,9 @@ import subprocess
 import sys
 from collections import Counter
 from configparser import ConfigParser
+from functools import partial
 from graphlib import TopologicalSorter
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -21,7 +23,9 @@ CONTRACTS = ConfigParser()
 CONTRACTS.read(ROOT / ".importlinter", "utf-8")
 LAYER_LINES = CONTRACTS["importlinter:contract:layers"]["layers"].strip().splitlines()
 LAYERS = [re.findall(r"\w+", line) for line in reversed(LAYER_LINES)]
-NAMES_A_LAYER = re.compile(r"\bemulators(\.\w+| import [\w, ]+)")
+GROUPS = ("ui", "teaching", "search", "views", "execution", "engine", "support")
+"""The folders that hold nothing but packages."""
+NAMES_A_MODULE = re.compile(r"\bemulators(?:\.([\w.]+)| import ([\w, ]+))")
 PUT_TOGETHER = re.compile(
     r"[\w.]*(import_module|__import__|run_module)\((f?'\.|.*'emulators\.?['{%])"
 )
@@ -87,30 +91,52 @@ def layer_of(name):
     return next((height for height, names in enumerate(LAYERS) if name in names), -1)
 
 
-def hidden_imports(source, layer):
+def package_of(name):
+    """Return the package of a module, such as ``engine.kernel`` or ``commands``."""
+    parts = name.split(".")
+    return ".".join(parts[:2] if parts[0] in GROUPS else parts[:1])
+
+
+def hidden_imports(source, is_higher):
     """List the lines with a string that names a higher layer, or may do so when it is imported."""
     nodes = list(ast.walk(ast.parse(source)))
     docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
     found = []
     for node in nodes:
         if isinstance(node, ast.Constant) and node not in docstrings:
-            named = NAMES_A_LAYER.findall(str(node.value))
-            names = [name for text in named for name in re.findall(r"\w+", text)]
-            higher = {name for name in names if layer_of(name) > layer} - {LOADS_NOTHING}
-            found += [node.lineno] * len(higher)
+            named = " ".join(map(" ".join, NAMES_A_MODULE.findall(str(node.value))))
+            packages = set(map(package_of, re.findall(r"\w+(?:\.\w+)*", named))) - {LOADS_NOTHING}
+            found += [node.lineno for package in packages if is_higher(package)]
         elif isinstance(node, ast.Call) and PUT_TOGETHER.match(ast.unparse(node)):
             found.append(node.lineno)
     return found
 
 
+def is_above(package, other, imports=()):
+    """Return whether a package is in a higher layer, or in the same one and imports the other."""
+    height, other_height = (layer_of(name.partition(".")[0]) for name in (package, other))
+    return height > other_height or (height == other_height and (package, other) in imports)
+
+
 @pytest.mark.slow
 def test_no_string_imports_a_higher_layer():
+    import grimp
+
+    graph = grimp.build_graph("emulators", cache_dir=None)
+    packages = {module: package_of(module.partition(".")[2]) for module in graph.modules}
+    imports = {
+        (packages[module], packages[imported])
+        for module in graph.modules
+        for imported in graph.find_upstream_modules(module)
+        if packages[module] != packages[imported]
+    }
     found = []
     for file in (ROOT / "emulators").rglob("*.py"):
         path = file.relative_to(ROOT / "emulators")
         if path.name not in ONLY_NAMES_MODULES:
-            lines = hidden_imports(file.read_bytes(), layer_of(path.parts[0].removesuffix(".py")))
-            found += [f"{path}:{line}" for line in lines]
+            package = package_of(".".join(path.with_suffix("").parts))
+            is_higher = partial(is_above, other=package, imports=imports)
+            found += [f"{path}:{line}" for line in hidden_imports(file.read_bytes(), is_higher)]
     assert found == [], "let the higher layer hand down what is needed"
 
 
@@ -123,11 +149,11 @@ def test_no_string_imports_a_higher_layer():
         'import_module("..page", __package__)',
         '__import__("emulators", fromlist=["page"])',
         'code = f"{CHILD} from emulators.execution.runs.device_process import main"',
-        'code = "from emulators import errors, cli"',
+        'code = "from emulators import errors, ui"',
     ],
 )
 def test_an_import_by_a_string_is_found(source):
-    assert hidden_imports(source, layer_of("simulation")) == [1]
+    assert hidden_imports(source, partial(is_above, other="engine.simulation")) == [1]
 
 
 @pytest.mark.slow
@@ -171,6 +197,14 @@ def test_no_modules_import_each_other_in_a_circle():
     graph = grimp.build_graph("emulators", cache_dir=None)
     imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
+
+
+@pytest.mark.parametrize("group", GROUPS)
+def test_a_folder_describes_its_packages_and_has_their_tests(group):
+    packages = {file.parent.name for file in ROOT.glob(f"emulators/{group}/*/__init__.py")}
+    described = re.findall(r"(?m)^- `(\w+)`:", import_module(f"emulators.{group}").__doc__)
+    tested = {file.parent.name for file in ROOT.glob(f"tests/framework/{group}/*/test_*.py")}
+    assert set(described) == packages == tested
 
 
 @pytest.mark.slow

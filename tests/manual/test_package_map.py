@@ -1,45 +1,31 @@
-"""The map of the packages, and their table in emulators/README.md, are true of the code."""
+"""The map of the packages, and the table in emulators/README.md, are true of the code."""
 
 import re
 
-import pytest
-
 from docs.tools import package_map
 from tests.framework.command_line import ROOT
-from tests.windows_lacks import need_rust
+from tests.framework.test_house import GROUPS, layer_of
 
-ROW_OF = {name: row for row, group in enumerate(package_map.GROUPS) for name in group.packages}
+
+def list_packages(folder):
+    return {file.parent.name for file in ROOT.glob(f"{folder}/*/__init__.py")}
 
 
 def test_the_picture_is_up_to_date():
     assert package_map.FILE.read_text("utf-8") == package_map.draw_map()
 
 
-def test_the_readme_of_the_package_has_the_groups_of_the_map():
-    rows = re.findall(
-        r"(?m)^\| (.+) \| (`.+) \|$", (ROOT / "emulators/README.md").read_text("utf-8")
-    )
-    listed = [(group, re.findall(r"`(\w+)`", folders)) for group, folders in rows]
-    assert listed == [(group.name, list(group.packages)) for group in package_map.GROUPS]
+def test_the_map_has_the_folders_from_the_top_down():
+    folders = [group.name for group in package_map.GROUPS]
+    assert {*folders, "monitor", "network"} == list_packages("emulators")
+    assert folders == sorted(folders, key=layer_of, reverse=True)
 
 
-def test_every_package_is_on_the_map():
-    assert {file.parent.name for file in ROOT.glob("emulators/*/__init__.py")} == set(ROW_OF)
+def test_the_map_has_the_packages_of_each_folder():
+    drawn = {group.name: set(group.packages) for group in package_map.GROUPS}
+    assert all(drawn[name] == list_packages(f"emulators/{name}") for name in GROUPS)
 
 
-@pytest.mark.slow
-def test_no_package_imports_from_a_group_above_it():
-    need_rust("grimp")
-    import grimp
-
-    graph = grimp.build_graph("emulators", cache_dir=None)
-    upward = [
-        (lower, upper)
-        for lower in ROW_OF
-        for upper in ROW_OF
-        if ROW_OF[upper] < ROW_OF[lower]
-        and graph.direct_import_exists(
-            importer=f"emulators.{lower}", imported=f"emulators.{upper}", as_packages=True
-        )
-    ]
-    assert upward == []
+def test_the_readme_has_the_folders_of_the_map():
+    listed = re.findall(r"(?m)^\| `(\w+)/` ", (ROOT / "emulators/README.md").read_text("utf-8"))
+    assert listed == [group.name for group in package_map.GROUPS]

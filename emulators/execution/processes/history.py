@@ -63,7 +63,7 @@ class DeviceHistory(Observer):
     ) -> None:
         """Start the history of device `index`, which numbers its messages from `first` on."""
         self.clock = [0] * number_of_devices
-        """The vector clock of the last event. It counts events as engine/events/causality.py does."""
+        """The vector clock of the last event. It counts events as `events.causality` does."""
         self._message_number_offset = first
         self._index = index
         self._publish = publish

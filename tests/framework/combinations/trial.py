@@ -202,7 +202,8 @@ def try_grading(shell: Shell, step: Step, recording: str) -> str | None:
         shell.history.append(f"mkdir -p {SUBMISSION}; cp {file} {SUBMISSION}")
     else:
         code = (
-            "from pathlib import Path; from emulators.teaching.grading.mutants import load_mutants; "
+            "from pathlib import Path; "
+            "from emulators.teaching.grading.mutants import load_mutants; "
             f"mutants = {{mutant.name: mutant for mutant in load_mutants({lecture})}}; "
             f'mutants["{step.submission}"].write(Path("{SUBMISSION}"))'
         )

@@ -95,7 +95,9 @@ class Stacking(Device):
 SAFETY = '''
 from demo import Role, Vote
 from emulators.execution.properties.property import Property, when_quiet
-from emulators.execution.properties.linearizability.sequential_objects import SequentialSpecification
+from emulators.execution.properties.linearizability.sequential_objects import (
+    SequentialSpecification,
+)
 
 def one_leader(devices):
     """At most one device leads."""

@@ -327,7 +327,8 @@ def test_a_slow_reader_does_not_fail_the_program(tmp_path):
 def test_a_file_of_no_lecture_imports_none(tmp_path):
     file = tmp_path / "mine.py"
     file.write_text(LATE_LEADER, encoding="utf-8")
-    code = "import sys; from emulators.ui.cli.main import main; main(sys.argv[1:]); print(*sys.modules)"
+    code = "import sys; from emulators.ui.cli.main import main; main(sys.argv[1:]);"
+    code += "print(*sys.modules)"
     arguments = [sys.executable, "-c", code, "--file", file, "--algorithm", "Usurper"]
     modules = subprocess.check_output(arguments, cwd=ROOT, text=True).splitlines()[-1].split()
     assert "emulators.execution.runs.verdict" in modules

@@ -291,7 +291,9 @@ CHANGES = {
     "a function": "course.attribute = print",
     "a method that was inherited": "course.Property.__subclasses__()[-1].violated = print",
     "a name of Python": "course.any = print",
-    "a table": "from emulators.execution.course.catalog import current_course as c; c()._lectures[1] = 0",
+    "a table": (
+        "from emulators.execution.course.catalog import current_course as c; c()._lectures[1] = 0"
+    ),
     "a function behind a cache": "import lectures.lecture09_mapreduce.counting as counting\n"
     "counting._count_words_in_texts.__wrapped__.__code__ = (lambda texts: 0).__code__",
     "another lecture": "import lectures.lecture11_chord.properties as c; c.attribute = print",
