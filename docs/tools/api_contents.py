@@ -24,7 +24,8 @@ RELATED = {
     "scripts": """emulators.execution.runs.stepping.stepper.Stepper
         emulators.engine.simulation.stepping_emulator.SteppingEmulator
         emulators.engine.events.statistics.Statistics emulators.support.base.errors.Failure
-        emulators.views.explanation.answer.Why emulators.engine.kernel.drifting_clock.DriftingClock""",
+        emulators.views.explanation.answer.Why
+        emulators.engine.kernel.drifting_clock.DriftingClock""",
     "lectures": "emulators.execution.properties.violation.Violation",
     "suites": "emulators.teaching.grading.stories.message_rule.Rule",
 }

@@ -14,10 +14,11 @@ from tests.framework.device_runs import both, loaded, run
 
 
 def test_the_package_imports_nothing_but_its_hooks():
-    code = "import sys, emulators; print([n for n in sys.modules if n.startswith('emulators.')])"
+    code = "import sys, emulators; print(sorted(n for n in sys.modules if 'emulators.' in n))"
     root = Path(__file__).resolve().parents[2]
     found = subprocess.check_output([sys.executable, "-c", code], cwd=root, text=True)
-    hooks = ["bootstrap", "bootstrap.version", "simulation", "simulation.notebook_hook"]
+    hooks = ["engine", "engine.simulation", "engine.simulation.notebook_hook"]
+    hooks += ["support", "support.bootstrap", "support.bootstrap.version"]
     assert found.strip() == str([f"emulators.{name}" for name in hooks])
 
 

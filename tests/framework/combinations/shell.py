@@ -147,9 +147,16 @@ def become_command(words: list[str], fresh: bool, cpu_seconds: int) -> NoReturn:
 
 def import_framework() -> None:
     """Import what most commands need, so that no fork has to."""
-    packages = ("cli", "commands", "runs", "simulation", "properties", "explanation", "explore")
-    for package in (*packages, "stress", "visualization"):
-        for path in sorted(Path("emulators", package).rglob("[a-z]*.py")):
+    from emulators import commands
+    from emulators.engine import simulation
+    from emulators.execution import properties, runs
+    from emulators.search import explore, stress
+    from emulators.ui import cli
+    from emulators.views import explanation, visualization
+
+    packages = (cli, commands, runs, simulation, properties, explanation, explore, stress)
+    for package in (*packages, visualization):
+        for path in sorted(Path(*package.__name__.split(".")).rglob("[a-z]*.py")):
             if not re.search(r"slide|grade|job_host|site|class_", path.name):
                 importlib.import_module(".".join(path.with_suffix("").parts))
     gc.freeze()  # A collection in a fork would copy every page that holds an object.

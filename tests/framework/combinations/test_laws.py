@@ -217,7 +217,7 @@ def test_wrong_output_breaks_its_law(law, arguments, answer, observation):
 @pytest.mark.parametrize(
     ("step", "confirmation"),
     [
-        (replace(SEARCH, options=("--losses 1",)), "explore.run_search.confirm_by_replay"),
+        (replace(SEARCH, options=("--losses 1",)), "search.explore.run_search.confirm_by_replay"),
         (Step("stress", RUN.subject, ("--faults loss",)), "commands.stress.confirm"),
     ],
     ids=["explore", "stress"],

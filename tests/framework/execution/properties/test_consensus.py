@@ -54,6 +54,6 @@ def test_a_disagreement_shows_the_lies_and_names_the_liar(tmp_path):
 
 
 def test_decisions_that_are_only_printed_are_not_missed_in_a_run():
-    folder = Path(__file__).parents[2] / "grading" / "originals"
+    folder = Path(__file__).parents[2] / "teaching" / "grading" / "originals"
     result = run(folder, "termination")
     assert result.properties[0].not_judged() == "nobody calls consensus_reached"

@@ -24,9 +24,10 @@ def installed(tmp_path):
     """Return an empty folder, and what types commands in it as if the framework were installed."""
     package = tmp_path / "site" / "emulators"
     linked(ROOT / "emulators", package)
-    (package / "course").unlink()
-    linked(ROOT / "emulators" / "execution" / "course", package / "course")
-    (package / "course" / "files").symlink_to(ROOT)
+    for folder in ("execution", "execution/course"):
+        (package / folder).unlink()
+        linked(ROOT / "emulators" / folder, package / folder)
+    (package / "execution/course/files").symlink_to(ROOT)
     home = tmp_path / "home"
     home.mkdir()
 
