@@ -24,7 +24,7 @@ from emulators.support.base.source_locations import (
     is_library_file,
     never_provided,
 )
-from emulators.support.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (for its importers)
+from emulators.support.base.usage_error import UsageError as UsageError  # noqa: PLC0414
 from emulators.support.bootstrap.file_locations import IN_BROWSER
 from emulators.support.bootstrap.required_packages import (
     ALL_PACKAGES,

@@ -317,7 +317,7 @@ export interface Story {
   kinds: EventKinds;
 }
 
-/** How the window shows each kind of event. `emulators/views/export/html_page.py` takes this from the window's own tables. */
+/** How the window shows each kind of event. `emulators/views/export/html_page.py` takes this from its tables. */
 export interface EventKinds {
   /** Events that happen to a message in transit. */
   on_arrow: string[];

@@ -1,4 +1,4 @@
-/** Decides at which steps the player stops. `emulators/views/visualization/step_filter.py` does the same for the window. */
+/** Decides at which steps the player stops, as `emulators/views/visualization/step_filter.py` does for the window. */
 
 import { type EventRow, NOBODY, type Step } from "./description";
 

@@ -1,4 +1,4 @@
-/** The page shows the same texts as the window. `tests/framework/views/export/window_and_page_texts.py` records those of the window. */
+/** The page shows the window's texts, which `tests/framework/views/export/window_and_page_texts.py` records. */
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

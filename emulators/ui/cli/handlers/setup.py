@@ -21,7 +21,7 @@ def main(arguments: list[str]) -> int:
         choices=PACKAGE_GROUPS,
         default="all",
         metavar="EXTRA",
-        help="what to install: %(choices)s (default: all); see docs/how-to/install.md",
+        help="what to install: %(choices)s (default: all); see docs/how-to/package.md",
     )
     options = parser.read(arguments)
     ensure(options.extra)

@@ -40,7 +40,7 @@ def chatter(self):
         self.medium.send(Note(self.index, 1 - self.index))
 
 
-def do_nothing(*arguments):
+def do_nothing(*arguments, **keywords):
     pass
 
 
