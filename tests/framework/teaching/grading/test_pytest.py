@@ -398,7 +398,7 @@ def test_a_pytest_without_our_packages_continues_in_the_venv(handout, bare_pytho
 
 
 @slow
-@pytest.mark.parametrize("folder", ["contract", "exercises", "framework/kernel", "manual"])
+@pytest.mark.parametrize("folder", ["contract", "exercises", "framework/engine/kernel", "manual"])
 def test_missing_tools_of_the_frameworks_tests_are_one_line(folder, bare_python):
     installed = Path(pytest.__file__).parents[1]
     packages = next(bare_python.parents[1].rglob("site-packages"))
