@@ -36,10 +36,10 @@ To add a kind of fault:
    verdict. Set `counts_as` if an algorithm survives it whenever it survives another fault.
 2. Declare its table in `faults`, and a field with `_tables` in `network`. Read keys that name
    devices with one of the `DEVICE_READERS`, so that a missing device is refused.
-3. Cause it in simulation/faults/fault_injector.py. End it with `_schedule`, not by comparing times,
-   since a round can last longer than usual. A search from a step needs it in `blocks` or
+3. Cause it in engine/simulation/faults/fault_injector.py. End it with `_schedule`, not by comparing
+   times, since a round can last longer than usual. A search from a step needs it in `blocks` or
    `end_timed_faults`.
-4. Word its events in events/wording.py, and for exported files in views/export/frozen_text.py.
+4. Word its events in engine/events/wording.py, and for exports in views/export/frozen_text.py.
 5. Model it in search/explore/fault_model.py, or say there that a search leaves it out.
 6. Describe it in docs/reference/scenarios.md, and check its contract in the tests'
    fault_contracts.py. Leave the built-in scenarios as they are, since their runs are published.

@@ -4,7 +4,7 @@ An action is stored with the number of its step. A recording with actions theref
 operations count as steps (``operation_steps``). If it does not say so, only messages count.
 
 A new action also needs its syntax in execution/runs/stepping/action_syntax.py, its effect in
-simulation/faults/interventions.py or simulation/live/, and a menu entry in
+engine/simulation/faults/interventions.py or engine/simulation/live/, and a menu entry in
 views/visualization/device_menu.py.
 """
 

@@ -1,7 +1,8 @@
 """Where the framework and the course files are, and how to call the program from there.
 
 In a checkout, the exercises are beside `emulators`. An installed framework bundles them in
-`course/files`, and `exercise-runner new` copies what a student works on into the student's folder.
+`execution/course/files`, and `exercise-runner new` copies what a student works on into the
+student's folder.
 
 Only `os` and `sys` are imported at the top, because a student's files may still shadow other
 modules at this point.

@@ -30,9 +30,8 @@ These texts appear in reports, but come from elsewhere:
 - "Step through it" is in `emulators.execution.runs.replay_hint`.
 - The steps that lead to a failure are from `emulators.views.explanation`, whose docstring lists
   where each part is worded. "Turn by turn, in …" is in ``views/explanation/answer.py``. "starts",
-  "wakes up",
-  "a timer of … fires" and "receives 3 messages together" are in ``views/explanation/headlines.py``.
-  The sentence for a single event is in ``engine/events/wording.py``.
+  "wakes up", "a timer of … fires" and "receives 3 messages together" are in ``headlines.py`` beside
+  it. The sentence for a single event is in ``engine/events/wording.py``.
 - The names of outcomes, such as "not tested", are in `emulators.support.base.outcomes`. Those of a
   student's status, such as "needs a look", are in `emulators.teaching.grading.grades`.
 - The note and the comment in a gradebook are in `emulators.teaching.classroom.gradebook.rows`.

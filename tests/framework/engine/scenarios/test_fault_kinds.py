@@ -1,6 +1,6 @@
 """What a new fault needs beside its row in the table. Each failure here names what is missing.
 
-`events/test_wording.py` and `export/test_frozen_text.py` check the sentences of its events.
+`engine/events/test_wording.py` and `views/export/test_frozen_text.py` check its events' sentences.
 """
 
 import re
