@@ -11,6 +11,7 @@ named tuple `Envelope`, which has the same fields in the same order.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from enum import Enum, auto
 from itertools import islice
 from typing import Any, Final, NamedTuple
 
@@ -135,21 +136,27 @@ class Envelope(NamedTuple):
             thread_state.active = active_run
 
 
+class Outage(Enum):
+    """A lasting fault that keeps messages from arriving."""
+
+    PARTITION = auto()
+    CRASH = auto()
+    """The destination is down."""
+
+
 class LostEnvelope(Envelope):
     """The envelope of a lost message, with the `reason` for the loss as text."""
 
     reason: str = ""
-    is_due_to_outage: bool = False
-    """Whether the loss only follows from a partition, or from a crash of the destination."""
+    outage: Outage | None = None
+    """The fault from which the loss only follows, if there is one."""
 
 
-def lost_envelope(
-    envelope: RawEnvelope, reason: str, is_due_to_outage: bool = False
-) -> RawEnvelope:
+def lost_envelope(envelope: RawEnvelope, reason: str, outage: Outage | None = None) -> RawEnvelope:
     """Return a copy of an envelope that says why its message was lost."""
     lost = new_tuple(LostEnvelope, envelope)
     lost.reason = reason
-    lost.is_due_to_outage = is_due_to_outage
+    lost.outage = outage
     return lost
 
 

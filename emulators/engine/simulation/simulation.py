@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
-from emulators.engine.events.envelopes import SENT, Envelope, RawEnvelope, as_envelope
+from emulators.engine.events.envelopes import SENT, Envelope, Outage, RawEnvelope, as_envelope
 from emulators.engine.events.log_files import make_log_line, make_value_line
 from emulators.engine.events.model import CALL
 from emulators.engine.events.statistics import Statistics
@@ -576,10 +576,10 @@ class Simulation(EmulatorStub):
         return self.transport.in_transit()
 
     def record_loss(
-        self, device: Any, envelope: RawEnvelope, reason: str = "", is_due_to_outage: bool = False
+        self, device: Any, envelope: RawEnvelope, reason: str = "", outage: Outage | None = None
     ) -> None:
         """Report that a message to `device` will never arrive."""
-        self.transport.record_loss(device, envelope, reason, is_due_to_outage)
+        self.transport.record_loss(device, envelope, reason, outage)
 
     def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:
         """Report that a message to `device` is duplicated. Return the copy, for you to send."""

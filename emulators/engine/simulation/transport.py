@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.engine.events.copies import copy_message_fields
 from emulators.engine.events.envelopes import (
     Envelope,
+    Outage,
     RawEnvelope,
     as_envelope,
     duplicate_envelope,
@@ -167,7 +168,7 @@ class Transport:
     # -- losses and duplicates
 
     def record_loss(
-        self, device: Any, envelope: RawEnvelope, reason: str = "", is_due_to_outage: bool = False
+        self, device: Any, envelope: RawEnvelope, reason: str = "", outage: Outage | None = None
     ) -> None:
         """Report that a message to `device` will never arrive.
 
@@ -176,7 +177,7 @@ class Transport:
         self._lost += 1
         self.due_rounds.pop(as_envelope(envelope).serial, None)
         if reason:
-            envelope = lost_envelope(envelope, reason, is_due_to_outage)
+            envelope = lost_envelope(envelope, reason, outage)
         self._observers.emit("lose", device, envelope)
 
     def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope:

@@ -16,7 +16,7 @@ from functools import partial
 from heapq import heapify, heappush
 from typing import Any, NamedTuple
 
-from emulators.engine.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
+from emulators.engine.events.envelopes import ARRIVES, SENDER, Outage, RawEnvelope, as_envelope
 from emulators.engine.events.header_schema import StopReason
 from emulators.engine.events.model import CALL, RawEvent
 from emulators.engine.kernel.decisions import Decision, InterceptedDecisions, Seeded
@@ -253,7 +253,7 @@ class ReplayedTiming(ProcessTiming):
                 port,
                 f"device {port.index} is down",
                 lambda envelope: not now < envelope[ARRIVES] < NEVER,  # not for its next process
-                is_due_to_outage=True,
+                outage=Outage.CRASH,
             )
             for other in self.simulation.ports.values():
                 self._lose(
@@ -268,14 +268,14 @@ class ReplayedTiming(ProcessTiming):
         port: Port,
         reason: str,
         is_lost: Callable[[RawEnvelope], bool],
-        is_due_to_outage: bool = False,
+        outage: Outage | None = None,
     ) -> None:
         """Remove some of the messages on their way to a device, and report their loss."""
         lost = sorted(filter(is_lost, port.inbox))
         port.inbox[:] = [envelope for envelope in port.inbox if not is_lost(envelope)]
         heapify(port.inbox)
         for envelope in lost:
-            self.simulation.record_loss(port.index, envelope, reason, is_due_to_outage)
+            self.simulation.record_loss(port.index, envelope, reason, outage)
 
     def _restart(self, port: Port, incarnation: _RecordedIncarnation) -> None:
         """Replay the restart of a device, with the stable storage that it had in the real run."""
@@ -410,7 +410,7 @@ class ReplayedTiming(ProcessTiming):
         is_following = not self._has_left_recording and not self._is_old_recording
         if is_following and arrives >= NEVER and target.index in self._down:
             self.simulation.record_loss(
-                target.index, decoded, f"device {target.index} is down", is_due_to_outage=True
+                target.index, decoded, f"device {target.index} is down", outage=Outage.CRASH
             )
         else:
             self.simulation.transmit(target, decoded)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
+from emulators.engine.events.envelopes import LostEnvelope, Outage
 from emulators.engine.events.model import Event, Observer, is_switch_off
 from emulators.engine.events.wording import WORDINGS
 from emulators.support.base.phrases import devices
@@ -62,7 +63,7 @@ class FaultLog(Observer):
         self._first_times.setdefault(event.kind, event.time)
         channel = (event.envelope.sender, event.device)
         self._loss_counts[channel] = self._loss_counts.get(channel, 0) + 1
-        if getattr(event.subject, "reason", None) == "partition":
+        if isinstance(event.subject, LostEnvelope) and event.subject.outage is Outage.PARTITION:
             self._partition_loss_count += 1
         self._last_losses.pop(channel, None)  # Inserting it again moves the channel to the end.
         self._last_losses[channel] = event

@@ -83,7 +83,7 @@ class SizeObserver(Observer):
     def on_lose(self, event: RawEvent) -> None:
         """Count a loss, unless it results from a partition or a crash, which is already counted."""
         _, _, _, envelope = event
-        if not (isinstance(envelope, LostEnvelope) and envelope.is_due_to_outage):
+        if not isinstance(envelope, LostEnvelope) or envelope.outage is None:
             self._count_message_fault("loss", envelope)
 
     def on_duplicate(self, event: RawEvent) -> None:

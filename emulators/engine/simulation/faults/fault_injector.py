@@ -26,6 +26,7 @@ from emulators.engine.events.envelopes import (
     LOST_IN_TRANSIT,
     SENDER,
     SERIAL,
+    Outage,
     RawEnvelope,
     as_envelope,
 )
@@ -81,7 +82,7 @@ if TYPE_CHECKING:
             device: Any,
             envelope: RawEnvelope,
             reason: str = "",
-            is_due_to_outage: bool = False,
+            outage: Outage | None = None,
         ) -> None: ...
         def duplicate_message(self, device: Any, envelope: RawEnvelope) -> RawEnvelope: ...
         def count_step(self, receiver: Port | None) -> None: ...
@@ -441,10 +442,10 @@ class FaultInjector:
                 if partition.holds_messages:
                     self._held_by_partitions.append((envelope, target))
                 else:
-                    self.lose(envelope, "partition", is_due_to_outage=True)
+                    self.lose(envelope, "partition", outage=Outage.PARTITION)
                 return
         if arrives < self._down_until.get(target.index, 0):
-            self.lose(envelope, f"device {target.index} is down", is_due_to_outage=True)
+            self.lose(envelope, f"device {target.index} is down", outage=Outage.CRASH)
         else:
             self.simulation.timing.put(target, envelope)
 
@@ -453,10 +454,10 @@ class FaultInjector:
         is_separated = any(split.separates(sender, destination) for split in self._partitions)
         return is_separated or destination in self._down_until
 
-    def lose(self, envelope: RawEnvelope, reason: str, is_due_to_outage: bool = False) -> None:
+    def lose(self, envelope: RawEnvelope, reason: str, outage: Outage | None = None) -> None:
         """Report that a message is lost, with the reason."""
         destination = as_envelope(envelope).destination
-        self.simulation.record_loss(int(destination), envelope, reason, is_due_to_outage)
+        self.simulation.record_loss(int(destination), envelope, reason, outage)
 
     # -- scheduling faults
 
@@ -759,7 +760,7 @@ class FaultInjector:
         for envelope in list(port.inbox):
             if as_envelope(envelope).arrives < self.simulation.scheduler.now:
                 port.inbox.remove(envelope)
-                self.lose(envelope, f"device {port.index} is down", is_due_to_outage=True)
+                self.lose(envelope, f"device {port.index} is down", outage=Outage.CRASH)
         heapify(port.inbox)
 
     def recover(self, port: Port, stable: bool = True) -> None:

@@ -21,6 +21,7 @@ from emulators.engine.events.envelopes import (
     LOST_IN_TRANSIT,
     SENDER,
     SERIAL,
+    Outage,
     RawEnvelope,
 )
 from emulators.engine.events.model import RawEvent
@@ -387,7 +388,7 @@ class StepTiming(EventTiming):
         self.simulation.lifecycle.crash(port)
         reason = f"device {port.index} is down"
         while port.inbox:
-            self.simulation.record_loss(port.index, port.inbox.pop(), reason, is_due_to_outage=True)
+            self.simulation.record_loss(port.index, port.inbox.pop(), reason, outage=Outage.CRASH)
 
 
 def _is_possible(step: AttackStep, port: Port) -> bool:

@@ -88,7 +88,7 @@ class EventLog:
             line.location = location_of_method(sys._getframe(1), self._is_provided_code)
         if isinstance(subject, LostEnvelope):
             line.note = subject.reason
-            line.is_fault = not subject.is_due_to_outage  # The outage has a line of its own.
+            line.is_fault = subject.outage is None  # An outage has a line of its own.
         self._entries.append((event, line))
         return line
 
