@@ -283,7 +283,7 @@ def _defect_from_failure(failure: Failure) -> Defect:
         return Defect((EFFORT_PROPERTY,), violation, is_safety=False, endless_line=failure.place)
     # The cause identifies the bug: its location, or else the problem without its details.
     if failure.place is None:
-        cause, _, _ = failure.problem.partition(":")
+        cause = failure.error_name or failure.gist or failure.problem
     else:
         cause = str(failure.place)
     return Defect((NO_FAILURE_PROPERTY, cause), violation, is_safety=failure.device is not None)

@@ -183,6 +183,9 @@ class Failure:
     """Whether it happened after the run, while a device printed its result."""
     error_name: str | None = None
     """The name of the class of the exception that a device has raised, such as "KeyError"."""
+    gist: str | None = None
+    """The `problem` without the details that differ between runs, if it has any and is not an
+    exception."""
 
     @property
     def headline(self) -> str:

@@ -116,6 +116,7 @@ class AddressChecker:
                 device=envelope.sender,
                 when=self._diagnostics.describe_time(),
                 problem=f"{problem}: {format_message(envelope)}",
+                gist=problem,
                 recorded_problem=f"{recorded_problem}: {safe_str(envelope.open())}",
                 place=student_line,
                 details=details,

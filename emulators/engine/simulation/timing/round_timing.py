@@ -368,12 +368,12 @@ class RoundTiming(Timing):
                 where = simulation.waiting_location(port) or "its beginning"
                 details.append(f"device {port.index} is at {where}")
 
+        gist = "the round does not end"
         failure = Failure(
             device=device,
             when=self.describe_time(),
-            problem=(
-                f"the round does not end: it has lasted for {overrun_seconds:.0f} virtual seconds"
-            ),
+            problem=f"{gist}: it has lasted for {overrun_seconds:.0f} virtual seconds",
+            gist=gist,
             place=location,
             last_message=last_message,
             last_received=last_received,

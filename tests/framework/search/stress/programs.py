@@ -150,3 +150,9 @@ class Answered(Property):
 
     def end(self, run):
         self.violated("nobody answers")
+
+
+class NeverEndsItsRound(Device):
+    def run(self):
+        while True:
+            time.sleep(1)

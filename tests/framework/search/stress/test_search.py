@@ -242,3 +242,9 @@ def test_a_failure_of_progress_ends_where_it_repeats_itself():
 def test_a_corner_that_a_flaw_does_not_need_is_left_out():
     mixed = config("Nagging", "Answered", seed=1, max_time=1, mix=("equal_values",))
     assert "equal_values" not in shrink_run(mixed, QUICK, faults=[]).run.config.mix
+
+
+def test_the_signature_of_a_failure_without_a_location_omits_its_details():
+    run = config("NeverEndsItsRound", type="sync", max_time=None, devices=2, seed=1)
+    defect = Trial(run, ProgramCode()).build().run()
+    assert defect.signature == ("no_failure", "the round does not end")
