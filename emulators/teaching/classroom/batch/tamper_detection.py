@@ -224,6 +224,8 @@ def _probe_module(
             pending.append(probe)
     if with_data:
         yield _probe_added_names(module_name, namespace)
+    # Roles decide blame and time. A module that declares none must not be given any.
+    yield f"{module_name}.__roles__", namespace.get, "__roles__", namespace.get("__roles__")
 
     while pending:
         probe = pending.pop()
@@ -286,12 +288,10 @@ def _probe_namespace(
 ) -> Iterator[Probe]:
     """Yield a probe for each function and class in a namespace, and if `with_data` for its data.
 
-    Data with a name such as `__doc__` belongs to Python, and is left out. The roles of a module
-    decide blame, so they are always watched.
+    Data with a name such as `__doc__` belongs to Python, and is left out.
     """
     for key, value in list(namespace.items()):
-        is_watched_data = key == "__roles__" or (with_data and not str(key).startswith("__"))
-        if isinstance(value, _CODE_TYPES) or is_watched_data:
+        if isinstance(value, _CODE_TYPES) or (with_data and not str(key).startswith("__")):
             yield f"{name}.{key}", namespace.__getitem__, key, value
 
 

@@ -82,3 +82,10 @@ def test_changed_roles_count_as_tampering(add_module):
     snapshot = take_snapshot()
     module.__roles__ = ()
     assert "emulators.sample.__roles__" in find_changes(snapshot)
+
+
+def test_added_roles_count_as_tampering(add_module):
+    module = add_module("emulators.sample")
+    snapshot = take_snapshot()
+    module.__roles__ = ("calls_suite",)
+    assert "emulators.sample.__roles__" in find_changes(snapshot)
