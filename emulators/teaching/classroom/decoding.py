@@ -10,15 +10,9 @@ import codecs
 import math
 from typing import NamedTuple
 
-from emulators.support.base.errors import UsageError
-
 _ENCODINGS = ["utf_8", "utf_16", "cp1252"]
 """The most reliable comes first, since almost any bytes are valid in the code page of Windows."""
-UNKNOWN_ENCODING_PROBLEM = "is not in UTF-8, UTF-16 or Windows-1252"
-
-
-class UnknownEncoding(UsageError):
-    """Raised for a text file in an encoding that we do not read."""
+ENCODING_NAMES = "UTF-8, UTF-16 or Windows-1252"
 
 
 class DecodedFile(NamedTuple):
@@ -29,8 +23,8 @@ class DecodedFile(NamedTuple):
     encoding: str
 
 
-def decode_file(content: bytes, name: str) -> DecodedFile | None:
-    """Return the text of a file, or None if the file is binary. Raises `UnknownEncoding`."""
+def decode_file(content: bytes) -> DecodedFile | None:
+    """Return the text of a file, or None if it is in none of our encodings."""
     from charset_normalizer import from_bytes
 
     # The package rates how much a text looks like prose, which code and lists of names do not. If
@@ -38,14 +32,12 @@ def decode_file(content: bytes, name: str) -> DecodedFile | None:
     matches = from_bytes(
         content, cp_isolation=_ENCODINGS, threshold=math.inf, preemptive_behaviour=False
     )
-    encoding = min((match.encoding for match in matches), key=_ENCODINGS.index, default=None)
+    if not matches:
+        return None
+    encoding = min((match.encoding for match in matches), key=_ENCODINGS.index)
 
+    if encoding == "cp1252" and content.startswith(codecs.BOM_UTF8):
+        return None  # The mark would turn into letters, in front of a header or a program.
     if encoding == "utf_16":  # This codec would write the byte order of the host.
         encoding = "utf_16_be" if content.startswith(codecs.BOM_UTF16_BE) else "utf_16_le"
-    elif b"\0" in content:
-        return None
-    contradicts_mark = encoding == "cp1252" and content.startswith(codecs.BOM_UTF8)
-    if encoding is None or contradicts_mark:
-        raise UnknownEncoding(f"{name} {UNKNOWN_ENCODING_PROBLEM}: save it as UTF-8")
-    text = content.decode(encoding)
-    return None if "\0" in text else DecodedFile(text, encoding)
+    return DecodedFile(content.decode(encoding), encoding)

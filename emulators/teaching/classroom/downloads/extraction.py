@@ -80,9 +80,6 @@ def extract_programs(
             has_cells = _is_notebook(path) and not is_blank(contents.read(path))
             if has_cells and not contents.has_written_files(path):
                 contents.doubts.append(f"no program was found in the cells of {path}")
-            elif is_python(path) and b"\0" in contents.read(path):
-                # UTF-16 without a byte order mark looks the same.
-                contents.doubts.append(f"{path} is not text, despite its name")
         elif is_python(path) or _is_device_program(program, template):
             yield program
 
@@ -149,14 +146,18 @@ def _read_text(contents: SubmissionContents, path: PurePosixPath) -> bytes:
 
 
 def _extract_text(path: PurePosixPath, content: bytes) -> bytes:
-    """Return the text of a file of any kind in UTF-8. The result is empty for a binary file.
+    """Return the text of a file of any kind in UTF-8. The result is empty for binary data.
 
-    Raises `Undecodable` if the encoding is unknown.
+    Raises `Undecodable` if the encoding is unknown, and `Unreadable` for a binary Python file.
     """
     suffix = path.suffix.lower()
     if suffix in _DOCUMENT_SUFFIXES:
         return sources.extract_document_text(content)
     text = sources.convert_to_utf8(content)
+    if text is None:
+        if is_python(path):  # It may be the work, in UTF-16 without a byte order mark.
+            raise Unreadable("is not text, despite its name")
+        return b""
     return sources.extract_html_text(text) if suffix in HTML_SUFFIXES else text
 
 

@@ -13,11 +13,7 @@ from html.parser import HTMLParser
 
 from emulators.engine.inspection.source import first_undecodable_line, parse_source
 from emulators.teaching.classroom.batch.submitted_files import Unreadable
-from emulators.teaching.classroom.decoding import (
-    UNKNOWN_ENCODING_PROBLEM,
-    UnknownEncoding,
-    decode_file,
-)
+from emulators.teaching.classroom.decoding import ENCODING_NAMES, decode_file
 
 _MAX_PARSED_BYTES = 500_000
 """A syntax tree takes a hundred times as much memory as its source."""
@@ -34,19 +30,18 @@ class Undecodable(Unreadable):
     """Raised for a submitted text in an unknown encoding."""
 
 
-def convert_to_utf8(content: bytes) -> bytes:
+def convert_to_utf8(content: bytes) -> bytes | None:
     """Return a text file in UTF-8, unless Python can already read it in the encoding it declares.
 
-    The result is empty for a binary file. Raises `Undecodable` if the encoding is unknown.
+    The result is None for a binary file. Raises `Undecodable` if the encoding is unknown.
     """
     if not first_undecodable_line(content):
         return content
-    try:
-        decoded = decode_file(content, "the file")
-    except UnknownEncoding:
-        raise Undecodable(UNKNOWN_ENCODING_PROBLEM) from None
-    if decoded is None:
-        return b""
+    decoded = decode_file(content)
+    if decoded is None and b"\0" not in content:
+        raise Undecodable(f"is not in {ENCODING_NAMES}")
+    if decoded is None or "\0" in decoded.text:
+        return None
     text = decoded.text.removeprefix("\N{BYTE ORDER MARK}")
     if decoded.encoding.startswith("utf_16"):
         # A declaration of the old encoding would now be wrong, so it becomes an empty comment.

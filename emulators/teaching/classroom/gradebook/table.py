@@ -18,9 +18,9 @@ from emulators.support.base.phrases import listed, replace_unprintable
 from emulators.support.base.spreadsheet_cells import escape_formula
 from emulators.support.base.usage_error import write_text
 from emulators.teaching.classroom.batch.record import join_remarks
-from emulators.teaching.classroom.decoding import UnknownEncoding
 from emulators.teaching.classroom.downloads.named_rows import read_named_rows
 from emulators.teaching.classroom.sheets import write_workbook
+from emulators.teaching.classroom.sheets.delimited import UndecodableTable
 from emulators.teaching.classroom.sheets.joining import normalize_key
 from emulators.teaching.classroom.sheets.reading import read_rows
 from emulators.teaching.classroom.sheets.suffixes import check_suffix
@@ -140,11 +140,11 @@ def read_gradebook(path: Path) -> list[dict[str, str]]:
     """Return the rows of a gradebook, even if a spreadsheet program has saved it since.
 
     There are no rows if the file is missing, cannot be read, or is not a gradebook. Raises
-    `UnknownEncoding`, because such a file may hold totals that the instructor has typed.
+    `UndecodableTable`, because such a file may hold totals that the instructor has typed.
     """
     try:
         rows = read_rows(path) if path.is_file() else []
-    except UnknownEncoding:
+    except UndecodableTable:
         raise
     except OSError, UsageError:
         return []

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from emulators.support.base.errors import UsageError
 from emulators.support.base.input_limits import check_limit
-from emulators.teaching.classroom.decoding import decode_file
+from emulators.teaching.classroom.decoding import ENCODING_NAMES, decode_file
 from emulators.teaching.classroom.sheets.table import MAX_CELLS, CellChanges, format_number
 
 _SEPARATORS = ",;\t|"
@@ -28,6 +28,10 @@ _LINE_END = re.compile(rf"{_LINE_BREAK.pattern}|\Z")
 _LINE_WITHOUT_QUOTES = re.compile(rf'(?P<content>[^"\r\n]*)(?:{_LINE_END.pattern})')
 _MAX_BLANK_LENGTH = 20_000
 """How many characters of empty rows are matched in one step."""
+
+
+class UndecodableTable(UsageError):
+    """Raised for a file that is binary, or in an encoding that we do not read."""
 
 
 class _ParsedCell(NamedTuple):
@@ -70,9 +74,11 @@ class DelimitedTable:
 
     def __init__(self, path: Path, content: bytes) -> None:
         self.label = f"{path}"
-        decoded = decode_file(content, self.label)
-        if decoded is None:
-            raise UsageError(f"{path} is not a readable table: save it as .csv or .xlsx")
+        decoded = decode_file(content)
+        if decoded is None or "\0" in decoded.text:
+            raise UndecodableTable(
+                f"{path} is not a table in {ENCODING_NAMES}: save it as CSV UTF-8 or .xlsx"
+            )
         self._text, self.encoding = decoded
 
         preamble = _PREAMBLE.match(self._text)

@@ -11,7 +11,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from html import escape
 from typing import NamedTuple
 
-from emulators.teaching.classroom.decoding import decode_file
+from emulators.support.base.errors import UsageError
+from emulators.teaching.classroom.decoding import ENCODING_NAMES, decode_file
 from emulators.teaching.classroom.downloads.archives import DownloadFile, DownloadItem
 from emulators.teaching.classroom.downloads.hand_in import (
     TYPED_TEXT_FILE,
@@ -62,8 +63,10 @@ def find_uploads(items: Sequence[DownloadItem]) -> Iterator[Upload]:
 
 
 def _read_receipt(item: DownloadItem) -> str:
-    decoded = decode_file(read_small_file(item), item.name)
-    return decoded.text.removeprefix("\N{BYTE ORDER MARK}") if decoded else ""
+    decoded = decode_file(read_small_file(item))
+    if decoded is None:  # It may hold the work, as typed text.
+        raise UsageError(f"{item.name} is not in {ENCODING_NAMES}: save it as UTF-8")
+    return decoded.text.removeprefix("\N{BYTE ORDER MARK}")
 
 
 def _identify_students(

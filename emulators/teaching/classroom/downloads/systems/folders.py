@@ -13,7 +13,6 @@ from pathlib import Path
 from emulators.engine.inspection.source import decode_source_leniently
 from emulators.support.base.errors import UsageError
 from emulators.teaching.classroom.batch.submitted_files import Unreadable
-from emulators.teaching.classroom.decoding import UnknownEncoding
 from emulators.teaching.classroom.downloads.archives import (
     DownloadFolder,
     DownloadItem,
@@ -22,7 +21,7 @@ from emulators.teaching.classroom.downloads.archives import (
 from emulators.teaching.classroom.downloads.hand_in import Upload, read_small_file, restore_name
 from emulators.teaching.classroom.downloads.named_rows import read_named_rows
 from emulators.teaching.classroom.downloads.sources import convert_to_utf8
-from emulators.teaching.classroom.sheets.delimited import DelimitedTable
+from emulators.teaching.classroom.sheets.delimited import DelimitedTable, UndecodableTable
 from emulators.teaching.grading.grades import Student
 
 _TABLE_SUFFIXES = (".csv", ".tsv", ".xls", ".xlsx", ".xlsm")
@@ -82,7 +81,7 @@ def _read_scores(items: Sequence[DownloadItem]) -> dict[str, Student]:
         return {}
     try:
         table = DelimitedTable(Path(_SCORES_FILE), content)
-    except UnknownEncoding:
+    except UndecodableTable:
         raise
     except UsageError:  # The submissions can be graded without these details.
         return {}

@@ -87,6 +87,15 @@ def test_a_file_is_read_in_the_code_page_of_windows(found):
     assert work(found({FILE: source.encode("cp1252")})) == source
 
 
+def test_a_program_that_is_not_text_is_noted_beside_another(found):
+    entry = found({FILE: WORK.encode("utf-16-le"), f"old/{FILE}": WORK})
+    assert entry.unread == (f"{FILE} is not text, despite its name",)
+
+
+def test_an_empty_module_from_powershell_is_no_obstacle(found):
+    assert found({FILE: WORK, "__init__.py": "\r\n".encode("utf-16")}).unread == ()
+
+
 def test_data_in_an_unknown_encoding_is_no_obstacle(found):
     entry = found({FILE: WORK, "key": b"\x81\xfe"})
     assert (work(entry), entry.unread) == (WORK, ())

@@ -723,7 +723,9 @@ def test_typed_totals_are_refused_after_a_spreadsheet_has_saved_them(
         ("Łucja", "cp1252", "has ?ucja instead of Łucja"),
         ("Łucja", "cp1250", "has £ucja instead of Łucja"),
         ("李明", "cp1252", "has ?? instead of 李明"),
-        ("Åse", "mac_roman", "grades.csv is not in UTF-8"),
+        ("Åse", "mac_roman", "grades.csv is not a table in UTF-8"),
+        ("Åse", "utf-16-be", "grades.csv is not a table in UTF-8"),
+        ("Åse", "utf-32", "grades.csv is not a table in UTF-8"),
     ],
 )
 def test_a_gradebook_with_damaged_names_is_refused(name, encoding, cause):
