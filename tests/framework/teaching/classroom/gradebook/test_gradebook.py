@@ -38,7 +38,7 @@ SUBMISSIONS = {
     "calls": (pasted("exercise1", calls=True), ("11", "2")),
     "template": ((EXERCISES / "exercise1.py").read_text("utf-8"), ("0", "0")),
     "syntax": ("class Gossip(:\n", ("0", "0")),
-    "binary": ("\x00\x01", ("0", "0")),
+    "binary": ("\x00\x01", ("", "")),
     "leaves": (entry(in_run="__import__('os')._exit(0)").files[0][1].decode(), ("0", "0")),
 }
 """The source of each, with its points and the bonus."""
@@ -88,7 +88,7 @@ def grades(students, tmp_path_factory):
     """The gradebook of the class, as a text."""
     where = tmp_path_factory.mktemp("graded")
     status, _, err = command(*grade_options(students[0], where), "--jobs", 2)
-    assert status == 0, err
+    assert status == 1, err  # The binary file needs a look.
     return (where / "grades.csv").read_text(encoding="utf-8-sig")
 
 
@@ -96,6 +96,7 @@ def test_each_submission_gets_the_grade_that_is_known_and_a_note_of_what_is_wron
     found = rows(grades)
     assert {name: (row["points"], row["bonus"]) for name, row in found.items()} == students[1]
     assert found["syntax"]["note"] == "exercise1.py, line 1: invalid syntax"
+    assert [name for name, row in found.items() if row["status"] == "needs a look"] == ["binary"]
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no Ctrl-C for a single process")
@@ -119,7 +120,7 @@ def test_a_class_that_was_interrupted_gets_the_same_gradebook(students, grades, 
     assert b"resumes from" in words
     assert not list(temporary.glob("grading-*"))
     assert 0 < len(list(results.glob("*.json"))) < len(students[1])
-    assert command(*options).status == 0
+    assert command(*options).status == 1
     assert (tmp_path / "grades.csv").read_text(encoding="utf-8-sig") == grades
 
 
