@@ -65,7 +65,7 @@ def test_ending_the_run_lets_the_second_election_finish():
 
 def test_the_indicator_is_not_green_while_two_devices_lead():
     with played(election(), SPLIT) as run:
-        assert indicator(run)[:2] == ("○ one leader: there are 2 now", OPEN)
+        assert indicator(run)[:2] == ("○ “one leader”: there are 2 now", OPEN)
         run.play("heal; request 0 elect; wait")
         assert indicator(run).tone == GOOD
 
