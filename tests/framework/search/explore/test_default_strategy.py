@@ -6,6 +6,7 @@ import pytest
 
 from emulators.search.explore import system_builder
 from emulators.search.explore.answer import BOUNDED, HOLDS, VIOLATED
+from emulators.search.explore.monitors.property_caller import Doubt
 from emulators.search.explore.monitors.property_monitors import PropertyMonitors
 from emulators.search.explore.search import default_search as turns
 from tests.framework.search.explore.programs import mutant
@@ -66,7 +67,8 @@ def test_a_later_turn_continues_without_loading_the_program_again(short_turns, m
 @pytest.mark.slow
 def test_a_proof_ends_the_random_runs_unless_a_property_is_in_doubt(short_turns, monkeypatch):
     proof = ask("SuzukiKasami", bounds=ONCE, moves=4_000)
-    monkeypatch.setattr(PropertyMonitors, "doubts", lambda self: ["it reads the time"])
+    doubt = Doubt("mutual_exclusion", "reads the time", sentence="it reads the time")
+    monkeypatch.setattr(PropertyMonitors, "doubts", lambda self: [doubt])
     in_doubt = ask("SuzukiKasami", bounds=ONCE, moves=4_000)
     assert proof.verdict == HOLDS
     assert 0 < proof.walks < in_doubt.walks
