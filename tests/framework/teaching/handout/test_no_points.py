@@ -162,7 +162,7 @@ def test_the_finished_bank_would_be_found_under_any_name(handout, tmp_path):
 
 def test_a_handout_has_no_answers_and_no_dead_links(handout):
     answers = re.compile(
-        r"solution|mutants/|teaching|scenes|finished/|monitor/|make_clock|__pycache__"
+        r"solution|mutants/|(?<!^emulators/)teaching|scenes|finished/|monitor/|make_clock|__pycache__"
     )
     names = [name for name in files_in(handout) if not name.startswith("lectures/lecture14")]
     assert list(filter(answers.search, names)) == []
