@@ -18,8 +18,8 @@ class LecturePoints(NamedTuple):
 
     points: Mapping[str, float] = {}
     """The points that differ from those in the lecture's suite."""
-    required: Sequence[str] = ()
-    """What is a bonus in the suite, but not in this course."""
+    required: Sequence[str] | None = None
+    """What is a bonus in the suite, but not in this course. None if the table does not say."""
 
 
 class CourseSettings(NamedTuple):
@@ -74,8 +74,9 @@ def _read_points(tables: Any, file: Path, lectures: Collection[int]) -> dict[int
     for number, table in tables.items():
         if number not in map(str, lectures):
             raise UsageError(f"{file}: [points.{number}] must name a lecture, as [points.1] does")
-        required = table.pop("required", [])
-        if not isinstance(required, list) or not all(isinstance(key, str) for key in required):
+        required = table.pop("required", None)
+        is_list = isinstance(required, list) and all(isinstance(key, str) for key in required)
+        if required is not None and not is_list:
             raise UsageError(
                 f'{file}, [points.{number}]: required must be a list, as in required = ["task 3"]'
             )

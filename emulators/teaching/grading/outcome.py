@@ -185,7 +185,7 @@ class Failed(NotPassed):
 class NotYetImplemented(NotPassed):
     """Raise this to end a case as *not implemented yet*: a part that it tests is still missing.
 
-    The case earns no points. Unless it is a bonus, `grade` and pytest fail.
+    The case earns no points, and counts as a failure for the exit status.
     """
 
     outcome = Outcome.NOT_YET_IMPLEMENTED

@@ -16,6 +16,7 @@ from emulators.execution.course.templates.detection import detect_template, has_
 from emulators.support.base.usage_error import UsageError
 from emulators.support.bootstrap.course_folders import COURSE_SETTINGS_FILE
 from emulators.support.bootstrap.file_locations import PROVIDED_COURSE_DIR, RUNNER_SCRIPT
+from emulators.teaching.grading.cases.case import has_only_bonus
 from emulators.teaching.grading.cases.suites import load_cases, load_hand_marked_tasks
 
 LECTURE_INDEX = "docs/lectures/README.md"
@@ -123,7 +124,7 @@ def _format_points(course: Course, number: int, with_hidden: bool) -> Iterator[s
     # Each case is listed, because the hidden ones have a share in the points of their task.
     cases = load_cases(number) if course.suite_path(number).is_file() else []
     cases = [case for case in cases if not case.given and (with_hidden or not case.hidden)]
-    if course.get_points(number).required:
+    if course.get_points(number).required or has_only_bonus(cases):
         required_names = [case.name for case in cases if not case.bonus]
         yield f"required = {json.dumps(required_names, ensure_ascii=False)}"
     points_by_key = {case.name: case.points for case in cases} | load_hand_marked_tasks(number)

@@ -57,6 +57,11 @@ class Case:
         return earlier in self.needs and earlier not in self.after and not self.anyway
 
 
+def has_only_bonus(cases: Iterable[Case]) -> bool:
+    """Return whether the cases demand no work of a student, apart from bonus tasks."""
+    return all(case.bonus or case.given for case in cases)
+
+
 def case(
     of: str | Sequence[str],
     *,
@@ -83,7 +88,8 @@ def case(
     - `of`: the name of the class to check, as the lecture publishes it. A tuple of names creates
       one case for each, and `{algorithm}` in the docstring stands for the name.
     - `points`: what each case is worth.
-    - `bonus`: the points are extra credit, on top of the full grade.
+    - `bonus`: the points are extra credit, on top of the full grade. Such a case makes `grade` and
+      pytest fail only if no required case is graded with it.
     - `given`: the template provides the complete class. The class earns no points, but the student
       must not break it. It is tested only briefly unless the student has changed it.
     - `hint`: what to look at, without giving away the solution. It is shown if a part is not

@@ -5,6 +5,7 @@ Points for a task that has no cases declare that the task is marked by hand.
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
@@ -12,7 +13,7 @@ from dataclasses import replace
 from emulators.execution.course.catalog import current_course
 from emulators.support.base.usage_error import UsageError, closest_match
 from emulators.support.bootstrap.course_folders import COURSE_SETTINGS_FILE
-from emulators.teaching.grading.cases.case import Case
+from emulators.teaching.grading.cases.case import Case, has_only_bonus
 
 _TASK_KEY = re.compile(r"task \w+(\.\w+)?")
 
@@ -20,14 +21,16 @@ _TASK_KEY = re.compile(r"task \w+(\.\w+)?")
 def apply_course_points(
     lecture: int, cases: Sequence[Case], skipped_cases: Collection[Case]
 ) -> list[Case]:
-    """Return the cases with the course's points. Raises `UsageError` for an unknown key.
+    """Return the cases with the course's points. Raises `UsageError` for a mistake in them.
 
     Tasks are applied first, then their steps, and then single cases. A key may also name one of the
     `skipped_cases`, because a case can be skipped on some computers only.
     """
     settings = current_course().get_points(lecture)
     _check_keys(lecture, [*cases, *skipped_cases])
-    required_keys = set(settings.required)
+    if settings.points and settings.required is None:
+        _refuse_unclear_bonus(lecture, cases)
+    required_keys = set(settings.required or ())
     cases = [
         replace(case, bonus=case.bonus and required_keys.isdisjoint(_list_keys(case)))
         for case in cases
@@ -59,7 +62,7 @@ def _check_keys(lecture: int, declared_cases: Sequence[Case]) -> None:
     settings = current_course().get_points(lecture)
     known_keys = dict.fromkeys(key for case in declared_cases for key in _list_keys(case))
     hand_marked_tasks = find_hand_marked_tasks(lecture, declared_cases)
-    for key in (*settings.points, *settings.required):
+    for key in (*settings.points, *(settings.required or ())):
         if key not in known_keys and key not in hand_marked_tasks:
             suggestion = closest_match(key, known_keys)
             advice = f' (did you mean "{suggestion}"?)' if suggestion else ""
@@ -68,6 +71,20 @@ def _check_keys(lecture: int, declared_cases: Sequence[Case]) -> None:
                 f'{COURSE_SETTINGS_FILE}, [points.{lecture}]: "{key}" is no task or case that can '
                 f"earn points{advice}; the suite has {', '.join(defaults)}"
             )
+
+
+def _refuse_unclear_bonus(lecture: int, cases: Sequence[Case]) -> None:
+    """Raise `UsageError` if a lecture has only bonus cases, which its points may mean to require.
+
+    The two readings give different maximums, and so different grades in a sheet.
+    """
+    tasks = dict.fromkeys(_list_keys(case)[0] for case in cases if not case.given)
+    if tasks and has_only_bonus(cases):
+        raise UsageError(
+            f"{COURSE_SETTINGS_FILE}, [points.{lecture}]: every case of this lecture is a bonus; "
+            f"add required = {json.dumps(list(tasks))} to count them toward the maximum, or "
+            "required = [] to leave them on top of it"
+        )
 
 
 def _select_cases(key: str, cases: Sequence[Case]) -> list[Case]:

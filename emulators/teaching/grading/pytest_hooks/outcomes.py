@@ -2,8 +2,8 @@
 
 A case that could not be tested is an error, as in the file of ``grade --junit``. pytest has errors
 only outside a test's call, so `pytest_runtest_setup` does the grading. `pytest_pyfunc_call` then
-passes, fails or skips the other tests. A bonus that goes wrong is *xfailed*, which fails nothing.
-Each report carries a `CaseGrade` for `score`.
+passes, fails or skips the other tests. A bonus that goes wrong beside required cases is *xfailed*,
+which fails nothing. Each report carries a `CaseGrade` for `score`.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from emulators.support.base.source_locations import SourceLocation
 from emulators.support.base.wrapping import get_terminal_width
 from emulators.support.bootstrap.hashing import needs_other_process
 from emulators.teaching.grading.cases.algorithm_option import parse_algorithm_options
-from emulators.teaching.grading.cases.case import Case
+from emulators.teaching.grading.cases.case import Case, has_only_bonus
 from emulators.teaching.grading.cases.suite_files import parse_lecture_number
 from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.grader import Grader, prepare_data
@@ -47,7 +47,6 @@ from emulators.teaching.grading.reports.text_report import (
     summarize_failure,
 )
 from emulators.teaching.grading.submission import Submission
-from emulators.teaching.grading.verdicts.report import is_nothing_tested
 from emulators.teaching.grading.verdicts.verdict import Verdict
 
 
@@ -120,7 +119,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
             grade["locate_offer"] = format_locate_offer(grader.submission, [verdict.case])
         else:
             grade["summary"] = f"{verdict.outcome.label}: {grade['summary']}"
-        item.stash[_IS_FAILURE_KEY] = _is_failure(item.config, verdict, grader)
+        item.stash[_IS_FAILURE_KEY] = _is_failure(item, verdict, grader)
     if item.stash[_IS_FAILURE_KEY] and verdict.outcome in _ERROR_OUTCOMES:
         pytest.fail(_explain(item, verdict), pytrace=False)
 
@@ -169,11 +168,13 @@ def _create_empty_grade(suite_file: Path, lecture: int | None, case: Case) -> Ca
     )
 
 
-def _is_failure(config: pytest.Config, verdict: Verdict, grader: Grader) -> bool:
-    """Decide as `Report.is_failure` does, but grade other cases only if the answer needs them."""
-    if verdict.is_failure(requires_all(config)):
-        return True
-    return verdict.outcome is Outcome.COULD_NOT_RUN and is_nothing_tested(grader.grade_all())
+def _is_failure(item: pytest.Item, verdict: Verdict, grader: Grader) -> bool:
+    """Decide as `Report.is_failure` does, for the cases of the suite that the session grades."""
+    tests = [other for other in item.session.items if other.path == item.path]
+    names = {case.name for case in map(get_case, tests) if case}
+    cases = (case for case in grader.cases.values() if case.name in names)
+    bonus_decides = has_only_bonus(filter(grader.is_asked_for, cases))
+    return verdict.is_failure(requires_all(item.config), bonus_decides)
 
 
 def _explain(item: pytest.Item, verdict: Verdict, is_last: bool = False) -> str:

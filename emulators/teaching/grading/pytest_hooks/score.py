@@ -92,6 +92,7 @@ class ScorePlugin:
         all_verdicts: list[Verdict] = []
         all_hand_marked: dict[str, float] = {}
         is_complete = True
+        lacks_tasks = False
         for (lecture, suite_file), grades in sorted(self._grades.items()):
             if not any(grade["outcome"] for grade in grades.values()):
                 continue
@@ -101,6 +102,7 @@ class ScorePlugin:
                 self._summary_lines.extend(self._summarize_lecture(report, cases, grades))
                 self._ignored_paths |= find_copies(Path(current_course().folder))
             is_complete &= all(case.name in grades for case in cases)
+            lacks_tasks |= report.exit_status != 0
             all_verdicts += report.verdicts
             for task, points in report.hand_marked.items():
                 all_hand_marked[f"lecture {lecture}, {task}"] = points
@@ -110,7 +112,6 @@ class ScorePlugin:
             total = Report(report.submission, tuple(all_verdicts), hand_marked=all_hand_marked)
             self._add_total_to_junit(total)
             self._add_total_to_last_line(total)
-        lacks_tasks = any(verdict.is_failure(require_all=True) for verdict in all_verdicts)
         if exitstatus == pytest.ExitCode.OK and lacks_tasks:
             self._summary_lines.append("Unfinished tasks are skipped; --require-all fails them.")
 

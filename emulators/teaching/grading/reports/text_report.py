@@ -6,7 +6,6 @@ platforms use them too, so a change here shows in all of them.
 
 from __future__ import annotations
 
-import shutil
 import textwrap
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
@@ -86,7 +85,7 @@ def end_sentence(text: str) -> str:
     return text if text.endswith((".", "?", "!")) else f"{text}."
 
 
-# -- one case in one line
+# -- a case in the list of cases
 
 
 def format_case_points(verdict: Verdict) -> str:
@@ -101,34 +100,24 @@ def format_case_points(verdict: Verdict) -> str:
 def format_case_line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
     """Return a case's entry in the list of cases: its outcome, its points and its sentence.
 
-    Normally that is one line. With `in_full`, the sentence is wrapped instead of shortened, and a
-    case that passed also says which runs were checked.
+    The sentence is wrapped, except in a pipe, where a script can find it on one line. With
+    `in_full`, it is wrapped there too, and a case that passed also says which runs were checked.
     """
-    sentence = " ".join(verdict.case.sentence.split())
+    text = " ".join(verdict.case.sentence.split())
     if verdict.case.hidden:
-        sentence += " (hidden)"
+        text += " (hidden)"
 
-    if in_full:
+    if in_full or stream.isatty():
         width = get_terminal_width() or WIDTH
-        lines = wrap_text(sentence, _SENTENCE_INDENT, _SENTENCE_INDENT, width)
-        if verdict.outcome is Outcome.PASSED and verdict.looked_at:
+        lines = wrap_text(text, _SENTENCE_INDENT, _SENTENCE_INDENT, width)
+        if in_full and verdict.outcome is Outcome.PASSED and verdict.looked_at:
             lines += wrap_text(f"({verdict.looked_at})", _SENTENCE_INDENT, _SENTENCE_INDENT, width)
         text = "\n".join(lines)
-    else:
-        text = _shorten_for_terminal(sentence, stream)
 
     label = verdict.outcome.label
     colored_label = colorize(label, TERMINAL_COLORS[verdict.outcome.tone], stream)
     points = f" {format_case_points(verdict)}".rjust(_RESULT_WIDTH - len(label))
     return f"  {colored_label}{points}  {text.lstrip()}"
-
-
-def _shorten_for_terminal(sentence: str, stream: TextIO) -> str:
-    if not stream.isatty():
-        return sentence
-    indent = len(_SENTENCE_INDENT)
-    free_columns = shutil.get_terminal_size().columns - indent - 1
-    return textwrap.shorten(sentence, max(free_columns, indent), placeholder=" …")
 
 
 def get_headline(verdict: Verdict) -> str:

@@ -3,25 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from emulators.support.base.outcomes import BAD, GOOD, OPEN
+from emulators.teaching.grading.cases.case import has_only_bonus
 from emulators.teaching.grading.outcome import Outcome
 from emulators.teaching.grading.submission import Submission
 from emulators.teaching.grading.verdicts.verdict import Verdict
 
 if TYPE_CHECKING:
     from emulators.teaching.grading.verdicts.findings import Findings
-
-
-def is_nothing_tested(verdicts: Iterable[Verdict]) -> bool:
-    """Return whether no case could be tested, as with a file that does not load.
-
-    That is a failure even if all cases are a bonus.
-    """
-    return all(verdict.outcome is Outcome.COULD_NOT_RUN for verdict in verdicts)
 
 
 @dataclass(frozen=True)
@@ -34,7 +27,7 @@ class Report:
     template: str = ""
     """The template that the file is based on, if the lecture has more than one."""
     require_all: bool = True
-    """Whether a case that is not implemented yet counts as a failure, unless it is a bonus."""
+    """Whether a case that is not implemented yet counts as a failure."""
     note: str = ""
     """Which provided code the submission has changed, if any."""
     findings: Findings | None = None
@@ -79,7 +72,8 @@ class Report:
 
     def is_failure(self, verdict: Verdict) -> bool:
         """Return whether one of the verdicts gives `grade` the exit status 1."""
-        return verdict.is_failure(self.require_all) or is_nothing_tested(self.verdicts)
+        bonus_decides = has_only_bonus(other.case for other in self.verdicts)
+        return verdict.is_failure(self.require_all, bonus_decides)
 
     @property
     def exit_status(self) -> int:
@@ -88,15 +82,8 @@ class Report:
 
     @property
     def tone(self) -> str:
-        """`BAD` for the exit status 1, `GOOD` for full points, and `OPEN` for anything between.
-
-        If there are only bonus points to earn, `GOOD` takes some, and no mistake in any case.
-        """
+        """`BAD` for the exit status 1, `GOOD` for full points, and `OPEN` for anything between."""
         if self.exit_status:
             return BAD
-        is_complete = all(
-            verdict.has_full_points or verdict.case.bonus for verdict in self.verdicts
-        )
-        has_mistake = any(verdict.outcome.tone == BAD for verdict in self.verdicts)
-        is_good = is_complete and self.points and (self.max_case_points or not has_mistake)
-        return GOOD if is_good else OPEN
+        is_complete = not replace(self, require_all=True).exit_status
+        return GOOD if is_complete and self.points else OPEN

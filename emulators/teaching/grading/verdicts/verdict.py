@@ -91,17 +91,17 @@ class Verdict:
         """The points of this case that were not earned."""
         return self.case.points - self.points
 
-    def is_failure(self, require_all: bool = True) -> bool:
+    def is_failure(self, require_all: bool, bonus_decides: bool) -> bool:
         """Return whether this verdict makes `grade` or pytest fail.
 
-        A bonus does so only if the grader has a bug. Without `require_all`, a case that is not
-        implemented yet does not.
+        Without `require_all`, a case that is not implemented yet does not. A bonus does so only if
+        the `bonus_decides`, or if the grader has a bug.
         """
-        if self.case.bonus:
+        if self.case.bonus and not bonus_decides:
             return self.is_grader_error
         if self.outcome is Outcome.NOT_YET_IMPLEMENTED:
             return require_all
-        return not self.has_full_points
+        return self.outcome not in (Outcome.PASSED, Outcome.NOT_ASKED)
 
     def blocks(self, later: Case) -> bool:
         """Return whether `later`, a case that builds on this one, has to stay untested."""

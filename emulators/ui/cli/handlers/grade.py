@@ -70,8 +70,9 @@ def build_parser() -> CommandParser:
         "grade",
         "Runs the test suite of a lecture on your exercise files and awards points. With "
         "--submissions, it grades a whole class.",
-        "0 every required case passed (for a class: every submission has a grade, even 0); "
-        "1 a required case failed, was not tested or is not implemented yet (for a class: a "
+        "0 every required case passed, or every bonus case if only those are graded (for a class: "
+        "every submission has a grade, even 0); "
+        "1 such a case failed, was not tested or is not implemented yet (for a class: a "
         "submission has no grade or is missing from the sheet, or --feedback lacks a report)",
     )
     parser.main_flags = (
