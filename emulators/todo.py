@@ -1,33 +1,29 @@
 """`todo`: marks a part of an exercise that is not implemented yet."""
 
 import sys
-from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Collection
+from types import ModuleType
 
 from emulators.EmulatorStub import active_emulator
 
 __roles__ = ("validates_program",)
 
-_ignored_texts: list[str] = []
+_SKIPPED_TEXTS = "__skipped_todos__"
+"""A name among the built-ins of a loaded program, which all of its files share."""
 
 
 def todo(text: str) -> None:
     """Report that a part of the exercise is not implemented yet.
 
     The text is reported once per run, and the run continues. Grading then says *not
-    implemented yet* rather than *failed*.
+    implemented yet* rather than *failed*, unless the whole task passes without the call.
     """
     emulator = active_emulator()
-    if emulator is not None and text not in _ignored_texts:
-        caller = sys._getframe(1)
+    caller = sys._getframe(1)
+    if emulator is not None and str(text) not in caller.f_builtins.get(_SKIPPED_TEXTS, ()):
         emulator.todo(text, caller.f_code.co_filename, caller.f_lineno)
 
 
-@contextmanager
-def ignoring_todos(texts: Iterable[str]) -> Iterator[None]:
-    """Within this context, a call of `todo` with one of these texts does nothing."""
-    _ignored_texts.extend(texts)
-    try:
-        yield
-    finally:
-        _ignored_texts.clear()
+def skip_todos_in(program: ModuleType, texts: Collection[str]) -> None:
+    """Let a program's calls of `todo` with one of these texts do nothing."""
+    vars(program)["__builtins__"][_SKIPPED_TEXTS] = texts

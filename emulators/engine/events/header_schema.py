@@ -105,6 +105,7 @@ class _Options(msgspec.Struct):
     shifted_operations: bool = False
     must_end: bool = False
     stands_for: str = ""
+    skipped_todos: list[str] = []
     operation_steps: bool = False
     graded: bool = False
     file: str = ""

@@ -18,6 +18,7 @@ from functools import lru_cache
 from importlib.util import decode_source
 
 from emulators.support.base.input_limits import MAX_TEXT_BYTES, MB, read_at_most
+from emulators.support.base.replaced_files import find_replacement
 
 _UNNAMED = "<unknown>"
 _CONFLICT_MARKER = re.compile(r"(<{7}|>{7})(\s|$)")
@@ -30,7 +31,7 @@ _UTF8_BOM = b"\xef\xbb\xbf"
 
 def read_source(path: os.PathLike[str] | str) -> bytes:
     """Return the content of a program's file. Raises SyntaxError for a huge one, and OSError."""
-    with open(path, "rb") as file:
+    with open(find_replacement(path) or path, "rb") as file:
         source = read_at_most(file, MAX_TEXT_BYTES)
     if source is None:
         raise SyntaxError(

@@ -30,11 +30,7 @@ _MAX_NAME_LENGTH = 100
 _SYSTEM_MODULES = frozenset({"curses", "getpass", "locale", "os", "signal", "termios", "tkinter"})
 """Whether these work depends on the account, the terminal, the display or the thread."""
 _BASIC_TYPE_MODULES = ("builtins", "collections")
-"""A method that a list or a deque lacks is a mistake, unless it is one of the `_NEWER_METHODS`."""
-_NEWER_METHODS: dict[type, tuple[str, ...]] = {bytearray: ("take_bytes",)}
-"""What the built-in types have gained in Python 3.15."""
-_NEWER_KEYWORDS = (("replace", "count"),)
-"""The same for the keywords of built-in functions whose signatures cannot be looked up."""
+"""A method that a list or a deque lacks is a mistake."""
 
 missing_module_names = bytearray()
 """The names in UTF-8, separated by spaces."""
@@ -57,17 +53,15 @@ def remember_error(error: BaseException) -> None:
 def _find_doubt(error: BaseException) -> str | None:
     if variable := _missing_variable.decode():
         return f"it reads the environment variable {variable!r}, which is not set here"
-    if isinstance(error, AttributeError) and (name := error.name):
-        owner = error.obj if isinstance(error.obj, type) else type(error.obj)
-        is_newer_method = any(name in _NEWER_METHODS.get(base, ()) for base in owner.__mro__)
-        if is_newer_method or _is_from_library(error.obj):
-            return f"a newer Python or library may have {name[:_MAX_NAME_LENGTH]!r}"
+    if isinstance(error, AttributeError) and error.name and _is_from_library(error.obj):
+        return f"another version of a library may have {error.name[:_MAX_NAME_LENGTH]!r}"
 
     is_from_system = isinstance(error, OSError) and error.errno is not None
     modules = [type(error).__module__]
     for frame, line in list(walk_tb(error.__traceback__))[-1:]:
         if isinstance(error, TypeError) and (keyword := _find_unknown_keyword(frame, line)):
-            return f"a newer Python or library may have the argument {keyword[:_MAX_NAME_LENGTH]!r}"
+            argument = keyword[:_MAX_NAME_LENGTH]
+            return f"another version of a library may have the argument {argument!r}"
         if is_library_file(frame.f_code.co_filename):
             modules.append(frame.f_globals.get("__name__", ""))
     is_from_system |= any(str(name).lstrip("_") in _SYSTEM_MODULES for name in modules)
@@ -82,7 +76,7 @@ def _find_unknown_keyword(frame: FrameType, line: int) -> str | None:
         return None
     # Imported here, because most runs never get this far, and start faster without them.
     from emulators.engine.inspection.safe_evaluation import EvaluationScope
-    from emulators.engine.inspection.syntax_trees import called_name, find_nodes, parse_file
+    from emulators.engine.inspection.syntax_trees import find_nodes, parse_file
 
     scope = EvaluationScope.from_frame(frame)
     for call in find_nodes(ast.Call, parse_file(frame.f_code.co_filename).tree):
@@ -90,8 +84,7 @@ def _find_unknown_keyword(frame: FrameType, line: int) -> str | None:
             continue
         function = scope.evaluate(call.func)
         for keyword in call.keywords:
-            is_newer = (called_name(call), keyword.arg) in _NEWER_KEYWORDS
-            if is_newer or (keyword.arg and _lacks_keyword(function, keyword.arg)):
+            if keyword.arg and _lacks_keyword(function, keyword.arg):
                 return keyword.arg
     return None
 

@@ -48,6 +48,7 @@ from emulators.engine.stand_ins.generated_code_cache import caching_generated_co
 from emulators.engine.stand_ins.per_run_modules import lecture_module_for_run
 from emulators.engine.stand_ins.shadowed_modules import merge_with_library
 from emulators.support.base.file_cache import cached_while_files_unchanged
+from emulators.support.base.replaced_files import find_replacement
 from emulators.support.base.source_locations import is_library_file
 from emulators.support.bootstrap import file_locations
 from emulators.support.bootstrap.course_folders import course_roots
@@ -707,7 +708,7 @@ def _compile(source: bytes, file: str) -> CodeType:
 
 def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compile) -> CodeType:
     """Return the compiled code of a source file, from a cache if the file has not changed."""
-    status = path.stat()
+    status = os.stat(find_replacement(path) or path)
     return _compile_file_cached(path, status.st_mtime_ns, status.st_size, compiler)
 
 
@@ -732,4 +733,5 @@ def _compile_file_cached(
     path: Path, mtime_ns: int, size: int, compiler: Callable[[bytes, str], CodeType]
 ) -> CodeType:
     """Compile a file. `mtime_ns` and `size` only serve to invalidate the cache."""
-    return compiler(path.read_bytes(), str(path))
+    source = Path(find_replacement(path) or path).read_bytes()
+    return compiler(source, str(path))

@@ -7,9 +7,10 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
   `course_errors`.
 - Interpreting it: `property_registry`, `roles`, `workloads`, `key_moments`, `layout`, `laws` and
   `earlier_templates`.
-- Comparing a student's file with its template: the package `templates`.
-- Handing out files: `manifest`, `manual`, `editor_settings`, `ignored_files`, `module_copies` and
-  the package `update`.
+- Comparing a student's files with what was handed out: `edited_lectures` and the package
+  `templates`.
+- Handing out files: `manifest`, `manual`, `editor_settings`, `ignored_files`, `module_copies`,
+  `provided_exercises` and the package `update`.
 - Tracking the files that a result depends on: `used_files`.
 """
 

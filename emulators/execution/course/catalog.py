@@ -416,6 +416,14 @@ def current_course() -> Course:
     return _current
 
 
+def forget_lectures() -> None:
+    """Unload the code of all lectures and suites, so that it is read again when it is needed."""
+    for course in (_current, BUILTIN_COURSE):
+        course._lectures.clear()
+        for root in course.roots:
+            forget_modules_in(root)
+
+
 def default_exercises_folder() -> Path:
     """Return the folder of the exercise files of the current course."""
     return current_course().exercises_folder

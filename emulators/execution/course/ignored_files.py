@@ -21,7 +21,15 @@ PRIVATE_FILES = (
     "*.secret",
 )
 """Grades, submissions and secret keys, under the names that the defaults and the manual use."""
-_GENERATED_FILES = (".venv/", "__pycache__/", ".pytest_cache/", ".partial-*/", "/grading/")
+_GENERATED_FILES = (
+    ".venv/",
+    "__pycache__/",
+    ".pytest_cache/",
+    ".partial-*/",
+    "/grading/",
+    "*.old",
+    "*.old[0-9]*",
+)
 GITIGNORE = "\n".join(
     [*_GENERATED_FILES, "", "# grades, submissions and secret keys", *PRIVATE_FILES, ""]
 )

@@ -15,6 +15,7 @@ from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from types import CodeType, ModuleType
 
+from emulators.support.base.replaced_files import find_replacement
 from emulators.support.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
 _SUITES_PACKAGE = "tests.lectures"
@@ -63,9 +64,11 @@ class CourseCodeLoader(SourceFileLoader):
 
     def get_code(self, fullname: str) -> CodeType | None:
         """Compile the file, unless it has nothing to rewrite and Python's bytecode will do."""
-        source = self.get_data(self.path)
+        replacement = find_replacement(self.path)
+        source = self.get_data(replacement or self.path)
         if b"assert" not in source.lower():
-            if sys.flags.optimize:  # Reports quote the docstrings, which ``-OO`` would remove.
+            # Reports quote the docstrings, which ``-OO`` would remove.
+            if replacement or sys.flags.optimize:
                 return compile(source, self.path, "exec", dont_inherit=True, optimize=0)
             return super().get_code(fullname)
         from emulators.execution.properties.assert_rewriting import compile_with_assertions

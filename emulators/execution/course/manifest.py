@@ -22,6 +22,8 @@ from emulators.support.bootstrap.version import __version__
 
 MANIFEST_NAME = ".given.json"
 MANIFEST_FORMAT = 1
+LECTURE_CODE = re.compile(r"lectures/.*\.(py|toml)")
+"""The files of the lectures whose originals grading needs, if a student has edited them."""
 _NOT_EDITED_BY_STUDENTS = re.compile(
     r"(emulators|lectures|tests|docs(?!/lectures/))/.*|.*\.(svg|html)"
 )
@@ -37,7 +39,7 @@ class ProvidedFile(NamedTuple):
     digest: str
     """The `content_digest` of the file as it was provided."""
     packed: str = ""
-    """Its text, compressed and in Base64, if it is a file that students may edit."""
+    """Its text, compressed and in Base64, if it is a file that students are likely to edit."""
     beside: str = ""
     """The path where this version was saved next to the student's, if it could not be merged."""
 
@@ -99,10 +101,11 @@ def content_digest(content: bytes) -> str:
 
 
 def make_manifest_entry(name: str, content: bytes) -> ProvidedFile:
-    """Return the entry for a file. It includes the text only if a later merge may need it."""
+    """Return the entry for a file. It includes the text only if a merge or grading needs it."""
     digest = content_digest(content)
     is_mergeable = is_text(content) and len(content) <= MAX_MERGE_BYTES
-    if not is_mergeable or _NOT_EDITED_BY_STUDENTS.fullmatch(name):
+    is_needed = LECTURE_CODE.fullmatch(name) or not _NOT_EDITED_BY_STUDENTS.fullmatch(name)
+    if not is_mergeable or not is_needed:
         return ProvidedFile(digest)
     compressed = zlib.compress(normalize_text(content), level=9)
     return ProvidedFile(digest, packed=base64.b64encode(compressed).decode())

@@ -111,6 +111,8 @@ class RunConfig(ConfigOptions):
     """The published class whose promises and properties apply to the algorithm."""
     template: str = ""
     """The template of the file, `"ours"` or `"original"`. Default: declared or else detected."""
+    skipped_todos: tuple[str, ...] = ()
+    """The texts of the calls of `todo` that do nothing, since the grader has found them done."""
     attack: Attack | None = None
     """What an adversary did to the run."""
     old_rules: OldRules = NO_OLD_RULES

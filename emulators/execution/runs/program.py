@@ -44,6 +44,7 @@ from emulators.execution.runs.load_errors import (
 )
 from emulators.MessageStub import MessageStub
 from emulators.support.base.errors import Unresponsive, UsageError
+from emulators.todo import skip_todos_in
 
 if TYPE_CHECKING:
     from emulators.execution.processes.separate_memory import IsolatedDeviceFactory
@@ -80,6 +81,8 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
         _attach_labels(labels, loader.modules())
     accept_former_labels(course.package_name(config.lecture))
     apply_settings(config.settings, loader.modules())
+    if config.skipped_todos:
+        skip_todos_in(module, config.skipped_todos)
     if config.is_live and not config.is_resumed:  # switch off the automatic clients
         apply_known_settings(config.workload().constants, loader.modules())
 

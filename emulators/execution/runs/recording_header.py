@@ -89,6 +89,8 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     options.update(config.old_rules.as_options())
     if config.stands_for:  # It decides whether devices that all wait are in a deadlock.
         options["stands_for"] = config.stands_for
+    if config.skipped_todos:
+        options["skipped_todos"] = config.skipped_todos
 
     refers_to_steps = bool(config.actions) or config.steps is not None
     if refers_to_steps and config.counts_operations:
@@ -254,6 +256,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         old_rules=OldRules.of_recording(header.release, options),
         operation_steps=options.get("operation_steps"),
         stands_for=options.get("stands_for", ""),
+        skipped_todos=tuple(options.get("skipped_todos", ())),
         is_graded=options.get("graded", False),
         network=Network.restore(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,

@@ -61,6 +61,7 @@ from emulators.support.base.outcomes import (
     format_not_implemented,
 )
 from emulators.support.base.phrases import devices, listed, wait_or_waits
+from emulators.support.base.source_locations import absolute_path
 from emulators.support.bootstrap.file_locations import IN_BROWSER
 
 if TYPE_CHECKING:
@@ -351,7 +352,7 @@ def _unfinished_verdict(
     todos: Sequence[str],
     violation_notes: Sequence[str],
 ) -> RunVerdict:
-    """Return the verdict on an unfinished exercise, which is bad only if it has a note.
+    """Return the verdict on an unfinished exercise, which is bad only if something else counts.
 
     There are `violation_notes` only for the properties that the user has named.
     """
@@ -363,9 +364,26 @@ def _unfinished_verdict(
         notes.insert(0, _describe_waiting_devices(result))
     headline = format_not_implemented(*todos)
     tone = BAD if notes else OPEN
+    if not notes and (count := _count_violations_behind_todos(result)):
+        subject = "1 property is" if count == 1 else f"{count} properties are"
+        notes.append(f"{subject} violated, which counts once you delete the todo")
     return RunVerdict(
         tone, headline, notes, judgements, is_about_todos=True, violation_notes=violation_notes
     )
+
+
+def _count_violations_behind_todos(result: Result) -> int:
+    """Count the violations in a run that has called `todo` only in code that the student wrote."""
+    from emulators.execution.course.templates.unchanged import UnchangedCode  # for a fast start
+
+    template = UnchangedCode(result.config.lecture)
+    calls = [
+        (absolute_path(call.file), call.line) for call in result.emulator.todo_locations.values()
+    ]
+    if not calls or any(template.is_provided_line(file, line) for file, line in calls):
+        return 0
+    verdicts = [guard.verdict() for guard in result.emulator.properties]
+    return sum(verdict.name != "deadlock" for verdict in _violated_properties(verdicts))
 
 
 def _deadlock_verdict(

@@ -10,6 +10,7 @@ Start reading at `errors`.
 - `cannot_tell`: the exception for a check that reaches no verdict.
 - `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
 - `output_checks` and `file_copies`: which files an output may replace, and the copies kept of them.
+- `replaced_files`: reading one file in place of another.
 - `clutter`: the files that a desktop leaves in folders, and listing a folder without them.
 - `phrases`, `wrapping` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
 - `outcomes`: the name, color and sign of each outcome.

@@ -10,6 +10,7 @@ import re
 import sys
 from typing import TYPE_CHECKING, Any, BinaryIO
 
+from emulators.support.base.replaced_files import find_replacement
 from emulators.support.base.usage_error import UsageError, decode_text
 
 if TYPE_CHECKING:
@@ -139,7 +140,7 @@ def read_bytes(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> bytes:
     "scenario".
     """
     try:
-        with path.open("rb") as file:
+        with open(find_replacement(path) or path, "rb") as file:
             content = read_at_most(file, most)
     except OSError as error:
         raise UsageError(f"cannot read the {what} {path}: {error.strerror}") from None

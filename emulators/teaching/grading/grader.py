@@ -27,8 +27,16 @@ from emulators.teaching.grading.execution.graded_run import GradedRun
 from emulators.teaching.grading.given_classes import BriefTest, find_unchanged_classes
 from emulators.teaching.grading.outcome import FailureKind, NotPassed, Outcome
 from emulators.teaching.grading.submission import Submission
-from emulators.teaching.grading.verdicts.leftover_todos import name_leftover_todos
-from emulators.teaching.grading.verdicts.provided_changes import describe_provided_changes
+from emulators.teaching.grading.verdicts.leftover_todos import (
+    CaseJudge,
+    grade_without_todos,
+    list_cases_of_task,
+    skip_todos,
+)
+from emulators.teaching.grading.verdicts.provided_changes import (
+    describe_provided_changes,
+    runs_only_provided_code,
+)
 from emulators.teaching.grading.verdicts.single_case import grade_case
 from emulators.teaching.grading.verdicts.verdict import Verdict
 
@@ -48,8 +56,7 @@ class Grader:
 
     `judge` replaces `grade_case` as the function that tests one case, for example to do so in a
     sandbox. Unless `full` is true or the submission sets a number of seeds, a provided class that
-    the student has not changed is tested only briefly. With `tries_without_todos`, an unfinished
-    task is tested once more, to find out whether only a leftover `todo` stands in its way.
+    the student has not changed is tested only briefly.
 
     The constructor may already run the student's code, to find out which class is which.
     """
@@ -58,11 +65,9 @@ class Grader:
         self,
         cases: Iterable[Case],
         submission: Submission,
-        judge: Callable[[Case, Submission], Verdict] | None = None,
+        judge: CaseJudge | None = None,
         full: bool = True,
-        tries_without_todos: bool = True,
     ) -> None:
-        self._tries_without_todos = tries_without_todos and submission.evidence
         self._judge = judge or grade_case
         self._endless_pilots: list[GradedRun] = []
         self.cases = {case.name: case for case in cases}
@@ -71,8 +76,8 @@ class Grader:
         """The final verdicts so far, by the names of their cases."""
         self._early_verdicts: dict[str, Verdict] = {}
         """The results of `grade_ahead`, which become final if the earlier cases allow it."""
-        self._trial_results: dict[str, bool] = {}
-        """Whether each case passes once the `todo`s in edited functions are ignored."""
+        self._trial_verdicts: dict[str, Verdict] = {}
+        """The verdicts that cases get once the calls of `todo` that end them are skipped."""
         self.unchanged_classes: list[str] = []
         """The provided classes for which a brief test is enough."""
         if not full and not submission.seeds:
@@ -185,10 +190,13 @@ class Grader:
 
         earlier_verdicts = self.list_earlier_verdicts(case)
         losses = [earlier for earlier in earlier_verdicts if not earlier.has_full_points]
+        if self._list_leftover_todos(
+            case
+        ):  # A test ahead of the earlier cases has not skipped them.
+            self._early_verdicts.pop(case.name, None)
         verdict = self._test_after_losses(case, losses)
-        if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED and self._tries_without_todos:
-            passes_task = partial(self._passes_task, case)
-            verdict = name_leftover_todos(verdict, self.submission, passes_task)
+        if verdict.todos and not runs_only_provided_code(self.submission, case):
+            verdict = self._try_task_without_todos(verdict)
 
         for loss in losses:
             if _explains_untested_case(loss, verdict):
@@ -260,22 +268,26 @@ class Grader:
         is_same_grade = retest.outcome is verdict.outcome and retest.points == verdict.points
         return retest if is_same_grade else verdict
 
-    def _passes_task(self, case: Case) -> bool:
-        """Return whether a case and the required cases of its task pass in a test of their own."""
-        trial = replace(self.submission, evidence=False, out=None, on_run=None, until_failure=True)
-        for other in self.cases.values():
-            is_same_task = other.task == case.task and other.algorithm == case.algorithm
-            if not is_same_task or (other.bonus and not case.bonus):
+    def _try_task_without_todos(self, verdict: Verdict) -> Verdict:
+        """Turn the verdict of a case that a `todo` has ended into a pass, if its task is done."""
+        trial = replace(self.submission, evidence=False, out=None, until_failure=True)
+        for case in list_cases_of_task(verdict.case, self.cases.values()):
+            if case.name in self.known_verdicts and self.known_verdicts[case.name].has_full_points:
                 continue
-            if other.name not in self._trial_results:
-                # Its pilot runs lack their `todo`s, so they are not shared with the real tests.
-                self._trial_results[other.name] = self._judge(other, trial).has_full_points
-            if not self._trial_results[other.name]:
-                return False
-        return True
+            if case.name not in self._trial_verdicts:
+                self._trial_verdicts[case.name] = grade_without_todos(self._judge, case, trial)
+            if not self._trial_verdicts[case.name].has_full_points:
+                return replace(verdict, trial_failure=self._trial_verdicts[case.name].failure_kind)
+        return self._trial_verdicts[verdict.case.name]
 
     def _grade_case(self, case: Case, submission: Submission) -> Verdict:
+        submission = skip_todos(submission, self._list_leftover_todos(case))
         return self._judge(case, replace(submission, endless_pilots=self._endless_pilots))
+
+    def _list_leftover_todos(self, case: Case) -> list[str]:
+        """Return the texts of the calls of `todo` that a case's predecessors have found done."""
+        verdicts = self.list_earlier_verdicts(case)
+        return [text for verdict in verdicts for text in verdict.leftover_todos]
 
     # -- finding out which class is which
 
@@ -336,7 +348,7 @@ class Grader:
         total = 0.0
         for case in cases:
             is_blocked = not lost_cases.isdisjoint(case.needs)
-            points = 0 if is_blocked else self._grade_case(case, candidate).points
+            points = 0 if is_blocked else self._try_class(case, candidate).points
             if points:
                 total += points
             elif case is cases[0]:
@@ -376,8 +388,12 @@ class Grader:
             nonlocal answer
             answer = question(submission)
 
-        self._grade_case(replace(case, function=store_answer), submission)
+        self._try_class(replace(case, function=store_answer), submission)
         return answer
+
+    def _try_class(self, case: Case, submission: Submission) -> Verdict:
+        """Test a case for what a class can do. A leftover `todo` must not get it replaced."""
+        return grade_without_todos(self._grade_case, case, submission)
 
 
 def _explains_untested_case(loss: Verdict, verdict: Verdict) -> bool:

@@ -202,7 +202,7 @@ class TodoReached(NotYetImplemented):
         place: SourceLocation | None = None,
     ) -> None:
         super().__init__(happened, gist=gist, place=place)
-        self.todos = tuple(todos)
+        self.todos = tuple(str.__str__(str(text)) for text in todos)  # never a student's subclass
 
 
 class CouldNotRun(NotPassed):

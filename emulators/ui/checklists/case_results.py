@@ -93,7 +93,7 @@ def _choose_todo_hint(verdict: Verdict, ungraded_classes: Sequence[str]) -> str:
     `ungraded_classes` are the student's classes that no case tests. One of them may be the missing
     class under another name.
     """
-    if verdict.place and not verdict.has_leftover_todo:
+    if verdict.place:
         return "Write this part and remove its todo."
     # The case's standard hint is about a failure, so it would mislead here.
     if verdict.hint and verdict.hint != verdict.case.hint:

@@ -19,6 +19,7 @@ from importlib import import_module
 from pathlib import Path
 
 from emulators.engine.simulation.memory import load_psutil
+from emulators.execution.course.edited_lectures import using_original_lectures
 from emulators.execution.runs.stuck_code import (
     ENDLESS_LOOP_HINT,
     describe_stuck_code,
@@ -49,7 +50,6 @@ _PRELOADED_MODULES = (
     "emulators.engine.events.differences",
     "emulators.engine.events.value_layout",
     "emulators.engine.inspection.lineage",
-    "emulators.todo",
     "emulators.engine.simulation.faults.attack_injector",
     "emulators.engine.simulation.state_bytes",
 )
@@ -90,7 +90,7 @@ def check(job: Job, lecture: int, program: str, cases: list[str], others: list[s
         job.send(Concluded(build_verdict(summary)))
 
     try:
-        with on_stuck_code(report_endless_loop):
+        with using_original_lectures(), on_stuck_code(report_endless_loop):
             checklist = _JobChecklist(job, lecture, Path(program))
             checklist.check_groups([cases, others])
     except KeyboardInterrupt:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from emulators.execution.course.edited_lectures import using_original_lectures
 from emulators.support.base.errors import UsageError
 from emulators.support.bootstrap.dependencies import ensure
 from emulators.teaching.grading.submission import Submission
@@ -19,8 +20,9 @@ def main() -> int:
     job = Job.from_environment()
     options = job.start().options
     try:
-        checklist = Checklist(Submission(options["lecture"], Path(options["program"])))
-        located = checklist.locate(options["case"], suspect_lines=options["lines"])
+        with using_original_lectures():
+            checklist = Checklist(Submission(options["lecture"], Path(options["program"])))
+            located = checklist.locate(options["case"], suspect_lines=options["lines"])
     except UsageError as error:
         located = Located(options["case"], to_sentence(str(error)))
     job.send(located)

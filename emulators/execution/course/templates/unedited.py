@@ -38,7 +38,7 @@ def provided_template_path(lecture: int, file: Path) -> Path:
         if template.samefile(file):
             text = provided_template_text(template.name, file, course.roots_of(lecture))
             if text is not None and normalize_text(text) != normalize_text(template.read_bytes()):
-                return _write_temporary_copy(template.name, text)
+                return write_temporary_copy(template.name, text)
     return template
 
 
@@ -73,17 +73,20 @@ def provided_template_text(name: str, file: Path | str, roots: Sequence[str]) ->
 
 @cached_while_files_unchanged
 def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:
-    try:
-        entries = _decode_entries(manifest_path.read_bytes())
-    except OSError, ValueError:
-        return None
-    entry = entries.get(f"exercises/{name}")
+    entry = read_manifest(manifest_path).get(f"exercises/{name}")
     return None if entry is None else entry.text
+
+
+def read_manifest(path: Path) -> Mapping[str, ProvidedFile]:
+    """Return the entries of a manifest. One that is missing or damaged has none."""
+    try:
+        return _decode_entries(path.read_bytes())
+    except OSError, ValueError:
+        return {}
 
 
 @lru_cache(maxsize=8)
 def _decode_entries(content: bytes) -> Mapping[str, ProvidedFile]:
-    """Return the entries of a manifest. A damaged one has none."""
     try:
         return decode_manifest(content, MANIFEST_NAME, remedy="").files
     except UsageError:
@@ -91,7 +94,8 @@ def _decode_entries(content: bytes) -> Mapping[str, ProvidedFile]:
 
 
 @cache
-def _write_temporary_copy(name: str, text: bytes) -> Path:
+def write_temporary_copy(name: str, text: bytes) -> Path:
+    """Return the path of a file with this name and text, which lasts as long as this process."""
     copy = folder_for_copies() / content_digest(text) / name
     copy.parent.mkdir(exist_ok=True)
     write_atomically(copy, text)  # Forked workers share the folder, and may be reading the file.

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import json
 import os
+import platform
 import secrets
 import subprocess
 import sys
@@ -36,8 +37,7 @@ from emulators.support.bootstrap.file_locations import (
     FRAMEWORK_ROOT,
     PROVIDED_COURSE_DIR,
 )
-from emulators.teaching.classroom.batch import suite_time_file, worker
-from emulators.teaching.classroom.batch.newer_python import find_error_of_older_python
+from emulators.teaching.classroom.batch import sandbox, suite_time_file, worker
 from emulators.teaching.classroom.batch.os_isolation import (
     find_strongest_isolation,
     wrap_in_sandbox,
@@ -171,10 +171,6 @@ def grade_in_isolation(job: GradingJob) -> GradingRecord:
     """
     versions = (job.entry, *job.entry.rivals)
     records = [_grade_with_retry(replace(job, entry=version)) for version in versions]
-    for version, record in zip(versions, records, strict=True):
-        if not record.problem and (error := find_error_of_older_python(version, record)):
-            record.problem = error
-            record.undecided = True
     record = choose_version(versions, records)
     if record.template == ORIGINAL and not job.rests_on:
         record.problem = join_remarks(record.problem, UNDECLARED_TEMPLATE)
@@ -296,6 +292,8 @@ def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> st
     If it has run out of memory in a case that is not yet in `job.too_large`, return the
     name of that case. Otherwise return None.
     """
+    if sys.version_info < sandbox.MIN_PYTHON_VERSION:  # as a cluster's machine may be
+        raise UsageError(f"the grading machine has only Python {platform.python_version()}")
     course = _get_course(job)
     _prepare_folder(folder, job, course)
     secret = secrets.token_hex(_SECRET_BYTES)
@@ -309,6 +307,8 @@ def _grade_in_folder(job: GradingJob, record: GradingRecord, folder: Path) -> st
         record.trouble = worker_exit.describe_grader_failure(error_lines)
         record.problem = record.trouble or worker_exit.describe_cause(error_lines)
         record.timed_out |= worker_exit.has_timed_out(error_lines)
+    # The student's own `grade` would have gone on to the remaining cases.
+    record.undecided = True
     if worker_exit.has_run_out_of_memory() and last_case not in job.too_large:
         return last_case
     return None

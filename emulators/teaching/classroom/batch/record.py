@@ -83,7 +83,7 @@ class GradingRecord:
     missing_classes: list[str] = field(default_factory=list)
     """If there are such classes, the ones that the cases ask for and that the file lacks."""
     timed_out: bool = False
-    """Whether a limit on real time has cost a case. On a quieter machine, it might not have."""
+    """Whether a limit on time has cost a case. On a faster machine, it might not have."""
     missing_modules: list[str] = field(default_factory=list)
     """The modules that the program has tried to import, and that the grader lacks."""
     used_templates: list[str] = field(default_factory=list)

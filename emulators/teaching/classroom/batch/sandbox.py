@@ -13,6 +13,8 @@ from pathlib import Path, PurePosixPath
 from emulators.support.base.files import temporary_folder
 from emulators.teaching.classroom.batch.suite_time_file import MAX_SUITE_SECONDS
 
+MIN_PYTHON_VERSION = (3, 15)
+"""An older Python would take a student's use of a new feature for a mistake."""
 MEGABYTE = 2**20
 _MAX_OPEN_FILES = 256
 _GRADER_MEGABYTES = 128

@@ -244,9 +244,17 @@ class WorkerExit:
     """The most bytes that it was seen to occupy during its last case."""
 
     def has_timed_out(self, error_lines: list[str]) -> bool:
-        """Return whether a limit on real time has ended the worker."""
+        """Return whether a limit on time has ended the worker."""
+        if self.exceeded_limit == "wall" or self._has_used_up_cpu_time(error_lines):
+            return True
         # `faulthandler` prints "Timeout" where the alarm of a stuck call counts real time.
-        return self.exceeded_limit == "wall" or error_lines[0].startswith("Timeout")
+        return error_lines[0].startswith("Timeout")
+
+    def _has_used_up_cpu_time(self, error_lines: list[str]) -> bool:
+        if self.exceeded_limit:
+            return self.exceeded_limit == "cpu"
+        was_killed = error_lines[-1].startswith(_UNSHARE_KILLED_PREFIX)
+        return was_killed or self.status in _CPU_LIMIT_STATUSES
 
     def has_run_out_of_memory(self) -> bool:
         """Return whether the worker has ended early because of the memory that it had taken.
@@ -293,20 +301,15 @@ class WorkerExit:
             return "it needs more memory than is available"
         if self.status == 0:
             return "it ended the process in which it was graded (os._exit?)"
-
-        last_line = error_lines[-1]
-        if (
-            self.exceeded_limit
-            or self.status in _CPU_LIMIT_STATUSES
-            or last_line.startswith(_UNSHARE_KILLED_PREFIX)
-        ):
-            return f"it was killed by the system: more than {self.limits.cpu} s of CPU time?"
+        if self._has_used_up_cpu_time(error_lines):
+            return f"it needs more than {self.limits.cpu} s of CPU time"
         if self.status in _CRASH_STATUSES:
             return "the interpreter crashed (recursion too deep, or too little memory?)"
         if error_lines[0].startswith(_FAULTHANDLER_PREFIXES):
             student_frames = [line.strip() for line in error_lines if "submission" in line]
             location = student_frames[0] if student_frames else ""
             return f"a call has run too long and cannot be interrupted: {location}"
+        last_line = error_lines[-1]
         if last_line.startswith(worker.STUCK_PREFIX):
             location = last_line.removeprefix(worker.STUCK_PREFIX)
             return f"it ran too long and cannot be interrupted, at {location}"

@@ -16,6 +16,7 @@ from emulators.engine.inspection.imported_files import transitive_imports_of
 from emulators.execution.course.catalog import Course
 from emulators.execution.course.course_errors import SOLUTION_FOLDERS
 from emulators.execution.course.manifest import MANIFEST_NAME
+from emulators.execution.course.provided_exercises import list_provided_exercises
 from emulators.support.base.clutter import find_paths
 from emulators.support.base.usage_error import UsageError
 from emulators.support.bootstrap.course_folders import (
@@ -40,7 +41,6 @@ _SYSTEM_PATHS = (
 _SYSTEM_PREFIXES = ("/", "/usr", "/usr/local")
 _PREFIX_PARTS = ("bin", "lib", "lib64", "pyvenv.cfg", "share/zoneinfo")
 _COURSE_PARTS = (
-    "exercises",
     LECTURES_FOLDER,
     SUITES_FOLDER,
     "tests/__init__.py",
@@ -59,7 +59,7 @@ def list_python_paths() -> list[Path]:
 
 def list_course_paths(course: Course) -> list[Path]:
     """Return the paths that grading may need of the framework and a course. Some do not exist."""
-    paths = [Path(PACKAGE_DIR)]
+    paths = [Path(PACKAGE_DIR), *list_provided_exercises(course)]
     paths += [Path(root, part) for root in course.roots for part in _COURSE_PARTS]
     for path in list_data_paths(course, course.valid_lectures()):
         paths.append(path)

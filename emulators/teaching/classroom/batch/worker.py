@@ -51,7 +51,7 @@ from emulators.teaching.grading.isolation.confinement import (
     Confinement,
     disable_unaudited_functions,
 )
-from emulators.teaching.grading.outcome import Outcome
+from emulators.teaching.grading.outcome import FailureKind, Outcome
 from emulators.teaching.grading.reports.json_report import serialize_verdict
 from emulators.teaching.grading.submission import Submission
 from emulators.teaching.grading.verdicts.error_verdicts import build_error_verdict
@@ -139,8 +139,7 @@ def _grade_and_exit(
     confinement.enforce()
     send("begun", None)
     send("note", describe_provided_changes(submission, cases, job["solution_edits"]))
-    # Further runs of unfinished code could use up the limits, and cost the points of later tasks.
-    grader = Grader(cases, submission, grade_confined, full=job["full"], tries_without_todos=False)
+    grader = Grader(cases, submission, grade_confined, full=job["full"])
     send("remark", grader.submission.stand_in_note)
     send("template", grader.template)
     send("classes", diagnosis.find_unmatched_classes(grader))
@@ -157,7 +156,9 @@ def _grade_and_exit(
         send("templates", [templates[path] for path in templates.keys() & confinement.opened_paths])
         send("verdict", _build_verdict_message(verdict))
         graded_names.append(verdict.case.name)
-        if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN):
+        if verdict.trial_failure is FailureKind.ERROR and missing_modules:
+            hindrances.append("a task with a todo may be done, but fails here with an exception")
+        if verdict.outcome in (Outcome.FAILED, Outcome.COULD_NOT_RUN) or verdict.trial_failure:
             hindrances += confinement.hindrances
             if time_outs:
                 send("timed_out", None)

@@ -33,6 +33,8 @@ _MAX_FILES_PER_KIND = 300
 _MAX_SMALL_FILE_BYTES = 200_000
 _MAX_ILLUSTRATED_BYTES = 50 * MB
 """The limit for a notebook or a document, which may contain pictures."""
+_BACKUP_NAME = re.compile(r"(?P<original>.+)(\.(old|new|bak|orig)\d*|~)")
+"""Matches what ``new --update``, an editor or Git leaves beside a file."""
 _LINK = re.compile(rb"(?i)https?://(?!www\.w3\.org)[\w./~%?=&#+-]+")
 _MAX_LINK_LENGTH = 200
 _INVISIBLE_BYTES = b"\xef\xbb\xbf \t\r\n"
@@ -175,8 +177,7 @@ def find_files_quoting_code(
     ]
     is_project = _is_project(contents)
     for path in dict.fromkeys(documents + _list_small_files(contents)):
-        # A project's README quotes code, and an update may have left a copy of the template.
-        if is_project and (path.stem.upper() == "README" or template.path.name in path.name):
+        if _is_backup(path, contents) or (is_project and path.stem.upper() == "README"):
             continue
         try:
             text = _extract_text(path, contents.files[path].read())
@@ -185,6 +186,12 @@ def find_files_quoting_code(
         quotation = SubmittedProgram(path, text)
         if template.find_device_classes(quotation.text):
             yield path
+
+
+def _is_backup(path: PurePosixPath, contents: SubmissionContents) -> bool:
+    """Return whether a file is another version of one that is handed in too."""
+    match = _BACKUP_NAME.fullmatch(path.name)
+    return match is not None and path.parent / match["original"] in contents.files
 
 
 def find_link(contents: SubmissionContents) -> str:

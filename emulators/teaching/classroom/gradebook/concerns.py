@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 
+from emulators.execution.course.catalog import current_course
+from emulators.execution.course.provided_exercises import list_imported_exercises
 from emulators.support.base.phrases import listed
+from emulators.support.bootstrap.course_folders import template_lecture_number
 from emulators.teaching.classroom.batch.record import GradingRecord
 from emulators.teaching.grading.grades import Concern
 from emulators.teaching.grading.outcome import Outcome
 from emulators.teaching.grading.reports.causes import group_by_cause
 from emulators.teaching.grading.reports.student_project import StudentProject
 from emulators.teaching.grading.verdicts.report import Report
+from emulators.teaching.grading.verdicts.verdict import Verdict
 
 
 def find_concerns(record: GradingRecord, report: Report) -> dict[Concern, str]:
@@ -42,6 +47,7 @@ def find_doubts(record: GradingRecord, report: Report, unread: Sequence[str]) ->
     if record.ungraded_classes:
         ungraded_classes = listed(record.ungraded_classes)
         doubts.append(f"not graded: {ungraded_classes}; missing: {listed(record.missing_classes)}")
+    doubts += _find_missing_exercises(record, lost_verdicts)
     if record.load_error or record.problem:  # That no case has run is the student's mistake.
         return doubts
 
@@ -51,6 +57,20 @@ def find_doubts(record: GradingRecord, report: Report, unread: Sequence[str]) ->
         if cause.outcome is Outcome.COULD_NOT_RUN:
             doubts.append(f"points lost without a test: {shorten_reason(cause.happened, record)}")
     return list(dict.fromkeys(doubts))
+
+
+def _find_missing_exercises(record: GradingRecord, lost_verdicts: Sequence[Verdict]) -> list[str]:
+    """Name each other exercise that a program imports, and that may be solved only at home."""
+    if not record.used_templates:
+        return []
+    course = current_course()
+    template = course.template_path(record.lecture)
+    provided = [template, *list_imported_exercises(course, f"exercises/{template.name}", template)]
+    names = {name for name in record.used_templates if template_lecture_number(name) is not None}
+    names -= {path.name for path in provided}
+    if all(verdict.outcome is Outcome.NOT_YET_IMPLEMENTED for verdict in lost_verdicts):
+        names &= {Path(verdict.place.file).name for verdict in lost_verdicts if verdict.place}
+    return [f"it got the template of {name}, which was not handed in" for name in sorted(names)]
 
 
 def _describe_first_cause(report: Report) -> str:

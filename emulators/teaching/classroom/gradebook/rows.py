@@ -216,7 +216,9 @@ def compose_note(record: GradingRecord) -> str:
                 "a course.toml"
             )
         if record.timed_out:
-            reasons.append("a limit on real time was reached, so grading again may help")
+            reasons.append(
+                "a limit on time was reached, so a faster machine or a higher limit may help"
+            )
         return f"{status}: {_use_student_paths(join_remarks(*reasons), record)}"
 
     shortcuts = [str(verdict.get("shortcut", "")) for verdict in record.verdicts]

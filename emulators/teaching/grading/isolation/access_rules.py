@@ -25,6 +25,7 @@ from emulators.execution.course.catalog import Course
 from emulators.execution.course.course_errors import SOLUTION_FOLDERS
 from emulators.execution.course.declaration import Lecture
 from emulators.execution.course.manifest import MANIFEST_NAME
+from emulators.execution.course.provided_exercises import list_provided_exercises
 from emulators.support.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER
 from emulators.support.bootstrap.file_locations import PACKAGE_DIR, PROVIDED_COURSE_DIR
 from emulators.support.bootstrap.required_packages import (
@@ -204,12 +205,12 @@ class FileRules:
         )
 
         # What may be read and listed
-        template_folders = [root / "exercises" for root in roots]
+        self._readable_prefixes = make_prefixes([*code_folders, *_SYSTEM_FOLDERS])
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
-        folders = [*code_folders, *template_folders, *_SYSTEM_FOLDERS]
-        files = [*manifests, *_SYSTEM_FILES, *mimetypes.knownfiles]
-        self._readable_prefixes = make_prefixes(folders) + tuple(map(resolve_path, files))
-        self._import_path_prefixes = make_prefixes(sys.path)
+        files = [*list_provided_exercises(course), *manifests, *_SYSTEM_FILES]
+        self._readable_files = frozenset(map(resolve_path, [*files, *mimetypes.knownfiles]))
+        exercise_folders = [root / "exercises" for root in roots]
+        self._import_path_prefixes = make_prefixes([*sys.path, *exercise_folders])
 
     def find_offence(
         self, event: str, arguments: tuple[Any, ...], own_folders: tuple[str, ...]
@@ -244,8 +245,8 @@ class FileRules:
         for folder in own_folders:
             if with_separator.startswith(f"{folder}{os.sep}"):
                 return True
-        is_readable_folder = with_separator in self._readable_prefixes
-        return is_readable_folder or real_path.startswith(self._readable_prefixes)
+        is_readable_file = real_path in self._readable_files
+        return is_readable_file or with_separator.startswith(self._readable_prefixes)
 
 
 def find_outside_effect(
@@ -331,7 +332,11 @@ def list_data_paths(course: Course, lectures: Iterable[Lecture]) -> list[Path]:
     for lecture in lectures:
         for pattern in lecture.data:
             base = _strip_wildcards(pattern)
-            paths += [Path(root, base) for root in course.roots]
+            for root in course.roots:
+                if base == "exercises":  # That folder may also hold a solution.
+                    paths += Path(root).glob(pattern)
+                else:
+                    paths.append(Path(root, base))
     return paths
 
 

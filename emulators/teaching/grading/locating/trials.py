@@ -33,6 +33,7 @@ from emulators.teaching.grading.outcome import Failed, sanitize_text
 from emulators.teaching.grading.series.runs import Runs
 from emulators.teaching.grading.series.stress_runs import Stress
 from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.leftover_todos import skip_todos
 from emulators.teaching.grading.verdicts.single_case import grade_confined_case
 from emulators.teaching.grading.verdicts.verdict import Verdict
 
@@ -113,8 +114,10 @@ class TrialRunner:
         self._overtime_seconds = overtime
         self._unchanged_classes = grader.unchanged_classes
         # With `until_failure`, no failing case asks the reference solution whether it is sound.
+        verdicts = grader.known_verdicts.values()
+        leftover_todos = [text for verdict in verdicts for text in verdict.leftover_todos]
         self._submission = replace(
-            grader.submission,
+            skip_todos(grader.submission, leftover_todos),
             folder=workspace.program,
             evidence=False,
             until_failure=True,

@@ -22,7 +22,9 @@ from typing import Any, NoReturn
 
 from emulators.engine.stand_ins.loader import GRADED_MARKER
 from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.course.edited_lectures import replace_lecture_files
 from emulators.execution.workers.worker import current_worker
+from emulators.support.base.replaced_files import REPLACEMENTS
 from emulators.support.base.source_locations import is_framework_file, is_library_file
 from emulators.support.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.support.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, is_installed
@@ -58,13 +60,14 @@ class CaseWorkerInitializer:
         grader.known_verdicts = {}  # Another thread is adding to the original.
         lecture = grader.submission.lecture
         pickled_grader = pickle_without_cases(grader)
-        arguments = (sys.path, SCRIPT_BY_TEMP_FILE, lecture, pickled_grader, self._is_only_worker)
-        return _rebuild_initializer, arguments
+        files = (sys.path, SCRIPT_BY_TEMP_FILE, REPLACEMENTS)
+        return _rebuild_initializer, (*files, lecture, pickled_grader, self._is_only_worker)
 
 
 def _rebuild_initializer(
     import_path: list[str],
     scripts: dict[str, str],
+    replacements: dict[str, str],
     lecture: int,
     pickled_grader: bytes,
     is_only_worker: bool,
@@ -72,6 +75,7 @@ def _rebuild_initializer(
     """Unpickle a `CaseWorkerInitializer` in a new interpreter."""
     sys.path[:] = import_path
     SCRIPT_BY_TEMP_FILE.update(scripts)
+    replace_lecture_files(replacements)
     with capture_output():  # The main process has already shown what loading the suite prints.
         cases = load_cases(lecture)
     return CaseWorkerInitializer(unpickle_with_cases(pickled_grader, cases), is_only_worker)

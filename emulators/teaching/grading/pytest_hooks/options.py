@@ -14,6 +14,7 @@ import pytest
 from emulators.engine.options.single_value import StoreOnce
 from emulators.execution.course.catalog import current_course, using_course
 from emulators.execution.course.earlier_templates import TEMPLATE_KINDS
+from emulators.execution.course.edited_lectures import using_original_lectures
 from emulators.support.base.errors import UsageError
 from emulators.support.base.usage_error import missing_folder_error
 from emulators.support.bootstrap.file_locations import FRAMEWORK_ROOT
@@ -132,23 +133,25 @@ def pytest_cmdline_main(config: pytest.Config) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Check the options, and switch to the course that ``--course`` names."""
+    """Check the options, and switch to the course that ``--course`` names, without its edits."""
     seeds = get_option(config, "--grading-seeds")
     if seeds is not None and seeds < 1:
         raise pytest.UsageError(f"--grading-seeds: {seeds} is not a positive number")
     exercises = get_option(config, "--exercises")
     if exercises is not None and not os.path.exists(exercises):
         raise pytest.UsageError(str(missing_folder_error(Path(exercises))))
-    if folder := get_option(config, "--course"):
-        exit_stack = ExitStack()
-        config.add_cleanup(exit_stack.close)
-        try:
+    folder = get_option(config, "--course")
+    exit_stack = ExitStack()
+    config.add_cleanup(exit_stack.close)
+    try:
+        if folder:
             exit_stack.enter_context(using_course(folder))
-        except UsageError as error:
-            raise pytest.UsageError(str(error)) from None
-        # Collect from that course, unless the user has named paths.
-        if config.args_source is not pytest.Config.ArgsSource.ARGS:
-            config.args = [current_course().folder]
+        exit_stack.enter_context(using_original_lectures())
+    except UsageError as error:
+        raise pytest.UsageError(str(error)) from None
+    # Collect from that course, unless the user has named paths.
+    if folder and config.args_source is not pytest.Config.ArgsSource.ARGS:
+        config.args = [current_course().folder]
 
 
 def pytest_report_header(config: pytest.Config) -> str | None:

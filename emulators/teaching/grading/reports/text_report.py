@@ -368,7 +368,7 @@ def _find_current_tasks(report: Report, unimplemented: list[Verdict]) -> set[str
     """Return the tasks that are begun, and the next one if there is no failure to work on."""
     tasks = set()
     for verdict in report.verdicts:
-        if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED or verdict.has_leftover_todo:
+        if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED:
             tasks.add(get_task(verdict))
     if not report.counts[Outcome.FAILED]:
         next_verdict = min(unimplemented, key=lambda verdict: verdict.case.bonus)  # required first

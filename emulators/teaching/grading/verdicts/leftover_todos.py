@@ -1,47 +1,64 @@
-"""Recognizes a call of `todo` that was left in finished work: its task passes without it."""
+"""Tests a case as if the student had deleted the calls of `todo` that end it.
+
+A call is *left over* if its task then passes as a whole. Single cases do not count, because code
+that does nothing passes many a safety property.
+"""
 
 from __future__ import annotations
 
-import ast
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from emulators.engine.inspection.syntax_trees import find_nodes, parse_file
-from emulators.execution.course.templates.unchanged import UnchangedCode
-from emulators.support.base.phrases import listed
-from emulators.teaching.grading.outcome import NotPassed
+from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.submission import Submission
+from emulators.teaching.grading.verdicts.provided_changes import runs_only_provided_code
 from emulators.teaching.grading.verdicts.verdict import Verdict
-from emulators.todo import ignoring_todos
+
+CaseJudge = Callable[[Case, Submission], Verdict]
+"""A function that tests a submission with one case, as `grade_case` does."""
+
+_MAX_ATTEMPTS = 20
+"""Each attempt may reach further calls, and a program can make up their texts as it runs."""
 
 
-def name_leftover_todos(
-    verdict: Verdict, submission: Submission, passes_task: Callable[[], bool]
-) -> Verdict:
-    """Reword a verdict of *not implemented yet* if only `todo` stands in the way of its task.
+def skip_todos(submission: Submission, texts: Iterable[str]) -> Submission:
+    """Return a submission in whose runs the calls of `todo` with these texts do nothing."""
+    skipped_todos = tuple(sorted(set(texts)))
+    if not skipped_todos:
+        return submission
+    return replace(
+        submission, run_options={**submission.run_options, "skipped_todos": skipped_todos}
+    )
 
-    `passes_task` tests the task anew. It is called only if the student has edited a function whose
-    `todo` has stopped the case, so an untouched task costs no time.
+
+def grade_without_todos(judge: CaseJudge, case: Case, submission: Submission) -> Verdict:
+    """Test a case until no `todo` ends it, and enter the skipped ones as its `leftover_todos`.
+
+    Those of an untouched template are never skipped.
     """
-    try:
-        file = submission.file
-    except NotPassed:
+    verdict = judge(case, submission)
+    if not verdict.todos or runs_only_provided_code(submission, case):
         return verdict
-    template = UnchangedCode(submission.lecture)
-    text_by_line = {}
-    for call in find_nodes(ast.Call, parse_file(str(file)).tree):
-        match call:
-            case ast.Call(ast.Name("todo"), [ast.Constant(str(text))]):
-                if not template.is_provided_line(str(file), call.lineno):
-                    text_by_line[call.lineno] = text
+    skipped_todos: tuple[str, ...] = ()
+    for _ in range(_MAX_ATTEMPTS):
+        skipped_todos += verdict.todos
+        verdict = judge(case, skip_todos(submission, skipped_todos))
+        if not verdict.todos:
+            break
+    return replace(verdict, leftover_todos=skipped_todos)
 
-    lines = sorted(line for line, text in text_by_line.items() if text in verdict.todos)
-    if not lines:
-        return verdict
-    with ignoring_todos(text_by_line.values()):
-        if not passes_task():
-            return verdict
-    calls = "call to todo in line" if len(lines) == 1 else "calls to todo in lines"
-    advice = f"delete the {calls} {listed(map(str, lines))} of {file.name}: the task then passes"
-    hint = "a case earns no points while its runs call todo"
-    return replace(verdict, happened=advice, gist=advice, hint=hint, has_leftover_todo=True)
+
+def list_cases_of_task(case: Case, cases: Iterable[Case]) -> list[Case]:
+    """Return a case, and then the others that have to pass for its task to count as finished.
+
+    Hidden cases are not among them, since a student's own `grade` must come to the same result.
+    """
+    others = [
+        other
+        for other in cases
+        if (other.task, other.algorithm) == (case.task, case.algorithm)
+        and other.name != case.name
+        and not (other.given or other.hidden)
+        and (case.bonus or not other.bonus)
+    ]
+    return [case, *others]

@@ -22,6 +22,7 @@ from emulators.engine.stand_ins.debuggers import skipping_debuggers
 from emulators.engine.stand_ins.open_files import tracking_library_files
 from emulators.execution.course.catalog import current_course
 from emulators.execution.course.earlier_templates import earlier_templates
+from emulators.execution.course.edited_lectures import describe_edited_lectures
 from emulators.execution.course.templates.choice import describe_other_template
 from emulators.execution.properties.violation import Violation
 from emulators.execution.runs.many_runs import optimized_for_many_runs
@@ -86,6 +87,8 @@ def grade_case(case: Case, submission: Submission) -> Verdict:
     except CouldNotRun as error:
         return _build_verdict(case, error)
 
+    if edits_note := describe_edited_lectures():
+        verdict = replace(verdict, notes=(edits_note, *verdict.notes))
     if not verdict.has_full_points:  # The program may have caught the error, and failed later.
         notes = [f"not allowed: {refusal}" for refusal in workspace.refusals]
         verdict = replace(verdict, notes=(*notes[:_MAX_NOTED_REFUSALS], *verdict.notes))

@@ -56,8 +56,10 @@ class Verdict:
     failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)
     todos: tuple[str, ...] = field(default=(), compare=False)
     """The texts of the calls of `todo` that have ended the case."""
-    has_leftover_todo: bool = field(default=False, compare=False)
-    """Whether the task of the case would pass if those calls were deleted."""
+    leftover_todos: tuple[str, ...] = field(default=(), compare=False)
+    """The texts of the calls that were skipped, because the task passes without them."""
+    trial_failure: FailureKind | None = field(default=None, compare=False)
+    """How the task has failed without its `todos`, if that was tried."""
 
     def __post_init__(self) -> None:
         """Make the texts safe to display, because they quote the student's values and output."""
