@@ -9,7 +9,7 @@ import sys
 if sys.version_info < (3, 14):
     from emulators.support.bootstrap.dependencies import ensure
 
-    ensure()
+    ensure()  # continues with a newer Python, or exits
 
 from emulators.engine.simulation import notebook_hook
 from emulators.support.bootstrap.version import __version__ as __version__

@@ -7,6 +7,7 @@ emulators/ui/cli/main.py. Old versions of Python must be able to parse this file
 import _signal  # `signal` itself takes a while to import
 import sys
 
+from emulators.support.bootstrap import host
 from emulators.support.bootstrap.dependencies import ensure, library_first
 from emulators.support.bootstrap.hashing import restart_with_fixed_hashes
 
@@ -22,6 +23,7 @@ def main(arguments=None):  # type: (list[str] | None) -> int
     owns_process = arguments is None
     words = sys.argv[1:] if arguments is None else arguments
     if owns_process:
+        host.command_owns_process = True
         library_first()
 
     has_subcommand = bool(words) and not words[0].startswith("-")

@@ -1,26 +1,26 @@
-"""The first step of every command: installs missing packages, or says how to get them.
+"""The first step of every command: gets a suitable Python and the packages, or says how to.
 
 `ensure()` installs the packages that a plain run needs, before anything else is imported. Other
 packages are installed when they are first imported. virtualenv.py does the actual installing.
 
-This file uses only syntax that Python 3.6 can parse, so that an old Python prints an explanation
-instead of a traceback.
+This file runs on Python 3.6, so that an old Python can hand the command over to a newer one.
 """
 
 import os
 import sys
 
+from emulators.support.bootstrap import host
 from emulators.support.bootstrap.file_locations import (
+    FRAMEWORK_ROOT,
+    IS_INSTALLED,
     PROJECT_DIR,
-    RUNNER_SCRIPT,
-    chain_commands,
-    format_command_line,
     is_pytest_program,
 )
 from emulators.support.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
     GROUP_PURPOSES,
     MIN_PYTHON_VERSION,
+    NEEDED_VERSION_VARIABLE,
     OPTIONAL_REQUIREMENTS,
     RESTARTED_VARIABLE,
     SetupError,
@@ -33,8 +33,7 @@ from emulators.support.bootstrap.required_packages import (
 
 _EXIT_SETUP_FAILED = 2
 _EXIT_INTERRUPTED = 130
-_MAX_MINOR_VERSION = 20
-"""The search for a newer Python on the path starts at ``python3.20``."""
+_DOWNLOAD_PAGE = "https://www.python.org/downloads/"
 _INSTALLED_ELSEWHERE = (
     "Installed, but not found by %s: a setting of pip, such as prefix or root, sends packages "
     "elsewhere. `pip config debug` shows it; remove it, then type the same command again"
@@ -51,7 +50,7 @@ def ensure(group: str = "run") -> None:
     """
     restarted = bool(os.environ.pop(RESTARTED_VARIABLE, ""))
     try:
-        _check_version(sys.version_info[:2])
+        require_python(MIN_PYTHON_VERSION, "Exercise Runner")
         install_group(group, restarted)
     except SetupError as error:
         print_to_stderr(str(error))
@@ -79,43 +78,51 @@ def install_group(group: str, restarted: bool = False) -> None:
         raise SetupError(_INSTALLED_ELSEWHERE % sys.executable)
 
 
-def _check_version(version: "tuple[int, int]") -> None:
-    """Raise `SetupError` if this Python is too old, with the command to type instead."""
-    if version >= MIN_PYTHON_VERSION:
+def require_python(version: "tuple[int, int]", purpose: str) -> None:
+    """Return if this Python is at least `version`, or else restart the command with one that is.
+
+    Call it before any work is done. Raises `SetupError` if there is no such Python, or if this
+    process cannot be restarted. The message begins with `purpose`, as in "Grading a class".
+    """
+    if sys.version_info >= version:
         return
-    required = "%d.%d" % MIN_PYTHON_VERSION
-    actual = "%d.%d" % version
-    python = _find_supported_python()
-    if python:  # a newer Python is already installed
-        advice = "type"
-    else:
-        advice = "install a newer one, then type in a new terminal"
-        python = "python" if os.name == "nt" else "python3"
-    if sys.argv[0] in ("-m", "-c", "-", ""):  # an old Python does not tell us the module or code
-        command = f"the same command, starting with {python}"
-    elif is_pytest_program():  # it belongs to the old Python, so the new one cannot run it
-        venv_python = os.path.join(".venv", "Scripts" if os.name == "nt" else "bin", "python")
-        command = chain_commands(
-            format_command_line([python, RUNNER_SCRIPT, "setup", "grading"]),
-            format_command_line([venv_python, "-m", "pytest", *sys.argv[1:]]),
+    search_path = sys.path[:]
+    library_first()  # a student's file may have the name of a module that is imported here
+    try:
+        from emulators.support.bootstrap import interpreters, restart
+    finally:
+        sys.path[:] = search_path
+
+    needed = "%d.%d" % version
+    actual = "%d.%d" % sys.version_info[:2]
+    problem = f"{purpose} needs Python {needed} or newer, but this is {actual}"
+    # No other Python can import an installed framework, even if the installation is editable.
+    if IS_INSTALLED or os.path.basename(sys.argv[0]).startswith("exercise-runner"):
+        raise SetupError(
+            f"{problem}; get it from {_DOWNLOAD_PAGE} and install Exercise Runner there"
         )
-    else:
-        command = format_command_line([python, *sys.argv])
-    raise SetupError(
-        f"This needs Python {required} or newer, but this is {actual}; {advice}: {command}"
-    )
+    python = interpreters.find_python(version)
+    if python is None:
+        raise SetupError(f"{problem}; get it from {_DOWNLOAD_PAGE} and open a new terminal")
+    if not _can_hand_over():
+        raise SetupError(f"{problem}; start it with {python}")
+
+    environment = {NEEDED_VERSION_VARIABLE: needed}
+    if is_pytest_program():
+        command = [python, "-c", _PYTEST_CODE, *sys.argv[1:], FRAMEWORK_ROOT]
+        restart.restart_after_pytest(command, environment)
+    restart.restart_script(python, environment)
 
 
-def _find_supported_python() -> str:
-    """Return the name of the newest supported Python on the path, or an empty string."""
-    import shutil
-
-    _, min_minor = MIN_PYTHON_VERSION
-    for minor in reversed(range(min_minor, _MAX_MINOR_VERSION + 1)):
-        name = f"python3.{minor}"
-        if shutil.which(name):
-            return name
-    return ""
+def _can_hand_over() -> bool:
+    """Return whether another Python can start this process anew, without a loss to the user."""
+    # An unsupported Python has only just imported the framework. Any other may be in the middle of
+    # a script, whose work would be done twice.
+    if sys.version_info >= MIN_PYTHON_VERSION and not host.command_owns_process:
+        return False
+    if host.is_called_from("_pytest.config"):
+        return is_pytest_program()  # and not an editor's runner of tests
+    return host.can_restart() and not host.is_interactive()
 
 
 def _missing_in_group(group: str) -> "list[str]":
@@ -160,6 +167,12 @@ CHILD_PREAMBLE = (
     "from emulators.support.bootstrap.dependencies import library_first; library_first(); "
 )
 """The start of CODE in `python -c CODE FOLDER`, which lets a child process import the framework."""
+_PYTEST_CODE = CHILD_PREAMBLE + (
+    "from emulators.support.bootstrap.dependencies import ensure; ensure('grading'); "
+    "from emulators.support.bootstrap.restart import restart; "
+    "restart([sys.executable, '-m', 'pytest', *sys.argv[1:]], {})"
+)
+"""The CODE that runs pytest with a Python that may not have it yet."""
 
 
 def child_main_code(module: str) -> str:

@@ -19,6 +19,8 @@ PACKAGE_DIR = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__
 """The folder `emulators`. No other code depends on how deep below it a file lies."""
 FRAMEWORK_ROOT = os.path.dirname(PACKAGE_DIR)
 """The folder that contains `emulators`."""
+VENV_DIR = os.path.join(FRAMEWORK_ROOT, ".venv")
+PYTHON_IN_VENV = "Scripts/python.exe" if os.name == "nt" else "bin/python"
 
 
 def framework_path(name: str) -> str:

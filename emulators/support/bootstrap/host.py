@@ -2,13 +2,18 @@
 
 An editor such as IDLE or Thonny, a notebook and a debugger are hosts: they run the script in their
 own process. `sys.orig_argv` is then the host's command, which must never be restarted.
+
+Like dependencies.py, this file runs on Python 3.6.
 """
 
 import os
 import sys
 
+command_owns_process = False
+"""Whether this process was started for one of our commands, rather than for a user's script."""
 
-def _list_main_files() -> list[str]:
+
+def _list_main_files() -> "list[str]":
     """Return the files whose top-level code is now running as ``__main__``, innermost first.
 
     There is one if Python was started with the script, and there are more if a host runs it. Code
@@ -18,7 +23,7 @@ def _list_main_files() -> list[str]:
     return _find_main_files_on_stack() or _MAIN_FILES_AT_IMPORT
 
 
-def _find_main_files_on_stack() -> list[str]:
+def _find_main_files_on_stack() -> "list[str]":
     files = []
     frame = sys._getframe().f_back
     while frame is not None:
@@ -36,15 +41,27 @@ def is_hosted() -> bool:
     return len(_list_main_files()) > 1
 
 
-def get_script_arguments() -> list[str]:
+def get_script_arguments() -> "list[str]":
     """Return the arguments with which Python starts the running script by itself."""
     if is_hosted():
         return [_list_main_files()[0], *sys.argv[1:]]
-    return sys.orig_argv[1:]
+    if hasattr(sys, "orig_argv"):
+        return sys.orig_argv[1:]
+    # Before Python 3.10, only `runpy`, at the bottom of the stack, knows the name after `-m`.
+    frame = sys._getframe()
+    while frame.f_back is not None:
+        frame = frame.f_back
+    if frame.f_globals["__name__"] == "runpy" and frame.f_locals["alter_argv"]:
+        return ["-m", frame.f_locals["mod_name"], *sys.argv[1:]]
+    return sys.argv
 
 
 def can_restart() -> bool:
     """Return whether the running script can be started again, which typed code cannot."""
+    if sys.argv[0] == "-m":  # Python is still importing the packages around the module
+        return True
+    if sys.argv[0] == "-c" and not is_hosted() and not hasattr(sys, "orig_argv"):
+        return False
     files = _list_main_files()
     if len(files) == 1:
         is_typed = hasattr(sys, "ps1") or sys.argv[0] in ("", "-")
@@ -68,11 +85,20 @@ def is_traced() -> bool:
     if sys.gettrace() is not None or sys.getprofile() is not None:
         return True
     # Without breakpoints, pdb stops tracing at `continue`. It still waits below for an exception.
-    frame = sys._getframe().f_back
-    while frame is not None:
-        if frame.f_globals.get("__name__") == "bdb":
-            return True
-        frame = frame.f_back
+    if is_called_from("bdb"):
+        return True
+    if sys.version_info < (3, 12):
+        return False
     monitoring = sys.monitoring
     tools = (monitoring.DEBUGGER_ID, monitoring.COVERAGE_ID, monitoring.PROFILER_ID)
     return any(monitoring.get_tool(tool) for tool in tools)
+
+
+def is_called_from(module: str) -> bool:
+    """Return whether code of the module with this name is on the stack."""
+    frame = sys._getframe().f_back
+    while frame is not None:
+        if frame.f_globals.get("__name__") == module:
+            return True
+        frame = frame.f_back
+    return False

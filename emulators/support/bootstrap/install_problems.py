@@ -10,7 +10,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from emulators.support.bootstrap.file_locations import chain_commands, format_command_line
+from emulators.support.bootstrap.file_locations import (
+    PYTHON_IN_VENV,
+    chain_commands,
+    format_command_line,
+)
 from emulators.support.bootstrap.host import get_script_arguments
 from emulators.support.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
@@ -18,7 +22,6 @@ from emulators.support.bootstrap.required_packages import (
     requirement_for,
 )
 
-PYTHON_IN_VENV = "Scripts/python.exe" if os.name == "nt" else "bin/python"
 BASE_PYTHON: str = getattr(sys, "_base_executable", sys.executable)
 """The Python from which the running environment was created."""
 

@@ -1,6 +1,6 @@
 """The packages that commands need, and tests for whether they are installed.
 
-Like dependencies.py, this file uses only syntax that Python 3.6 can parse.
+Like dependencies.py, this file runs on Python 3.6.
 """
 
 import os
@@ -87,12 +87,16 @@ OPTIONAL_REQUIREMENTS = {AUTO_INSTALLED_PACKAGES["pynput"][0]}
 """Requirements whose installation may fail without harm. On Linux, pynput has to be compiled."""
 RESTARTED_VARIABLE = "TEACHING_FRAMEWORK_BOOTSTRAP"
 """The environment variable that is set for a command that was restarted inside `.venv`."""
+STARTER_VARIABLE = "TEACHING_FRAMEWORK_STARTER"
+"""The environment variable with the Python that has restarted the command inside `.venv`."""
+NEEDED_VERSION_VARIABLE = "TEACHING_FRAMEWORK_NEEDS_PYTHON"
+"""The environment variable with the version, such as 3.15, for which a Python has handed over."""
 UNFINISHED_INSTALL_FILE = "unfinished-packages.txt"
 """A file in a Python environment that lists the requirements being installed there."""
 
 
 class SetupError(Exception):
-    """Raised when a package cannot be installed. The message is meant for the user."""
+    """Raised when a package or a newer Python cannot be had. The message is meant for the user."""
 
 
 def requirement_for(module: str) -> str:

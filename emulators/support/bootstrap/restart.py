@@ -1,12 +1,12 @@
 """Starts the running script again, with another Python or another environment.
 
 Normally the new process replaces this one. Windows cannot replace a process, and that of an editor
-or a notebook is not ours to replace. There, this process starts the script and waits for it. This
-module uses only the standard library, because nothing else may be installed yet.
+or a notebook is not ours to replace. There, this process starts the script and waits for it.
+
+Like dependencies.py, this file runs on Python 3.6.
 """
 
-from __future__ import annotations
-
+import atexit
 import codecs
 import contextlib
 import io
@@ -18,7 +18,12 @@ from typing import Any, NoReturn
 
 from emulators.support.bootstrap import host
 from emulators.support.bootstrap.file_locations import is_pytest_program
-from emulators.support.bootstrap.status_line import hide_status_line
+from emulators.support.bootstrap.required_packages import print_to_stderr
+
+if sys.version_info >= (3, 14):
+    from emulators.support.bootstrap.status_line import hide_status_line
+else:  # an unsupported Python cannot read that module, and has no status line to hide
+    from contextlib import ExitStack as hide_status_line  # noqa: N813
 
 # Constants of the Windows API.
 _JOB_OBJECT_EXTENDED_LIMIT_INFORMATION = 9
@@ -29,22 +34,34 @@ _LIMITS_LAYOUT = "16xI2NINII48x4N"
 _LIMITS_FIELDS_AFTER_FLAGS = 10
 
 
-def restart_script(python: str, environment: dict[str, str]) -> NoReturn:
+def restart_script(python: str, environment: "dict[str, str]") -> NoReturn:
     """Start the running script again with `python`, and end with its exit status.
 
     `environment` is added to the current environment variables. `host.can_restart` must hold.
     """
     command = [python, *host.get_script_arguments()]
     if host.is_hosted():
+        if host.is_traced():
+            print_to_stderr(f"This runs without your debugger or profiler: start it with {python}")
         sys.exit(_run_for_host(command, environment))
     restart(command, environment)
 
 
-def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
+def restart(command: "list[str]", environment: "dict[str, str]") -> NoReturn:
     """Replace this process with a command. On Windows, run it and exit with its status.
 
     `environment` is added to the current environment variables.
     """
+    sys.exit(_exec_or_wait(command, environment))
+
+
+def restart_after_pytest(command: "list[str]", environment: "dict[str, str]") -> NoReturn:
+    """End pytest, so that it releases the streams that it captures, and then do as `restart`."""
+    atexit.register(lambda: os._exit(_exec_or_wait(command, environment)))
+    sys.exit()
+
+
+def _exec_or_wait(command: "list[str]", environment: "dict[str, str]") -> int:
     if sys.stdout is not None:
         sys.stdout.flush()
     full_environment = {**os.environ, **environment}
@@ -55,10 +72,10 @@ def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
         while process.poll() is None:
             with contextlib.suppress(KeyboardInterrupt):  # the command receives Ctrl-C too
                 process.wait()
-    sys.exit(process.returncode)
+    return process.returncode
 
 
-def _run_for_host(command: list[str], environment: dict[str, str]) -> int:
+def _run_for_host(command: "list[str]", environment: "dict[str, str]") -> int:
     """Run a command, print its output where the host shows it, and return its exit status."""
     shares_stderr = sys.stderr is sys.__stderr__
     process = _start(
@@ -78,7 +95,7 @@ def _run_for_host(command: list[str], environment: dict[str, str]) -> int:
     with _ending_with_host(process), process:
         try:
             # Not line by line: an editor is slow with each piece, and a prompt ends no line.
-            while data := os.read(output.fileno(), io.DEFAULT_BUFFER_SIZE):
+            for data in iter(lambda: os.read(output.fileno(), io.DEFAULT_BUFFER_SIZE), b""):
                 print(text_decoder.decode(data), end="", flush=True)
         except BaseException:  # as when the user presses the host's Stop button
             process.terminate()
@@ -87,7 +104,7 @@ def _run_for_host(command: list[str], environment: dict[str, str]) -> int:
 
 
 @contextlib.contextmanager
-def _ending_with_host(process: subprocess.Popen[bytes]) -> Iterator[None]:
+def _ending_with_host(process: "subprocess.Popen[bytes]") -> "Iterator[None]":
     """End a process if this one is killed, which is what the Stop button of an editor does."""
     if os.name == "nt":  # `_start` has seen to it
         yield
@@ -101,7 +118,7 @@ def _ending_with_host(process: subprocess.Popen[bytes]) -> Iterator[None]:
             guard.kill()
 
 
-def is_pytest_command(arguments: tuple[str, ...]) -> bool:
+def is_pytest_command(arguments: "tuple[str, ...]") -> bool:
     """Return whether this process was started as pytest with these arguments.
 
     A script or an editor that calls `pytest.main()` must not be restarted.
@@ -109,7 +126,7 @@ def is_pytest_command(arguments: tuple[str, ...]) -> bool:
     return is_pytest_program() and arguments == tuple(sys.argv[1:])
 
 
-def _start(command: list[str], **options: Any) -> subprocess.Popen[bytes]:
+def _start(command: "list[str]", **options: Any) -> "subprocess.Popen[bytes]":
     """Start a process. On Windows, a job object kills it when this process is gone."""
     if os.name != "nt":
         return subprocess.Popen(command, **options)

@@ -25,17 +25,22 @@ from emulators.support.bootstrap import host, install_problems
 from emulators.support.bootstrap.file_locations import (
     FRAMEWORK_ROOT,
     IS_INSTALLED,
+    PYTHON_IN_VENV,
     RUNNER_SCRIPT,
+    VENV_DIR,
     chain_commands,
     format_command_line,
 )
+from emulators.support.bootstrap.interpreters import query_python
 from emulators.support.bootstrap.progress import Progress
 from emulators.support.bootstrap.required_packages import (
     ALL_PACKAGES,
     MIN_PYTHON_VERSION,
+    NEEDED_VERSION_VARIABLE,
     OPTIONAL_REQUIREMENTS,
     PACKAGE_GROUPS,
     RESTARTED_VARIABLE,
+    STARTER_VARIABLE,
     UNFINISHED_INSTALL_FILE,
     SetupError,
     is_installed,
@@ -45,8 +50,8 @@ from emulators.support.bootstrap.required_packages import (
 )
 from emulators.support.bootstrap.restart import restart, restart_script
 
-VENV = Path(FRAMEWORK_ROOT, ".venv")
-VENV_PYTHON = VENV / install_problems.PYTHON_IN_VENV
+VENV = Path(VENV_DIR)
+VENV_PYTHON = VENV / PYTHON_IN_VENV
 _PIP_OPTIONS = (
     "--no-input",
     "--disable-pip-version-check",
@@ -90,10 +95,8 @@ def install_packages(requirements: list[str], purpose: str = "", restarted: bool
     else:
         if not _is_venv_usable():
             _create_venv(requirements, purpose)
-        if host.is_hosted() and host.is_traced():
-            python = relative_to_cwd(VENV_PYTHON)
-            print_to_stderr(f"This runs without your debugger or profiler: start it with {python}")
-        restart_script(str(VENV_PYTHON), {RESTARTED_VARIABLE: "restarted"})
+        environment = {RESTARTED_VARIABLE: "restarted", STARTER_VARIABLE: sys.executable}
+        restart_script(str(VENV_PYTHON), environment)
 
 
 def _install_here(requirements: list[str], purpose: str) -> None:
@@ -167,20 +170,23 @@ def _is_venv_usable() -> bool:
 
     An environment is unusable if, for example, it came in a zip file or its base Python is gone.
     """
+    handover_version = _parse_version(os.environ.get(NEEDED_VERSION_VARIABLE, ""))
+    needed_version = handover_version or MIN_PYTHON_VERSION
     try:
         version = _read_venv_version()
-        if version is not None and version < MIN_PYTHON_VERSION:
-            return False
         base_python_folder = _read_venv_config().get("home", "")
-        if not os.path.isdir(base_python_folder) or not os.access(VENV_PYTHON, os.X_OK):
-            return False
-        if VENV_PYTHON.is_symlink() or os.name == "nt":
-            return True
-        # The interpreter is a copy, which may come from another system, so try to start it.
-        trial = subprocess.run([VENV_PYTHON, "-c", ""], capture_output=True, check=False)
     except OSError:
         return False
-    return trial.returncode == 0
+    if version is not None and version < needed_version:
+        return False
+    if not os.path.isdir(base_python_folder) or not os.access(VENV_PYTHON, os.X_OK):
+        return False
+    # Starting the interpreter takes time, so it is tried only if the settings are in doubt. A copy
+    # may come from another system. After a handover, it may be the very Python that was too old.
+    is_copy = os.name != "nt" and not VENV_PYTHON.is_symlink()
+    if is_copy or handover_version:
+        return query_python([str(VENV_PYTHON)], needed_version) is not None
+    return True
 
 
 def _read_venv_config() -> dict[str, str]:
@@ -196,7 +202,11 @@ def _read_venv_version() -> tuple[int, int] | None:
     """Return the major and minor version of the Python of `.venv`, if known. Raises `OSError`."""
     config = _read_venv_config()
     version = config.get("version") or config.get("version_info", "")  # the key varies by tool
-    match = re.match(r"(\d+)\.(\d+)", version)
+    return _parse_version(version)
+
+
+def _parse_version(text: str) -> tuple[int, int] | None:
+    match = re.match(r"(\d+)\.(\d+)", text)
     return (int(match[1]), int(match[2])) if match else None
 
 

@@ -19,6 +19,7 @@ from emulators.support.base.files import redirect_to_null
 from emulators.support.base.usage_error import UnknownArgument, UsageError
 from emulators.support.base.user_paths import keeping_users_folder
 from emulators.support.bootstrap.file_locations import JOB_VARIABLE, PROGRAM_NAME, command
+from emulators.support.bootstrap.required_packages import SetupError
 from emulators.ui.cli.command_table import (
     COMMANDS,
     EXIT_FAILURE,
@@ -104,6 +105,8 @@ def dispatch_command(
             if other_commands := _find_commands_with_flag(error.option):
                 problem += f": it belongs to {' and to '.join(other_commands)}"
             raise UsageError(problem + error.advice) from None
+        except SetupError as error:
+            raise UsageError(str(error)) from None
         except UsageError, OSError, MemoryError:
             raise  # these have messages of their own, and are not blamed on the course
         except Exception as error:

@@ -21,8 +21,7 @@ import pytest
 from packaging.requirements import Requirement
 
 from emulators.support.bootstrap import dependencies, qt_plugins, virtualenv
-from emulators.support.bootstrap.file_locations import format_command_line
-from emulators.support.bootstrap.install_problems import PYTHON_IN_VENV
+from emulators.support.bootstrap.file_locations import PYTHON_IN_VENV, format_command_line
 from emulators.support.bootstrap.required_packages import (
     AUTO_INSTALLED_PACKAGES,
     OPTIONAL_REQUIREMENTS,
@@ -336,26 +335,6 @@ def test_starts_at_the_same_time_install_once(project):
 
 
 @pytest.mark.parametrize(
-    ("arguments", "advice"),
-    [
-        (["go.py", "--lecture", "0"], r"python\S* go.py --lecture 0"),
-        (["go.py", "my file"], r"python\S* go.py .my file."),
-        (["-m", "--lecture", "0"], r"the same command, starting with python\S*"),
-        (["bin/pytest", "-q"], r"python\S* \S+ setup grading.*\.venv\S+python -m pytest -q.*"),
-    ],
-)
-def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys, arguments, advice):
-    monkeypatch.setattr(dependencies, "MIN_PYTHON_VERSION", (9, 8))
-    monkeypatch.setattr(sys, "argv", arguments)
-    with pytest.raises(SystemExit) as exit_:
-        dependencies.ensure()
-    line = capsys.readouterr().err
-    assert exit_.value.code == 2
-    assert line.startswith("This needs Python 9.8 or newer, but this is 3.")
-    assert re.search(f": {advice}\n$", line)
-
-
-@pytest.mark.parametrize(
     "name",
     [
         "emulators/__init__.py",
@@ -364,6 +343,9 @@ def test_an_old_python_is_told_so_in_one_line(monkeypatch, capsys, arguments, ad
         "emulators/support/bootstrap/dependencies.py",
         "emulators/support/bootstrap/required_packages.py",
         "emulators/support/bootstrap/file_locations.py",
+        "emulators/support/bootstrap/host.py",
+        "emulators/support/bootstrap/interpreters.py",
+        "emulators/support/bootstrap/restart.py",
         "tests/__main__.py",
         "exercise_runner.py",
         "exercise_runner_overlay.py",
