@@ -53,6 +53,13 @@ def write_submissions(project):
         (submission / "helper.py").write_text("partner = 1\n", "utf-8")
 
 
+def allow_older_grader(project):
+    """Let a copy of the project grade a class under Wine, whose Python is too old for that."""
+    file = project / "emulators" / "teaching" / "classroom" / "batch" / "sandbox.py"
+    with file.open("a", encoding="utf-8") as source:
+        source.write("MIN_PYTHON_VERSION = (3, 14)\n")
+
+
 def start_linux_python(*arguments, cwd):
     """Start Python on Linux with its output in a pipe, like `wine.start_python`."""
     venv_python = wine.PROJECT / ".venv" / "bin" / "python"
@@ -78,6 +85,7 @@ def run_python(start_python, folder, command):
 def produce_files(start_python, folder):
     """Run the commands in a fresh copy of the project, and return the lines of each result."""
     copy_project(folder)
+    allow_older_grader(folder)
     write_submissions(folder)
     for command in (FIRST_COMMAND, RECORD_COMMAND, GRADE_COMMAND):
         run_python(start_python, folder, f"exercise_runner.py {command}")

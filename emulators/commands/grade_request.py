@@ -17,6 +17,9 @@ from emulators.execution.course.earlier_templates import ORIGINAL, TEMPLATE_KIND
 from emulators.execution.course.templates.detection import has_original_template
 from emulators.support.base.input_limits import MAX_DURATION
 from emulators.support.base.usage_error import UsageError
+from emulators.support.bootstrap.dependencies import require_python
+from emulators.support.bootstrap.required_packages import SetupError
+from emulators.teaching.classroom.batch import sandbox
 from emulators.teaching.classroom.batch.sandbox import ProcessLimits
 from emulators.teaching.grading.cases.suite_files import describe_known_suites
 
@@ -30,6 +33,14 @@ LIMITS_GROUP = "limits for each submission, when grading a class or using an aut
 def _parse_limit(text: object) -> int:
     """Parse a resource limit, and cap it at a value that every operating system accepts."""
     return min(values.positive_number(text), MAX_DURATION)
+
+
+def require_grading_python() -> None:
+    """Continue the command with a Python that can grade a class, or raise `UsageError`."""
+    try:
+        require_python(sandbox.MIN_PYTHON_VERSION, "grading a class or in an autograder")
+    except SetupError as error:
+        raise UsageError(str(error)) from None
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
@@ -286,6 +297,7 @@ class ClassRequest(_GradingRequest):
 
     def check(self) -> None:
         """Raise `UsageError` for options that cannot be used, and warn of those without effect."""
+        require_grading_python()
         super().check()
         if self.cluster:
             self.warn_of(["jobs"], "on a cluster")

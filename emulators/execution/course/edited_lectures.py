@@ -1,13 +1,15 @@
 """Sets aside a student's edits in the folder `lectures` of a handout, for as long as it is graded.
 
 The instructor grades with the originals, so the student's own `grade` has to use them too. They
-come from the handout's manifest, and the student's files stay as they are.
+come from the handout's manifest, and the student's files stay as they are. The framework is already
+running, so an edit in its classes cannot be set aside, and has to be undone.
 """
 
 from __future__ import annotations
 
 import linecache
 import os
+import re
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -19,6 +21,9 @@ from emulators.support.base.phrases import listed
 from emulators.support.base.replaced_files import REPLACEMENTS
 from emulators.support.base.source_locations import display_path
 from emulators.support.base.usage_error import UsageError
+
+_MODULE_FOR_STUDENTS = re.compile(r"emulators/(api/.*|\w+)\.py")
+"""The files of the framework that programs import, such as Device.py."""
 
 
 @contextmanager
@@ -61,7 +66,7 @@ def _find_originals() -> Iterator[tuple[str, str]]:
     """Yield each edited file with a copy of its original. Raises `UsageError` if there is none."""
     for root in current_course().roots:
         for name, entry in read_manifest(Path(root, MANIFEST_NAME)).items():
-            if not LECTURE_CODE.fullmatch(name):
+            if not LECTURE_CODE.fullmatch(name) and not _MODULE_FOR_STUDENTS.fullmatch(name):
                 continue
             file = Path(root, name)
             with suppress(FileNotFoundError):  # Its import will say so.
