@@ -35,7 +35,7 @@ from emulators.teaching.grading.verdicts.leftover_todos import (
 )
 from emulators.teaching.grading.verdicts.provided_changes import (
     describe_provided_changes,
-    runs_only_provided_code,
+    is_untouched,
 )
 from emulators.teaching.grading.verdicts.single_case import grade_case
 from emulators.teaching.grading.verdicts.verdict import Verdict
@@ -195,7 +195,7 @@ class Grader:
         ):  # A test ahead of the earlier cases has not skipped them.
             self._early_verdicts.pop(case.name, None)
         verdict = self._test_after_losses(case, losses)
-        if verdict.todos and not runs_only_provided_code(self.submission, case):
+        if verdict.todos and not is_untouched(self.submission, case):
             verdict = self._try_task_without_todos(verdict)
 
         for loss in losses:

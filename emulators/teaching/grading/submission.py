@@ -679,7 +679,7 @@ class Submission(StudentProgram):
             is_missing = bool(self.list_missing_algorithms([self.algorithm]))
             if not is_missing or self.algorithm in dict(self.stand_ins):
                 return self
-            if not self.has(given) or self.is_as_given(given) or self._has_working_class(options):
+            if not self.has(given) or self.is_as_given(given) or self._has_own_class(options):
                 return self
             stand_in = (self.algorithm, self.name_of(given))
             candidate = replace(self, stand_ins=(*self.stand_ins, stand_in))
@@ -689,14 +689,14 @@ class Submission(StudentProgram):
             return self
         return candidate
 
-    def _has_working_class(self, options: Mapping[str, Any]) -> bool:
-        """Return whether the student has changed the case's class, and it runs and sends."""
+    def _has_own_class(self, options: Mapping[str, Any]) -> bool:
+        """Return whether the student has changed the case's class, and it sends or raises."""
         if not self.has(self.algorithm) or self.is_as_given(self.algorithm):
             return False
         try:
             run = self.aside().quietly().with_seeds(1).runs(**options).first_run()
-        except NotPassed:
-            return False
+        except NotPassed as error:  # An exception may only mean that these runs do not suit it.
+            return error.error_name is not None
         return run.statistics.sent > 0
 
     @contextmanager

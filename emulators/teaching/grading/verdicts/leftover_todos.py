@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.submission import Submission
-from emulators.teaching.grading.verdicts.provided_changes import runs_only_provided_code
+from emulators.teaching.grading.verdicts.provided_changes import is_untouched
 from emulators.teaching.grading.verdicts.verdict import Verdict
 
 CaseJudge = Callable[[Case, Submission], Verdict]
@@ -37,7 +37,7 @@ def grade_without_todos(judge: CaseJudge, case: Case, submission: Submission) ->
     Those of an untouched template are never skipped.
     """
     verdict = judge(case, submission)
-    if not verdict.todos or runs_only_provided_code(submission, case):
+    if not verdict.todos or is_untouched(submission, case):
         return verdict
     skipped_todos: tuple[str, ...] = ()
     for _ in range(_MAX_ATTEMPTS):

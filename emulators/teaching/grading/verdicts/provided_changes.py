@@ -2,14 +2,16 @@
 
 The note is based on the source text, and never costs points. `retests` decides about those. Nor
 does `runs_only_provided_code`, which tells a report where not to offer ``--locate``.
+`is_untouched` keeps a template from being tried without its calls of `todo`.
 """
 
 from __future__ import annotations
 
 import ast
 from collections.abc import Collection, Iterable
+from pathlib import Path
 
-from emulators.engine.inspection.file_parts import names_read
+from emulators.engine.inspection.file_parts import Binding, FileParts, names_read, split_into_parts
 from emulators.engine.inspection.slicing import Slice
 from emulators.engine.inspection.source import read_source
 from emulators.engine.inspection.syntax_trees import find_nodes
@@ -70,16 +72,8 @@ def runs_only_provided_code(submission: Submission, case: Case) -> bool:
     except NotPassed, OSError, SyntaxError, RecursionError:
         return False
 
-    def find_statements(name: str) -> list[ast.stmt]:
-        parts = [name, *file.members(name)]
-        return [binding.statement for part in parts for binding in file.bindings.get(part, ())]
-
-    def find_reads(statement: ast.stmt) -> set[str]:
-        return names_read(statement) | {node.attr for node in find_nodes(ast.Attribute, statement)}
-
     class_name = submission.name_of(case.algorithm)
-    code = Slice(find_statements, find_reads)
-    code.add_names([class_name])
+    code = _slice_class(file, class_name)
     for part in file.bindings:
         owner, _, member = part.partition(".")
         changes = provided.student_bindings(part, file) if owner in code.names else []
@@ -88,6 +82,35 @@ def runs_only_provided_code(submission: Submission, case: Case) -> bool:
         if any(is_used or not isinstance(change.statement, ast.Assign) for change in changes):
             return False
     return class_name in file.bindings
+
+
+def is_untouched(submission: Submission, case: Case) -> bool:
+    """Return whether the student has yet to change the class of a case, or what it refers to."""
+
+    def fingerprint_class(path: Path) -> set[str]:
+        file = split_into_parts(read_source(path), path.stem)
+        code = _slice_class(file, submission.name_of(case.algorithm))
+        return {Binding(statement).fingerprint for statement in code.statements}
+
+    try:
+        return fingerprint_class(submission.file) == fingerprint_class(submission.template)
+    except NotPassed, OSError, SyntaxError, RecursionError:
+        return False
+
+
+def _slice_class(file: FileParts, class_name: str) -> Slice:
+    """Return the statements of a class, and of all in its file that it refers to."""
+
+    def find_statements(name: str) -> list[ast.stmt]:
+        parts = [name, *file.members(name)]
+        return [binding.statement for part in parts for binding in file.bindings.get(part, ())]
+
+    def find_reads(statement: ast.stmt) -> set[str]:
+        return names_read(statement) | {node.attr for node in find_nodes(ast.Attribute, statement)}
+
+    code = Slice(find_statements, find_reads)
+    code.add_names([class_name])
+    return code
 
 
 def _list_forbidden_changes(

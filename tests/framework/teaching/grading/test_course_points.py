@@ -121,6 +121,23 @@ def test_a_required_bonus_fails_the_untouched_exercise(tmp_path):
     assert (status, "bonus" in out) == (1, False)
 
 
+@pytest.mark.parametrize("points", ['"task 3" = 8', '"task 1" = 2'])
+def test_points_for_a_lecture_of_bonus_tasks_need_required(tmp_path, points):
+    (tmp_path / "course.toml").write_text(f"[points.7]\n{points}\n", "utf-8")
+    status, _, err = command("grade", "--course", tmp_path, "--lecture", 7)
+    assert (status, 'required = ["task 3"]' in err) == (2, True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("required", "bonus"), [("[]", 8), ('["task 3"]', 0)])
+def test_required_says_what_the_points_of_bonus_tasks_are_in_a_handout(tmp_path, required, bonus):
+    settings = f'[points.7]\n"task 3" = 8\nrequired = {required}\n'
+    (tmp_path / "course.toml").write_text(settings, "utf-8")
+    assert command("handout", tmp_path / "out", "--course", tmp_path, "--lectures", 7).status == 0
+    with using_course(tmp_path / "out"):
+        assert sum(case.points for case in load_cases(7) if case.bonus) == pytest.approx(bonus)
+
+
 @pytest.mark.slow
 def test_the_text_of_a_handout_names_the_remaining_bonus(tmp_path):
     (tmp_path / "course.toml").write_text('[points.7]\nrequired = ["task 3"]\n', "utf-8")
@@ -134,7 +151,7 @@ def test_the_text_of_a_handout_names_the_remaining_bonus(tmp_path):
     [
         ('required = ["task 5"]', "task 6, task 7"),
         ('required = ["task 5.1"]', "part of task 5, task 6, task 7"),
-        ('"task 5.proof" = 2', "part of task 5, task 6, task 7"),
+        ('"task 5.proof" = 2\nrequired = []', "part of task 5, task 6, task 7"),
         ("", None),
     ],
 )

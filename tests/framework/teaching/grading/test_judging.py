@@ -31,7 +31,7 @@ def test_a_wrong_one_fails_in_the_words_of_the_judgement_and_what_needs_it_is_no
     ("then", "outcome", "words"),
     [
         ("self.medium.receive_all(); self.medium.wait_for_message()", "passed", ""),
-        ("todo('say it')", "not yet implemented", "delete the call to todo in line 11"),
+        ("todo('say it')", "passed", ""),
         ("todo('say it'); 1 / 0", "not yet implemented", "say it (demo.py, line 11)"),
         ("raise NotImplementedError", "not yet implemented", "NotImplementedError ("),
         ("{}[self.index]", "failed", "KeyError: 1, at "),

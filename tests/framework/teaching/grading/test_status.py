@@ -54,10 +54,12 @@ def has_junit_failure(file):
     [
         ("template", {}, "bad"),
         ("template", {"require_all": False}, "open"),
-        ("template", {"algorithm": "ImprovedRingGossip"}, "open"),
+        ("template", {"algorithm": "ImprovedRingGossip"}, "bad"),
+        ("template", {"algorithm": "ImprovedRingGossip", "require_all": False}, "open"),
         pytest.param("solution", {}, "good", marks=slow),
         pytest.param("wrong bonus", {}, "good", marks=slow),
-        pytest.param("wrong bonus", {"algorithm": "ImprovedRingGossip"}, "open", marks=slow),
+        pytest.param("wrong bonus", {"algorithm": "ImprovedRingGossip"}, "bad", marks=slow),
+        pytest.param("solution", {"algorithm": "ImprovedRingGossip"}, "good", marks=slow),
     ],
 )
 def test_reports_agree_with_the_status(program, options, tone):
@@ -77,8 +79,22 @@ def test_grade_fails_an_unfinished_task_by_default(options, status):
     assert command("grade", "--lecture", 1, "--exercises", folder, *options).status == status
 
 
-def test_grade_fails_a_broken_file_whose_tasks_are_all_a_bonus():
-    assert command("grade", "--lecture", 7, "--exercises", write("def (", 7)).status == 1
+ONLY_BONUS = [
+    (4, (ROOT / "exercises/exercise4.py").read_text("utf-8"), 1),
+    (7, (ROOT / "exercises/exercise7.py").read_text("utf-8"), 1),
+    (7, "def (", 1),
+    pytest.param(7, pasted("exercise7") + "Bully.start_election = lambda self: 0", 1, marks=slow),
+    pytest.param(7, pasted("exercise7"), 0, marks=slow),
+]
+only_bonus = pytest.mark.parametrize(
+    ("lecture", "source", "status"), ONLY_BONUS, ids=["4", "7", "broken", "wrong", "solved"]
+)
+
+
+@only_bonus
+def test_bonus_decides_grade_in_a_lecture_without_required_cases(lecture, source, status):
+    options = ("--lecture", lecture, "--exercises", write(source, lecture), "--seeds", 1)
+    assert command("grade", *options).status == status
 
 
 @pytest.mark.parametrize(
@@ -161,8 +177,17 @@ def test_pytest_reports_a_failing_bonus_and_passes():
 
 
 @slow
-def test_pytest_fails_a_broken_file_whose_tasks_are_all_a_bonus():
-    assert run_pytest("--lecture=7", f"--exercises={write('def (', 7)}").returncode == 1
+@only_bonus
+def test_bonus_decides_pytest_in_a_lecture_without_required_cases(lecture, source, status):
+    folder = write(source, lecture)
+    assert run_pytest(f"--lecture={lecture}", f"--exercises={folder}").returncode == status
+
+
+@slow
+@pytest.mark.parametrize("choice", ["--algorithm=ImprovedRingGossip", "-kImprovedRingGossip"])
+def test_bonus_decides_pytest_if_it_is_named(choice):
+    folder = write(PROGRAMS["wrong bonus"])
+    assert run_pytest("--lecture=1", f"--exercises={folder}", choice).returncode == 1
 
 
 @slow

@@ -21,11 +21,9 @@ TEMPLATE = BUILTIN_COURSE.template_path(1).read_text("utf-8")
     ],
     ids=["imported", "not imported", "only edited"],
 )
-@pytest.mark.parametrize("name", ["exercise1", "mine"])
-def test_solved_template_needs_a_look_if_it_is_used(tmp_path, name, template, source, needs_a_look):
-    source = source.replace(IMPORT, f"from exercises.{name} import *")
+def test_solved_template_needs_a_look_if_it_is_used(tmp_path, template, source, needs_a_look):
     (tmp_path / "exercises").mkdir()
-    (tmp_path / f"exercises/{name}.py").write_text(template, "utf-8")
+    (tmp_path / "exercises/exercise1.py").write_text(template, "utf-8")
     (tmp_path / "course.toml").write_text("lectures = [1]", "utf-8")
     job = GradingJob(1, entry(source=source), seeds=1, course=str(tmp_path))
     record = grade_in_isolation(job)

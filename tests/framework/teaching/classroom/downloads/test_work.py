@@ -305,6 +305,14 @@ def test_without_work_the_cause_is_said(members, undecided, problem, found):
     assert (entry.files, entry.undecided) == ((), undecided)
 
 
+@pytest.mark.parametrize("folder", ["", "exercises/"])
+@pytest.mark.parametrize("backup", ["exercise2.py.old", "exercise2.py.old2", "exercise2.py~"])
+def test_backup_beside_an_untouched_template_is_no_reason_for_a_look(folder, backup, found):
+    members = {FILE: TEMPLATE, "exercise2.py": "class Router(Device): ...", backup: WORK}
+    entry = found({folder + name: text for name, text in members.items()})
+    assert (entry.file, entry.undecided) == (folder + FILE, False)
+
+
 def test_a_file_that_this_system_cannot_name_is_left_out(tmp_path):
     Entry("a", ((FILE, b"a"), (f"{FILE}/b", b""), ("x" * 300, b""))).write(tmp_path)
     assert [path.name for path in tmp_path.iterdir()] == [FILE]
