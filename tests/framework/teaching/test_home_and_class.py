@@ -75,7 +75,7 @@ def test_untidy_solution_earns_all_points_in_both(lecture, untidy, tmp_path):
     ("lines", "options"),
     [
         ("while True: sum(range(10**6)); self.medium.wait_for_next_round()", {"cpu": 2}),
-        ("import faulthandler; faulthandler._sigsegv()", {}),
+        ("import os; __import__(os.name)._exit(3)", {}),
         ("from exercises.exercise3 import Finished", {}),
         ("todo('record it'); import only_at_home", {}),
     ],
