@@ -182,12 +182,14 @@ class BoundedError(Property):
         error = reading.subject - self._get_true_time(reading)
         self._errors.append(abs(error))
         round_trip_error = self._bound_round_trip_error(reading.device)
-        max_error = round_trip_error + DRIFT * (MAX_SAMPLE_AGE + extension)
+        drift_error = DRIFT * (MAX_SAMPLE_AGE + extension)
+        max_error = round_trip_error + drift_error
         if abs(error) <= max_error + _ROUNDING_ERROR:
             return
-        bound = f"it may be at most {max_error:.3f} s off, allowing for drift"
+        allowance = f"{drift_error:.3f} s for drift"
         if round(round_trip_error, 3) > 0:
-            bound += f" and for the round trip ({round_trip_error:.3f} s)"
+            allowance += f" and {round_trip_error:.3f} s for unequal delays"
+        bound = f"it may be at most {max_error:.3f} s off, an allowance of {allowance}"
         self._report_error(reading, error, bound)
 
     def looked_at(self) -> str:

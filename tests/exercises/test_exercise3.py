@@ -1,5 +1,7 @@
 """Lecture 3: what the properties of clocks say, and the given code."""
 
+import re
+
 import pytest
 
 from emulators.engine.scenarios.network import Network
@@ -85,3 +87,8 @@ def test_a_comparison_for_three_devices_only_earns_nothing(tmp_path):
     old = "zip(first, second, strict=True)"
     new = "[(first[i], second[i]) for i in range(3)]"
     assert verdict_on(tmp_path, "two_stamps_are_compared", old, new).points == 0
+
+
+def test_the_bound_on_a_clock_is_given_as_an_allowance(tmp_path):
+    said = " ".join(report(tmp_path, "Cristian", "round_trip / 2", "-round_trip / 2").split())
+    assert re.search(r"an allowance of 0.030 s for drift and 0.0\d\d s for unequal delays", said)
