@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from emulators.execution.properties.violation import Violation
@@ -149,6 +149,21 @@ def count_verdicts(verdicts: Sequence[PropertyVerdict], with_names: bool = True)
     if vacuous_count:
         text += f"; {describe_nothing_to_check(count_properties(vacuous_count))}"
     return text
+
+
+def drop_unrelated_exemptions(verdicts: Sequence[PropertyVerdict]) -> list[PropertyVerdict]:
+    """Return the verdicts on a failed run, with only the devices exempt that cannot be at fault.
+
+    One property may excuse a device for the very thing for which another fails it. A device
+    therefore stays exempt only if some property is violated, and all violated ones exempt it.
+    """
+    exempt_sets = [set(verdict.exempt) for verdict in verdicts if verdict.violation]
+    blameless = set.intersection(*exempt_sets) if exempt_sets else set()
+    results = []
+    for verdict in verdicts:
+        exempt = {index: reason for index, reason in verdict.exempt.items() if index in blameless}
+        results.append(replace(verdict, exempt=exempt))
+    return results
 
 
 def describe_exemptions(*verdicts: PropertyVerdict) -> str:

@@ -30,6 +30,7 @@ from emulators.execution.properties.property_verdict import (
     all_applicable_hold,
     describe_exemptions,
     describe_left_out,
+    drop_unrelated_exemptions,
     summarize_verdicts,
 )
 from emulators.execution.properties.violation import Violation
@@ -338,6 +339,8 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
 
     verdict = _with_missed_faults(_with_open_work(verdict, result), result)
     verdict = _with_remedy(verdict, result, violated)
+    if verdict.tone == BAD:
+        verdict = replace(verdict, judgements=drop_unrelated_exemptions(verdict.judgements))
     has_failed = verdict.tone == BAD or verdict.completion is Completion.UNFINISHED
     if has_failed and (phrases := _list_excuses(result.config, result, violated)):
         excuse = _word_excuse(phrases)
@@ -451,7 +454,7 @@ def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) ->
     other_names = [judgement.name for judgement in violated if judgement is not main_judgement]
     violation_notes = [f"also {VIOLATED}: {listed(other_names)}"] if other_names else []
     notes += violation_notes
-    if exemptions := describe_exemptions(*judgements):
+    if exemptions := describe_exemptions(*drop_unrelated_exemptions(judgements)):
         notes.append(exemptions)
         setbacks.append(exemptions)
 
@@ -501,7 +504,8 @@ def _no_violation_verdict(result: Result, judgements: Sequence[PropertyVerdict])
         notes.insert(0, possible_flood)
     if not judgements:
         notes.append(f"nothing was checked ({_explain_lack_of_checks(result.config)})")
-    if exemptions := describe_exemptions(*judgements):
+    # The devices that keep a run from ending may be the very ones that a property exempts.
+    if not is_unfinished and (exemptions := describe_exemptions(*judgements)):
         notes.append(exemptions)
 
     if is_unfinished:

@@ -21,7 +21,10 @@ from emulators.engine.simulation.simulation import Simulation
 from emulators.engine.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.engine.stand_ins.output_capture import listening_to_output
 from emulators.execution.course.declaration import NO_LECTURE, Picture
-from emulators.execution.properties.property_verdict import PropertyVerdict
+from emulators.execution.properties.property_verdict import (
+    PropertyVerdict,
+    drop_unrelated_exemptions,
+)
 from emulators.execution.properties.violation import Violation
 from emulators.execution.runs.config import OWN_CLOCKS_LABEL, RunConfig
 from emulators.execution.runs.run import Result
@@ -273,7 +276,7 @@ def _build_verdict_for_violation(violation: Violation, run_verdict: RunVerdict) 
         tone=BAD,
         headline=capitalize_first(first_line),
         notes=[violation.hint] if violation.hint else [],
-        judgements=[violated_property, *other_properties],
+        judgements=drop_unrelated_exemptions([violated_property, *other_properties]),
         outcome_text=run_verdict.outcome_text or "The run is over",
         is_from_report=True,
         completion=run_verdict.completion,
