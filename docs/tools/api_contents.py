@@ -108,7 +108,7 @@ MEMBERS = {
         exempt""",
     "Stage": """devices device now random until reach throughout expect wait fail nothing_to_judge
         cue crash restart time_out cut lose hold crash_after heal set_latency set_loss sent repeat
-        about_last tell told_as show call name""",
+        about_last tell told_as explain expose show call name""",
     "NothingToCheck": "",
     "byzantine.TwoFaced": "",
     "byzantine.Stubborn": "",

@@ -223,7 +223,7 @@ def test_work_beside_lets_everyone_in(submission):
 # look for a substitute among the student's classes in a file from an earlier template.
 
 
-@case("SuzukiKasami", bonus=True, points=2, task="7")
+@case("SuzukiKasami", bonus=True, points=2, task="7", counterexample=True)
 def test_your_steps_break_hasty(submission):
     """With your steps, a device of Hasty never enters, while every device of Careful does."""
     steps = read_steps(submission)

@@ -53,6 +53,7 @@ class SiteTask(msgspec.Struct):
     algorithm: str
     line: int
     hand_points: float = 0
+    is_counterexample: bool = False
 
 
 @dataclass
@@ -80,6 +81,11 @@ class _TaskWithCases:
         """The cases that earn points, or all cases if none does."""
         scoring_cases = [case for case in self.cases if case.points]
         return scoring_cases or self.cases
+
+    @property
+    def is_counterexample(self) -> bool:
+        """Whether the student writes only an input for a provided algorithm."""
+        return bool(self.cases) and all(case.counterexample for case in self.main_cases)
 
     @property
     def is_bonus(self) -> bool:
@@ -172,6 +178,7 @@ def build_site_tasks(
                 algorithm, task.main_cases, task.mentioned_names
             ),
             hand_points=sum(task.hand_marked.values()),
+            is_counterexample=task.is_counterexample,
         )
 
 
@@ -254,7 +261,7 @@ def _find_task(case: Case, tasks: Sequence[_TaskWithCases]) -> _TaskWithCases | 
 
 def _is_about_same_algorithm(task: _TaskWithCases, case: Case) -> bool:
     """Return whether a task is the place for a case that does not name its task."""
-    if any(other.algorithm == case.algorithm for other in task.cases):
+    if any(other.algorithm == case.algorithm and not other.counterexample for other in task.cases):
         return True
     if case.given:
         return task.wording is _GIVEN_CODE_TASK

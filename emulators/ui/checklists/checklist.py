@@ -127,7 +127,7 @@ class Checklist:
         result = build_case_result(verdict, self._grader)
         if self.load_error and not verdict.has_full_points:
             result = CaseResult("could not run", happened="The program does not load.")
-        elif result.state == "failed" and verdict.evidence:
+        elif result.state in ("failed", "passed") and verdict.evidence:
             if name not in self._explained_failures:
                 # Explaining repeats the run, which takes time, so report the plain failure first.
                 notify(CaseUpdate(name, result))
@@ -143,7 +143,8 @@ class Checklist:
     def explain_failure(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
         """Hook for explaining a failed case, whose plain `result` has already been reported.
 
-        Return the result to report in its place. This is called at most once for each case.
+        Return the result to report in its place. This is called at most once for each case, and
+        also for the student's counterexample in a case that has passed.
         """
         return result
 
@@ -174,7 +175,7 @@ class Checklist:
         class_by_algorithm = {}
         for case in cases:
             verdict = self._grader.known_verdicts.get(case.name)
-            if verdict is not None and verdict.outcome is Outcome.PASSED:
+            if verdict and verdict.outcome is Outcome.PASSED and not case.counterexample:
                 algorithm = verdict.case.algorithm
                 class_by_algorithm[algorithm] = self.submission.name_of(algorithm)
         return class_by_algorithm

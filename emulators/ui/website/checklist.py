@@ -12,6 +12,8 @@ from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from msgspec import structs
+
 from emulators.execution.course.catalog import default_exercises_folder
 from emulators.support.base.errors import UsageError
 from emulators.support.base.outcomes import OPEN
@@ -97,9 +99,9 @@ class _SiteChecklist(Checklist):
         """Test some cases, pass each case's result to `tell`, and return the overall outcome.
 
         If the program does not load, the outcome is that error. If all cases pass, it has a verdict
-        and a sample run. If no case fails but some are unfinished, it has a run of the first
-        unfinished case. Otherwise it is empty, because the result of a failed case brings its own
-        run.
+        and a sample run, or the student's counterexample. If no case fails but some are unfinished,
+        it has a run of the first unfinished case. Otherwise it is empty, because the result of a
+        failed case brings its own run.
         """
         with TemporaryDirectory() as recordings_folder:
             results = self.check(cases, tell, Path(recordings_folder))
@@ -107,6 +109,10 @@ class _SiteChecklist(Checklist):
             return Outcome(self.load_error)
         if all(results[case.name].state == "passed" for case in cases):
             verdict = self.summarize_passed_cases(cases)
+            if all(results[case.name].run for case in cases):
+                first_result = results[cases[0].name]
+                hint = f"{first_result.happened} {verdict.hint}".strip()
+                return Outcome(structs.replace(verdict, hint=hint), first_result.run)
             return Outcome(verdict, self._samples.render_passed_run(cases, self.submission))
 
         has_failure = any(result.state == "failed" for result in results.values())
@@ -114,4 +120,6 @@ class _SiteChecklist(Checklist):
         if has_failure or not unfinished_names:
             return Outcome()
         unfinished_case = self.cases[unfinished_names[0]]
+        if unfinished_case.counterexample:  # No run of the provided class would be the student's.
+            return Outcome()
         return Outcome(run=self._samples.render_unfinished_run(unfinished_case, self.submission))

@@ -164,6 +164,12 @@ class Why(msgspec.Struct, frozen=True):
             [file_name] = file_names.values()
             rows.append(f"Turn by turn, in {file_name}:" if self.steps else f"In {file_name}:")
 
+        # Without code between them, the effects of the steps form a column.
+        effect_column = 0
+        if not self.lines and all(step.effect for step in self.steps):
+            longest_text = max((len(step.text) for step in self.steps), default=0)
+            effect_column = len(f"{len(self.steps)}. ") + longest_text
+
         number = 0
         for step, lines in self.timeline():
             code_rows = _format_code(lines, file_names, width)
@@ -171,7 +177,7 @@ class Why(msgspec.Struct, frozen=True):
                 rows += code_rows
                 continue
             number += 1
-            rows += _format_step(number, step, width)
+            rows += _format_step(number, step, width, effect_column)
             rows += code_rows
             for text in step.printed:
                 rows += _fold(f"{_CODE_INDENT}prints: {text}", width, _CODE_INDENT + _STEP_INDENT)
@@ -195,10 +201,10 @@ def _name_files(paths: set[str]) -> dict[str, str]:
     return {path: "/".join(path.split("/")[-2:]) for path in paths}
 
 
-def _format_step(number: int, step: WhyStep, width: int | None) -> list[str]:
+def _format_step(number: int, step: WhyStep, width: int | None, effect_column: int) -> list[str]:
     """Return the rows of a numbered turn. Its effect goes beside it if it fits, or else below."""
     text = f"{number}. {step.text}"
-    single_row = f"{text}  {step.effect}"
+    single_row = f"{text.ljust(effect_column)}  {step.effect}"
     layout_width = width or _STORED_WIDTH
     if step.effect and len(single_row) <= layout_width:
         return [single_row]

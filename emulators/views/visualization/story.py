@@ -91,6 +91,8 @@ class Story(Struct, frozen=True):
     """The step of the failure, with the failure as its headline."""
     positions: tuple[float, ...] = ()
     """The position of each row in the space-time diagram."""
+    omits_events: bool = False
+    """Whether events are missing before the end, whose messages in transit are then unknown."""
 
 
 def build_narrated_story(
@@ -103,7 +105,9 @@ def build_narrated_story(
     ]
     story = assemble_story(title, about, tuple(steps), narrator.rows)
     sources = _collect_excerpts(steps, narrator.inspector.files)
-    return replace(story, sources=sources, start=_choose_opening_step(steps, findings))
+    start = _choose_opening_step(steps, findings)
+    omits_events = narrator.omitted_event_count > 0
+    return replace(story, sources=sources, start=start, omits_events=omits_events)
 
 
 def _collect_excerpts(steps: Iterable[Step], paths: Mapping[str, str]) -> tuple[Excerpt, ...]:
@@ -205,5 +209,5 @@ def _iter_boards(story: Story) -> Iterator[Board]:
     for step in story.steps:
         sent_count = bisect_left(start_rows, step.rows)
         ended_count = bisect_left(end_rows, step.rows)
-        in_transit_count = sent_count - ended_count
+        in_transit_count = 0 if step.is_end and story.omits_events else sent_count - ended_count
         yield builder.build(step, story.rows, in_transit_count)

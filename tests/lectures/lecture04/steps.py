@@ -4,7 +4,7 @@ import reprlib
 from dataclasses import replace
 from functools import partial
 
-from emulators.api.lectures import about
+from emulators.api.lectures import about, peek, words
 from emulators.api.suites import Failed, NotYetImplemented
 from tests.lectures.lecture04.runs import ASYNC
 
@@ -64,7 +64,7 @@ def explain_malformed_step(step):
 
 def name_step(number, step):
     """Return the subject of a sentence about a step."""
-    return f"step {number}, {reprlib.repr(step)},"
+    return f"your step {number}, {reprlib.repr(step)},"
 
 
 # -- following them
@@ -74,16 +74,24 @@ def require_starvation(submission, steps):
     """Require that the steps are possible, and starve a device of `Hasty` but none of `Careful`."""
 
     def starves_a_device(story):
-        follow(story, steps)
+        follow(story, steps, "Hasty")
+        starved = list_waiting(story.devices)
         story.expect(
-            list_waiting(story.devices),
+            starved,
             "a device of Hasty never enters",
             otherwise="Hasty survives your steps: every device that asks gets in",
             about=[about.value(device.index, "_rn") for device in story.devices],
         )
+        story.expose(
+            f"device {starved[0]} of Hasty asks, but never enters",
+            "every device that asks gets in",
+            about=[
+                about.value(holder, "_rn", starved[0]) for holder in list_holders(story.devices)
+            ],
+        )
 
     def lets_everyone_in(story):
-        follow(story, steps)
+        follow(story, steps, "Careful")
         story.expect(
             not list_waiting(story.devices),
             "every device of Careful enters",
@@ -104,11 +112,12 @@ def with_given_algorithms(submission):
     return replace(submission.aside(), folder=submission.template, names=(), stand_ins=())
 
 
-def follow(story, steps):
+def follow(story, steps, algorithm):
     """Take the steps, and then release what is still held, because no algorithm survives a loss."""
     holds = {}  # the delivery rules, by sender and receiver
     for number, step in enumerate(steps, start=1):
         if problem := explain_impossible_step(story, step, holds):
+            story.explain(repr(step), f"impossible in {algorithm}")
             story.fail(
                 f"{name_step(number, step)} is impossible: {problem}", "every step is possible"
             )
@@ -122,10 +131,26 @@ def follow(story, steps):
             else:
                 holds.pop(link).end()
             story.wait(PAUSE)
+        story.explain(repr(step), describe_state(story.devices))
     with story.told_as("all messages are delivered"):
-        for rule in holds.values():  # one by one, or the seed would decide which comes first
+        # One by one, or the seed would decide which comes first.
+        for (sender, receiver), rule in holds.items():
             rule.end()
             story.wait(PAUSE)
+            if rule.events:
+                story.explain(f"hold {sender} to {receiver} ends", describe_state(story.devices))
+
+
+def describe_state(devices):
+    """Return a line with the `_rn` of each device, where the token is, and who waits for it."""
+    vectors = [reprlib.repr(peek.attribute(device, "rn")).replace(" ", "") for device in devices]
+    holders = list_holders(devices)
+    token = f"token at {words.listed(holders)}" if holders else "token in transit"
+    text = f"_rn = {' '.join(vectors)}, {token}"
+    if waiting := list_waiting(devices):
+        verb = "waits" if len(waiting) == 1 else "wait"
+        text += f"; {words.listed(waiting)} {verb}"
+    return text
 
 
 def explain_impossible_step(story, step, holds):
@@ -138,7 +163,7 @@ def explain_impossible_step(story, step, holds):
         return None
 
     sender, receiver = devices
-    message = f"message from device {sender} to device {receiver}"
+    message = f"message from {sender} to {receiver}"
     rule = holds.get((sender, receiver))
     if verb == "hold":
         return None if rule is None else f"an earlier step already holds back a {message}"
@@ -157,6 +182,11 @@ def hold_next_message(story, link):
 
     rule = story.hold(is_next, "messages")
     return rule
+
+
+def list_holders(devices):
+    """Return the indices of the devices that have the token."""
+    return [device.index for device in devices if peek.attribute(device, "token") is not None]
 
 
 def list_waiting(devices):

@@ -299,6 +299,8 @@ export interface Story {
   times: string[];
   /** The horizontal position of each event in the diagram, in columns. */
   positions: number[];
+  /** Whether events are missing before the end. Earlier releases did not store this. */
+  omits_events?: boolean;
   /** For each event and device, the device's last row in the event's causal past. Empty for a large run. */
   pasts: number[][];
   /** The label of each event's message. */

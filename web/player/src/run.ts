@@ -107,6 +107,8 @@ export class Run {
 
   /** Return the messages that are in transit at a step, the oldest first. */
   listMessagesInTransit(step: Step): Arrow[] {
+    // The messages of the last event that the story has would not go with the devices at the end.
+    if (step.is_end && this.story.omits_events) return [];
     return this.story.arrows.filter(({ start, end, fate }) => {
       const isSent = start < step.rows && fate !== "nobody";
       return isSent && (end === null || end >= step.rows);

@@ -38,6 +38,13 @@ test("a message is in transit from when it is sent until it is received or lost"
   assert.deepEqual(messages, [[1], [], [2], [], [], []]);
 });
 
+test("an end that follows omitted events shows no message of an earlier time", () => {
+  const end = { ...run.story.steps[0]!, is_end: true };
+  const countMessages = (omits_events: boolean) =>
+    new Run({ ...run.story, omits_events }).listMessagesInTransit(end).length;
+  assert.deepEqual([countMessages(false), countMessages(true)], [1, 0]);
+});
+
 test("a step that a story does not have leads to the closest one", () => {
   assert.deepEqual([0, 12, 99].map((number) => run.findStepIndex(number)), [0, 1, 5]);
 });

@@ -48,6 +48,7 @@ class Case:
     shared_steps: tuple[CaseFunction, ...] = ()
     """The suite's `every_case` functions that apply to this case, the outermost first."""
     review: str = ""
+    counterexample: bool = False
 
     def __str__(self) -> str:
         return self.sentence
@@ -78,6 +79,7 @@ def case(
     after: Iterable[CaseFunction] = (),
     without: Iterable[CaseFunction] = (),
     review: str = "",
+    counterexample: bool = False,
 ) -> Callable[[CaseFunction], CaseFunction]:
     """Decorate a test function to make it a test case of the suite.
 
@@ -118,6 +120,9 @@ def case(
     - `without`: those `every_case` functions of the suite that do not apply to this case.
     - `review`: what the instructor should read in a program that earns these points, because no run
       can decide it. It appears in the gradebook, and costs nothing.
+    - `counterexample`: the student writes an input that breaks a provided algorithm, and only the
+      story of this case can follow it. The website and the start window then offer no other run for
+      the task. See also `Stage.explain` and `Stage.expose`.
 
     To skip a case, add `@pytest.mark.skip`, or `skipif` or `xfail` with a true condition. The case
     is then worth no points and is not run, and cases that need it run without it.
@@ -168,6 +173,7 @@ def case(
                 after=_list_case_names(optional_predecessors, algorithm),
                 without=omitted_steps,
                 review=review,
+                counterexample=counterexample,
             )
             for algorithm in algorithms
         ]

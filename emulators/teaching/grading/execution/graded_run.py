@@ -36,7 +36,7 @@ from emulators.support.base.phrases import devices as format_devices
 from emulators.support.base.time_units import ROUND
 from emulators.support.base.usage_error import closest_match
 from emulators.teaching.grading.dropped_results import require_use
-from emulators.teaching.grading.stories.situations import StoryFault, StoryStep
+from emulators.teaching.grading.stories.situations import ExplainedStep, StoryFault, StoryStep
 
 DEVICE_ROUNDS_PER_MESSAGE = 5
 """Simulating one device for this many rounds takes about as long as simulating one message."""
@@ -94,7 +94,11 @@ class GradedRun:
     warnings: list[Failure] = field(default_factory=list)
     """What the simulator has found suspicious, but not wrong."""
     exempted: dict[int, str] = field(default_factory=dict)
-    """The devices that were not checked, each with the reason."""
+    """The devices that some check has left out, each with the reason."""
+    exempted_by_check: dict[str, dict[int, str]] = field(default_factory=dict)
+    """Those of each property and of each failed function, by the name of its violation."""
+    latest_exempted: dict[int, str] = field(default_factory=dict)
+    """Those of the function that is checking the run, and afterward those of the case itself."""
     judged: list[str] = field(default_factory=list)
     """The names of the checks that had something to check."""
     unjudged: dict[str, str] = field(default_factory=dict)
@@ -107,6 +111,10 @@ class GradedRun:
     """The limit that stopped the run: `"rounds"`, `"time"`, `"messages"`, or an empty string."""
     story: list[StoryStep] = field(default_factory=list)
     """The last steps of the story of the case."""
+    explained_steps: Sequence[ExplainedStep] = ()
+    """What the story has passed to `Stage.explain`."""
+    exposed: Violation | None = None
+    """What the story has passed to `Stage.expose`. It does not fail the run."""
     clocks: dict[int, DriftingClock] = field(default_factory=dict)
     """The clocks of the devices, if the scenario lets them drift."""
     judgements: Sequence[Judgement] = ()
@@ -246,9 +254,11 @@ class GradedRun:
     def exempt(self, device: int, reason: str) -> None:
         """Note in the report that a device is not checked, as in `run.exempt(0, "it lies")`.
 
-        This only adds the note. The check itself has to skip the device.
+        This only adds the note. The check itself has to skip the device. A failure shows only
+        the notes of the check that has failed.
         """
         self.exempted.setdefault(device, reason)
+        self.latest_exempted.setdefault(device, reason)
 
     # -- for the grader
 
@@ -272,6 +282,15 @@ class GradedRun:
             if event_key(event) in proof or event.time <= last_call_time:
                 length = number
         return length
+
+    @property
+    def exempted_by_failed_check(self) -> dict[int, str]:
+        """The devices that the check of the first violation has left out.
+
+        Another check may excuse a device for the very thing for which this one fails it.
+        """
+        name = self.violations[0].property if self.violations else ""
+        return self.exempted_by_check.get(name, self.latest_exempted)
 
     @property
     def todos(self) -> list[str]:

@@ -271,8 +271,10 @@ def _check_finished_run(
     for checker in result.properties:
         idle_reason = "" if checker.violation else checker.not_judged()
         _record_check(run, checker.name, idle_reason)
-        run.exempted |= checker.exempt()
-    FaultLog.for_run(result.emulator).update_exemptions(run.exempted)
+        exemptions = dict(checker.exempt())
+        FaultLog.for_run(result.emulator).update_exemptions(exemptions)
+        run.exempted_by_check[checker.name] = exemptions
+        run.exempted |= exemptions
     if isinstance(adversary, StoryRunner):
         _add_story(run, adversary)
         if not adversary.is_complete:
@@ -284,9 +286,11 @@ def _check_finished_run(
             violation = _call_check(function, run)
         except Exception as error:
             errors.append(error)
-            continue
+            violation = None
         if violation is not None:
             run.violations.append(violation)
+            run.exempted_by_check[violation.property] = run.latest_exempted
+        run.latest_exempted = {}
     return errors
 
 
@@ -306,6 +310,8 @@ def _add_story(run: GradedRun, runner: StoryRunner) -> None:
 
     run.violations = [runner.add_illustration(violation) for violation in violations]
     run.story = runner.list_last_steps()
+    run.explained_steps = runner.explained_steps
+    run.exposed = runner.exposed
     run.story_faults = runner.faults
     run.reached = dict(runner.reached)
     run.expects_since = runner.expects_since

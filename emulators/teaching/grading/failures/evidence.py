@@ -79,7 +79,7 @@ def build_evidence(
         replay=replay,
         window=f"{replay} --gui" if replay else "",
         played=artifacts.page_data,
-        exempt=format_exemptions(run.exempted.items()),
+        exempt=format_exemptions(run.exempted_by_failed_check.items()),
         checks=run.config.checks,
     )
 

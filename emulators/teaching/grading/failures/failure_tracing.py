@@ -1,16 +1,18 @@
 """Traces the run of a failed case back to the lines of the program, once its verdict is fixed.
 
 `prepare_tracing` keeps only what it takes to repeat the run. The repetition, with a tracer, happens
-when the explanation is asked for.
+when the explanation is asked for. A story that explains its own steps needs none.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Sequence
 from functools import partial
 
 from msgspec import structs
 
+from emulators.engine.events.model import is_step_event
 from emulators.execution.properties import subjects
 from emulators.execution.properties.property import Property
 from emulators.execution.properties.violation import Violation
@@ -20,7 +22,8 @@ from emulators.support.base.device_names import with_names
 from emulators.teaching.grading.execution.graded_run import GradedRun, Judgement
 from emulators.teaching.grading.execution.run_execution import Repair, graded_run
 from emulators.teaching.grading.stories.situations import StoryStep
-from emulators.views.explanation.answer import Why
+from emulators.teaching.grading.stories.story_runner import STORY
+from emulators.views.explanation.answer import Why, WhyStep
 
 _MAX_STORY_STEPS = 3
 """How many of a story's last steps an explanation repeats."""
@@ -30,6 +33,8 @@ def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[]
     """Return a function that repeats a failed run with a tracer, and returns its explanation."""
     # The function must not keep the run's devices and events alive. Nor can it be a closure,
     # because a verdict may be pickled before it is traced.
+    if run.explained_steps and run.violations[0].property == STORY:
+        return partial(Why, steps=_convert_explained_steps(run))
     return partial(
         _trace_run,
         config=run.config,
@@ -39,6 +44,15 @@ def prepare_tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[]
         story=run.story,
         fingerprint=take_fingerprint(run, is_over=not run.story),
         has_flooded=run.stopped_by == "messages",
+    )
+
+
+def _convert_explained_steps(run: GradedRun) -> tuple[WhyStep, ...]:
+    """Return the steps of a story, each with the step of the player that shows its effect."""
+    start_times = [event.time for event in run.trace if is_step_event(event)]
+    return tuple(
+        WhyStep(step.text, step.effect, step=bisect_right(start_times, step.time))
+        for step in run.explained_steps
     )
 
 

@@ -147,7 +147,11 @@ def _render_cases(report: Report, preparation: str = "") -> Iterator[str]:
     if causes and ok_verdicts:
         yield "<h2>The other cases</h2>"
     for verdict in ok_verdicts:
-        yield _render_case(verdict, note=verdict.happened_with_names or verdict.looked_at)
+        note = verdict.happened_with_names or verdict.looked_at
+        if verdict.evidence is None:
+            yield _render_case(verdict, note)
+        else:
+            yield from _render_case_with_run(verdict, note, preparation)
 
 
 # -- one cause
@@ -221,15 +225,19 @@ def _render_folded_cases(verdicts: list[Verdict], summary: str, preparation: str
     for verdict in verdicts:
         if verdict.evidence is None:
             yield _render_case(verdict)
-            continue
-        row = _render_case_row(verdict, note=verdict.evidence.run)
-        yield f'<details class="case {get_css_class(verdict.outcome)}"><summary>{row}</summary>'
-        yield f'<div class="about"><p>{escape_text(verdict.happened_with_names)}</p>'
-        yield render_terms({"points": escape_text(_explain_partial_points(verdict))})
-        yield from render_chain(verdict.evidence)
-        yield from _render_evidence(verdict, preparation, is_player_open=True)
-        yield "</div>"
-        yield "</details>"
+        else:
+            yield from _render_case_with_run(verdict, verdict.evidence.run, preparation)
+    yield "</details>"
+
+
+def _render_case_with_run(verdict: Verdict, note: str, preparation: str) -> Iterator[str]:
+    row = _render_case_row(verdict, note)
+    yield f'<details class="case {get_css_class(verdict.outcome)}"><summary>{row}</summary>'
+    yield f'<div class="about"><p>{escape_text(verdict.happened_with_names)}</p>'
+    yield render_terms({"points": escape_text(_explain_partial_points(verdict))})
+    yield from render_chain(verdict.evidence)
+    yield from _render_evidence(verdict, preparation, is_player_open=True)
+    yield "</div>"
     yield "</details>"
 
 

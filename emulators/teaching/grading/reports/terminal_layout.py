@@ -21,6 +21,7 @@ from emulators.teaching.grading.reports.text_report import (
     describe_ungraded_parts,
     format_case_line,
     format_case_points,
+    format_counterexample,
     format_failure,
     format_heading,
     format_locate_offer,
@@ -73,7 +74,11 @@ def format_failures_and_total(
     others = [verdict for verdict in report.verdicts if verdict.case.name not in explained_cases]
     if not in_full:
         others = [other for other in others if other.outcome is not Outcome.NOT_YET_IMPLEMENTED]
-    sections = _format_outcome_sections(others, stream, width)
+    sections = list(_format_outcome_sections(others, stream, width))
+    for verdict in others:
+        if verdict.outcome is Outcome.PASSED and verdict.evidence:
+            heading = format_heading(verdict, stream, width)
+            sections.append([*heading, *format_counterexample(verdict, width)])
     notes = list(format_notes(report, width))
     if in_full:
         paragraphs = [*_format_all_failures(failures, stream, width), *sections, notes]

@@ -176,6 +176,15 @@ def format_run_and_verdict(verdict: Verdict, stream: TextIO | None, width: int) 
     return [*paragraphs, conclusion]
 
 
+def format_counterexample(verdict: Verdict, width: int) -> list[str]:
+    """Return the lines about the run with which a passed case has broken an algorithm."""
+    return [
+        *_format_steps(verdict, width),
+        *format_remark(end_sentence(capitalize_first(get_headline(verdict))), width),
+        *_format_run(verdict, width),
+    ]
+
+
 def format_verdict(verdict: Verdict, width: int = WIDTH) -> str:
     """Return a case's sentence and explanation as one text, or for a pass what was checked."""
     if verdict.outcome is Outcome.PASSED:

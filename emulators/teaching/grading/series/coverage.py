@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
 
+from emulators.execution.properties.violation import Violation
 from emulators.support.base.outcomes import NOTHING_TO_CHECK
 from emulators.teaching.grading.execution.graded_run import GradedRun, format_exemptions
 from emulators.teaching.grading.failures.closeness import TriedRun
+from emulators.teaching.grading.outcome import Evidence
 from emulators.teaching.grading.series.activity import CaseActivity
 from emulators.teaching.grading.series.rules import RuleTracker
 from emulators.teaching.grading.stories.situations import Situations
 
 
 class Coverage:
-    """The runs and searches of one case. As a string, it is the `looked_at` of the verdict.
+    """The runs and searches of one case. `describe` gives the `looked_at` of the verdict.
 
     `on_run` is called with each run that is counted. The dictionaries whose values are None serve
     as ordered sets.
@@ -32,6 +34,8 @@ class Coverage:
         """The notes that even a brief report shows if the case passes."""
         self.rules = RuleTracker()
         self.situations = Situations()
+        self.exposed: tuple[Violation, Callable[[], Evidence | None]] | None = None
+        """The violation that a story has exposed, and a function that returns its run."""
         self._on_run = on_run
         self._run_count = 0
         self._sizes: set[int] = set()
@@ -91,14 +95,20 @@ class Coverage:
         return runs
 
     def __str__(self) -> str:
-        """Return a text such as ``60 runs, sync and async, 2 to 5 devices``, with any notes."""
+        return self.describe(has_passed=True)
+
+    def describe(self, has_passed: bool) -> str:
+        """Return a text such as ``60 runs, sync and async, 2 to 5 devices``, with any notes.
+
+        Only a pass names the devices that were left out, since a failure may be about one of them.
+        """
         parts = []
         if self._run_count:
             runs = format_run_count(self._run_count)
             network_types = " and ".join(self._network_types)
             parts.append(f"{runs}, {network_types}, {format_size_range(self._sizes)} devices")
         parts.extend(note for note in self._notes if note)
-        if self._exemptions:
+        if has_passed and self._exemptions:
             parts.append(f"left out in some runs: {format_exemptions(self._exemptions)}")
         if self.situations.missed:
             parts.append(f"not reached: {' / '.join(self.situations.missed)}")

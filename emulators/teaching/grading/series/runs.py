@@ -336,6 +336,11 @@ class Runs:
         """Perform one run, with a new adversary or story if the series has one."""
         run = self._run(config, judgements, self._create_adversary(config))
         self.coverage.activity.latest_story = None if self.story is None else (run, self)
+        if run.exposed is not None:
+            broken_run = replace(run, violations=[run.exposed])
+            context = "the run that breaks it"
+            show_run = partial(self._collect_evidence, broken_run, context, share=None)
+            self.coverage.exposed = (run.exposed, show_run)
         return run
 
     def run_without_adversary(

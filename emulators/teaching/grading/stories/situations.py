@@ -24,6 +24,15 @@ class StoryStep(NamedTuple):
     """Whether the step says how the story has failed."""
 
 
+class ExplainedStep(NamedTuple):
+    """A step whose effect a story has described."""
+
+    text: str
+    effect: str
+    time: int
+    """The tick at which the step was over."""
+
+
 class StoryFault(NamedTuple):
     """A fault that a story has ordered, with the devices or messages that it has hit so far."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from random import Random
 from typing import Any, NoReturn, cast
@@ -276,16 +277,8 @@ class Stage:
     def _fail(
         self, reason: str, expected: str, hint: str, about: SubjectSource, *, is_timeout: bool
     ) -> NoReturn:
-        expected = _to_clause(expected)
-        subjects = about(self.devices) if callable(about) else about
-        violation = Violation(
-            STORY,
-            sentence=f"{expected[0].upper()}{expected[1:]}.",
-            reason=reason,
-            hint=hint,
-            about=as_subjects(subjects),
-            is_timeout=is_timeout,
-        )
+        violation = self._build_violation(reason, expected, about)
+        violation = replace(violation, hint=hint, is_timeout=is_timeout)
         self._runner.is_silent = False  # The failure is reported even inside `told_as`.
         first_line = _to_clause(reason).splitlines()[0]
         self._runner.report_step(_to_clause(f"but {first_line}"), is_failure=True)
@@ -298,6 +291,21 @@ class Stage:
         tested*. Use `reach` instead if the case should keep its points.
         """
         self._runner.stop(idle=_to_clause(reason))
+
+    def expose(self, reason: str, expected: str, about: SubjectSource = ()) -> None:
+        """Declare that the student's input has broken the provided algorithm, as the task demands.
+
+        If the case passes, its report shows this run with that violation. The arguments are those
+        of `fail`, but they describe what the algorithm has done wrong.
+        """
+        violation = self._build_violation(reason, expected, about)
+        self._runner.exposed = replace(violation, at_end=True)
+
+    def _build_violation(self, reason: str, expected: str, about: SubjectSource) -> Violation:
+        expected = _to_clause(expected)
+        subjects = about(self.devices) if callable(about) else about
+        sentence = f"{expected[0].upper()}{expected[1:]}."
+        return Violation(STORY, sentence, reason, about=as_subjects(subjects))
 
     def _resolve_text(self, text: TextSource) -> str:
         return text(self.devices) if callable(text) else text
@@ -504,6 +512,15 @@ class Stage:
             yield
         finally:
             self._runner.is_silent = was_silent
+
+    def explain(self, step: str, effect: str) -> None:
+        """Say what a step has done, once it is over, as in
+        `story.explain("a delay of 4 s", "device 0 has 7")`.
+
+        If the story fails or calls `expose`, the report lists these steps in place of the turns of
+        the devices and their code. Use it where the student writes the steps, not the algorithm.
+        """
+        self._runner.explain_step(step, effect)
 
     def show(self, illustration: Callable[[Devices], str]) -> None:
         """Add the text `illustration(devices)`, such as a table, to the report of a failure.

@@ -33,7 +33,7 @@ from emulators.execution.properties.mistakes import (
 from emulators.execution.properties.violation import Violation
 from emulators.support.base.source_locations import location_of_frame
 from emulators.support.base.time_units import seconds
-from emulators.teaching.grading.stories.situations import StoryFault, StoryStep
+from emulators.teaching.grading.stories.situations import ExplainedStep, StoryFault, StoryStep
 
 STORY = "story"
 """The name of a story among the checks of its run."""
@@ -62,6 +62,8 @@ class StoryRunner(Adversary):
         # The results of the story.
         self.violation: Violation | None = None
         """What the story has found wrong."""
+        self.exposed: Violation | None = None
+        """The violation that the student was asked to bring about, if the story has found it."""
         self.idle_reason = ""
         """Why the story had nothing to check, if it has said so."""
         self.is_complete = False
@@ -89,6 +91,7 @@ class StoryRunner(Adversary):
         self.illustration: Callable[[list[Device]], str] = lambda devices: ""
         self._illustration_text = ""
         self._steps: list[StoryStep] = []
+        self.explained_steps: list[ExplainedStep] = []
 
         # The state of the coroutine.
         self.is_in_condition = False
@@ -254,6 +257,10 @@ class StoryRunner(Adversary):
         if not self.is_silent:
             time = round(seconds(self.run.scheduler.now), 2)
             self._steps.append(StoryStep(time, words, is_failure))
+
+    def explain_step(self, text: str, effect: str) -> None:
+        """Add a step that has just ended to those that explain the run."""
+        self.explained_steps.append(ExplainedStep(text, effect, self.run.scheduler.now))
 
     def stop(self, violation: Violation | None = None, idle: str = "") -> NoReturn:
         """End the story and its run at once, by raising `Killed`.

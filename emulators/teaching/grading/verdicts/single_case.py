@@ -164,7 +164,7 @@ def _test_once(case: Case, submission: Submission) -> Verdict:
         notes = _list_notes_on_pass(verdict.case, submission)
         verdict = replace(verdict, notes=(*notes, *_warn_of_idle_faults(case, submission)))
     if verdict.outcome in (Outcome.PASSED, Outcome.FAILED):
-        verdict = replace(verdict, looked_at=str(coverage))
+        verdict = replace(verdict, looked_at=coverage.describe(verdict.has_full_points))
     return verdict
 
 
@@ -228,6 +228,9 @@ def _call_case(case: Case, submission: Submission) -> Verdict:
 
     if broken_rule := submission.coverage.rules.broken:
         return _build_rule_verdict(case, broken_rule, submission.coverage.rules.excuse)
+    if submission.coverage.exposed is not None:
+        violation, show_run = submission.coverage.exposed
+        return Verdict(case, Outcome.PASSED, happened=violation.reason, evidence=show_run())
     return Verdict(case, Outcome.PASSED)
 
 

@@ -26,12 +26,13 @@ class Verdict:
     case: Case
     outcome: Outcome
     happened: str = ""
-    """What went wrong, or why the case was not tested."""
+    """What went wrong, why the case was not tested, or what a counterexample has exposed."""
     expected: str = ""
     """A sentence that says what should have happened."""
     hint: str = ""
     """What the student should look at."""
     evidence: Evidence | None = None
+    """The run that has failed. For a pass, it is the student's counterexample, if there is one."""
     details: tuple[str, ...] = field(default=(), repr=False)
     """Further lines for the report."""
     seconds: float = field(default=0.0, compare=False)
@@ -118,7 +119,9 @@ class Verdict:
 
     @property
     def why(self) -> Why | None:
-        """The explanation of a failed case, with the lines of the program that its report shows."""
+        """The explanation of a failure or a counterexample, with the lines that a report shows."""
+        if self.outcome is Outcome.PASSED:
+            return self._traced_explanation
         if self.outcome is not Outcome.FAILED:
             return None
         return add_fallback_line(self._traced_explanation, self.place)

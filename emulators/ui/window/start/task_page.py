@@ -206,7 +206,8 @@ class TaskPage(QScrollArea):
                 continue
             if result.state in _STATES_BY_URGENCY:
                 priorities[name] = (work.is_stale(name), _STATES_BY_URGENCY.index(result.state))
-            elif result.state == "passed" and result.hint:  # such as a warning about the sandbox
+            elif result.state == "passed" and (result.hint or name in work.explanations):
+                # It has a warning, such as one about the sandbox, or the student's counterexample.
                 priorities[name] = (work.is_stale(name), len(_STATES_BY_URGENCY))
         return min(priorities, key=lambda name: priorities[name], default="")
 

@@ -271,8 +271,9 @@ class WindowLayout(QWidget):
         self._update_status_row(work)
 
         has_exercise = bool(work.lecture.file)
-        for button in (*self._run_buttons, self.edit_button):
-            button.setEnabled(has_exercise)
+        self.edit_button.setEnabled(has_exercise)
+        for button in self._run_buttons:  # Only grading follows a counterexample.
+            button.setEnabled(has_exercise and not work.task.is_counterexample)
         self.check_button.setEnabled(bool(work.task.cases))
         self.check_all_button.setEnabled(bool(work.outline.cases))
         self.watch_button.setVisible(self.course.has_captioned_run(work.lecture.number))

@@ -412,11 +412,12 @@ def _completes_violation(end: Step, verdict: RunVerdict) -> bool:
     """Return whether the last events of the run have caused its failure.
 
     The failure must lie in the final step, and some property must have been violated by an event
-    rather than by the check at the end.
+    rather than by the check at the end, or by a test case that names no event or attribute.
     """
     if end.failure is None or end.failure.step != end.number:
         return False
+    violations = [judgement.violation for judgement in verdict.judgements if judgement.violation]
     return any(
-        judgement.violation is not None and not judgement.violation.at_end
-        for judgement in verdict.judgements
+        not violation.at_end and (violation.events or violation.changed is not None)
+        for violation in violations
     )

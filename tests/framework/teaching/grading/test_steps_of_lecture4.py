@@ -14,6 +14,8 @@ pytestmark = pytest.mark.content
 
 CASE = "your_steps_break_hasty"
 WEAK_STEPS = 'STEPS = [("ask", 1)]\n'
+BREAKING_STEPS = """STEPS = [("hold", 1, 2), ("ask", 1), ("ask", 0), ("hold", 0, 2), ("ask", 2),
+    ("ask", 1), ("release", 1, 2), ("release", 0, 2)]"""
 
 
 def write(folder, code):
@@ -22,8 +24,8 @@ def write(folder, code):
     return folder
 
 
-def grade(folder, **options):
-    grader = judging(4, folder, evidence=False, **options)
+def grade(folder, evidence=False, **options):
+    grader = judging(4, folder, evidence=evidence, pages=False, **options)
     return grader.grade(grader.cases[CASE])
 
 
@@ -56,6 +58,32 @@ def test_wrong_steps_fail_with_their_reason(steps, reason, tmp_path):
     verdict = grade(write(tmp_path, f"STEPS = {steps}"))
     assert verdict.outcome is Outcome.FAILED
     assert reason in verdict.happened
+
+
+def test_each_step_is_explained_with_the_state_after_it(tmp_path):
+    steps = '[("hold", 1, 2), ("ask", 1), ("hold", 1, 0), ("ask", 0), ("release", 1, 2)]'
+    why = grade(write(tmp_path, f"STEPS = {steps}"), evidence=True).why
+    assert why.lines == ()
+    assert [(step.text, step.effect) for step in why.steps] == [
+        ("('hold', 1, 2)", "_rn = [0,0,0] [0,0,0] [0,0,0], token at 0"),
+        ("('ask', 1)", "_rn = [0,1,0] [0,1,0] [0,0,0], token at 1"),
+        ("('hold', 1, 0)", "_rn = [0,1,0] [0,1,0] [0,0,0], token at 1"),
+        ("('ask', 0)", "_rn = [1,1,0] [1,1,0] [1,0,0], token in transit; 0 waits"),
+        ("('release', 1, 2)", "_rn = [1,1,0] [1,1,0] [1,1,0], token in transit; 0 waits"),
+        ("hold 1 to 0 ends", "_rn = [1,1,0] [1,1,0] [1,1,0], token at 0"),
+    ]
+
+
+def test_an_impossible_step_is_the_last_one_explained(tmp_path):
+    steps = '[("ask", 1), ("release", 1, 2), ("ask", 2)]'
+    why = grade(write(tmp_path, f"STEPS = {steps}"), evidence=True).why
+    assert [step.text for step in why.steps] == ["('ask', 1)", "('release', 1, 2)"]
+
+
+def test_an_exception_is_explained_by_its_code(tmp_path):
+    edit = "class Hasty(Careful):\n    def handle_request(self, message): 1 / 0"
+    why = grade(write(tmp_path, f'STEPS = [("ask", 0), ("ask", 1)]\n{edit}'), evidence=True).why
+    assert "1 / 0" in why.lines[-1].code
 
 
 @pytest.mark.parametrize(
@@ -104,6 +132,28 @@ def test_report_of_weak_steps_replays_their_run(tmp_path, monkeypatch):
     words = shlex.split(line)
     replay = command(*words[words.index("--replay") : words.index("--gui")])
     assert "Hasty survives your steps" in replay.out
+
+
+@pytest.mark.slow
+def test_report_of_a_pass_replays_the_violation(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    report = command("grade", "--lecture=4", "--exercises", SOLUTIONS, "--algorithm=SuzukiKasami")
+    assert report.status == 0
+    assert report.out.count("_rn = ") == 8
+    replay = command("--replay", *tmp_path.glob("grading/*.jsonl"), "--exercises", SOLUTIONS)
+    assert replay.status == 1
+    assert "device 1 of Hasty asks, but never enters" in replay.out
+
+
+@pytest.mark.slow
+def test_class_report_of_a_pass_has_the_steps(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    folder = tmp_path / "class" / "ida"
+    folder.mkdir(parents=True)
+    write(folder, BREAKING_STEPS)
+    command("grade", "--lecture=4", "--submissions=class", "--gradebook=grades.csv")
+    page = (tmp_path / "grades.results" / "ida.html").read_text(encoding="utf-8")
+    assert "token at 2; 1 waits" in page
 
 
 @pytest.mark.slow

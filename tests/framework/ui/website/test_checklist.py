@@ -327,3 +327,36 @@ def test_a_line_is_located_by_a_python_that_has_not_checked_the_program(course):
     Path(FILE).write_text(PROGRAM.replace(LAST, "self.medium.receive()  # never checked"))
     located = ask(kind="locate", lecture=42, case="second")["located"]
     assert located["place"] == {"file": FILE, "line": 9}
+
+
+def check_steps(exercises, steps):
+    template = (ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
+    (exercises / "exercise4.py").write_text(f"{template}\nSTEPS = {steps}\n", encoding="utf-8")
+    return check("your_steps_break_hasty", lecture=4)
+
+
+@pytest.mark.slow
+def test_longest_counterexample_is_shown_whole_with_its_violation(exercises):
+    steps = [("ask", 1), ("ask", 0)] * 11
+    steps += [("hold", 1, 2), ("ask", 1), ("ask", 0), ("hold", 0, 2), ("ask", 2), ("ask", 1)]
+    steps += [("release", 1, 2), ("release", 0, 2)]
+    checked = check_steps(exercises, steps)
+    shown = story({"run": checked.run})
+    assert checked.verdict["tone"] == "good"
+    assert (shown.title, shown.steps[0].number, shown.omits_events) == ("Hasty", 0, False)
+    assert shown.steps[-1].verdict == "Device 1 of Hasty asks, but never enters"
+    explained_steps = data_of({"run": checked.run})["why"]["steps"]
+    assert len(explained_steps) == 30
+    assert explained_steps[-1]["step"] == shown.steps[-2].number
+
+
+@pytest.mark.slow
+def test_impossible_step_is_not_blamed_on_the_last_event(exercises):
+    checked = check_steps(exercises, [("ask", 1), ("release", 1, 2)])
+    end = story(checked.results["your_steps_break_hasty"]).steps[-1]
+    assert "critical section" not in str(end.sentence)
+
+
+@pytest.mark.slow
+def test_missing_counterexample_has_no_run(exercises):
+    assert check_steps(exercises, []).run is None

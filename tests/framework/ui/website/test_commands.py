@@ -114,6 +114,7 @@ def test_a_long_run_is_judged_whole_and_drawn_in_part(monkeypatch):
     outcome = do(PING_PONG)
     assert (said(outcome)[0], len(story(outcome).rows)) == ("good", 4)
     assert "later events are omitted" in story(outcome).steps[-1].detail
+    assert story(outcome).omits_events
 
 
 @pytest.mark.slow

@@ -23,7 +23,7 @@ from emulators.ui.window.start.start_window import StartWindow
 from emulators.ui.window.widgets.user_settings import open_settings
 from emulators.views.explanation.answer import Why, WhyStep
 from emulators.views.export.captioned_run import load_captioned_run
-from tests.framework.command_line import command, course_on_paper
+from tests.framework.command_line import ROOT, command, course_on_paper
 from tests.framework.ui.window.window_helpers import TALK, config, settled, wait
 
 
@@ -385,3 +385,18 @@ def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
     start = StartWindow()
     assert start.algorithm.currentText() != "Server"
     assert start.build_arguments()[4:] == ["--type", "async"]
+
+
+@pytest.mark.slow
+def test_a_counterexample_is_only_graded_and_its_run_is_offered(start):
+    start.set_folder(ROOT / "tests" / "solutions")
+    start.lectures.setCurrentRow(4)
+    start.choose_task(6)
+    assert not start.start_button.isEnabled()
+    start.check()
+    card = start.page.cards["your_steps_break_hasty"]
+    wait(lambda: card.content.has_recording)
+    assert card.is_unfolded
+    assert len(card.content.why.steps) == 8
+    start.choose_task(0)
+    assert start.start_button.isEnabled()

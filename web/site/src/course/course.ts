@@ -103,6 +103,8 @@ export interface Task {
   line: number;
   /** The points of the task, or of its steps, that are marked by hand. */
   hand_points: number;
+  /** Whether the student writes only an input for a provided algorithm, which grading follows. */
+  is_counterexample: boolean;
 }
 
 /** A case of a lecture's test suite. */

@@ -67,6 +67,8 @@ const SLOW_ANSWER_MS = 1500;
 export class RunController {
   /** This is undefined until the editor has loaded and shows the current lecture's program. */
   codeCard: CodeCard | undefined;
+  /** Whether the editor scrolls to the code of each step. It always does to a failure or a click. */
+  followsRunInEditor = true;
   /** This is null in a browser that cannot run Python. */
   readonly #python: PythonClient | null = null;
   readonly #log = new OutputLog();
@@ -331,7 +333,10 @@ export class RunController {
   #followPlayer(stepMarks: CodeMark[], isChosen: boolean): void {
     if (isChosen) this.codeCard?.reveal();
     if (this.#currentRun) {
-      const marks = stepMarks.length > 0 ? stepMarks : this.#fallbackMarks;
+      let marks = stepMarks.length > 0 ? stepMarks : this.#fallbackMarks;
+      if (!this.followsRunInEditor && !isChosen) {
+        marks = marks.map((mark) => ({ ...mark, isPassive: !mark.isFailure }));
+      }
       const scrollToLocated = this.#isAwaitingFirstStep;
       this.#showMarks(marks, this.#currentRun.program, { scrollToLocated });
     }

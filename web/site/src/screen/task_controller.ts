@@ -11,7 +11,7 @@ import { capitalize, toSentence } from "../phrases.js";
 import type { CaseResult, LineSearchResult, Outcome, Run, Verdict } from "../python/messages.js";
 import type { ProgramSnapshot } from "../work/program_snapshot.js";
 import type { CodeMark } from "./code_card.js";
-import { revealRun } from "./panes.js";
+import { closeDrawers, revealRun } from "./panes.js";
 import { LectureProgress } from "./progress.js";
 import {
   type Advice,
@@ -108,7 +108,11 @@ export class TaskController {
     });
     const hasCases = task.cases.length > 0;
     getElement("main").textContent = hasCases ? COMMANDS.grade : COMMANDS.run;
-    getElement("go").hidden = !hasCases;
+    // An ordinary run would ignore a counterexample.
+    getElement("go").hidden = !hasCases || task.is_counterexample;
+    getElement("run-menu").hidden = task.is_counterexample;
+    if (task.is_counterexample) closeDrawers();
+    this.runs.followsRunInEditor = !task.is_counterexample;
     hideFollowUp();
     this.refresh();
     this.onSelectTask(task);
@@ -317,6 +321,7 @@ export class TaskController {
     }
 
     if (result.state === "passed") {
+      if (result.run) this.#showCounterexample(result.run, gradedCase.program);
       this.#reportPass(caseName, gradedCase);
       return;
     }
@@ -334,6 +339,17 @@ export class TaskController {
       this.#reportProblem(caseName, gradedCase, playerNote);
       this.#offerLineSearch(caseName);
     }
+  }
+
+  /** Play the run with which the student has broken an algorithm. */
+  #showCounterexample(run: Run, program: ProgramSnapshot): void {
+    this.runs.showResult({
+      run,
+      program,
+      verdictMark: null,
+      verdictShowsFailure: false,
+      verdictText: "",
+    });
   }
 
   /** Say in the report that a case has passed, and which runs were tried for it. */
