@@ -53,16 +53,13 @@ class HandoutChanges(NamedTuple):
 # -- what a folder holds
 
 
-def read_handout_lectures(folder: Path) -> list[int] | None:
-    """Return the lectures of the handout in a folder, or None if it holds no finished handout."""
-    settings = _read_as_handed_out(folder, COURSE_SETTINGS_FILE)
-    if settings is None:
-        return None
-    # Every release has written this line in the same way.
+def read_handout_lectures(folder: Path) -> list[int]:
+    """Return the lectures of the handout in a folder. There are none unless it was finished."""
+    settings = _read_as_handed_out(folder, COURSE_SETTINGS_FILE) or b""
+    # Every release has written this line in the same way. `plan_changes` refuses to overwrite
+    # settings that are somebody else's.
     match = re.search(rb"(?m)^lectures = \[(\d+(?:, \d+)*)\]", settings)
-    if match is None:
-        raise UsageError(f"cannot tell which lectures {folder} has; name them with --lectures")
-    return [int(number) for number in match[1].split(b",")]
+    return [int(number) for number in match[1].split(b",")] if match else []
 
 
 def check_audience(folder: Path, with_hidden: bool) -> None:

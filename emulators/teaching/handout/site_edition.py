@@ -118,17 +118,15 @@ def check_folder(folder: Path) -> None:
         raise UsageError(f"{folder} contains other files; name a new folder")
 
 
-def read_site_lectures(folder: Path) -> list[int] | None:
-    """Return the lectures of the site in a folder, or None if it holds no finished site."""
+def read_site_lectures(folder: Path) -> list[int]:
+    """Return the lectures of the site in a folder. There are none unless it was finished."""
     course_file = folder / _COURSE_FILE
     if not course_file.is_file() or course_file.stat().st_size == 0:
-        return None
+        return []
     try:
         return [int(entry["number"]) for entry in json.loads(course_file.read_bytes())["lectures"]]
     except OSError, ValueError, LookupError, TypeError:
-        raise UsageError(
-            f"cannot tell which lectures {folder} has; name them with --lectures"
-        ) from None
+        raise UsageError(f"{course_file} is damaged: restore it, or name a new folder") from None
 
 
 def write_edition(folder: Path, files: Mapping[str, bytes]) -> None:

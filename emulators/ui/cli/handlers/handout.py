@@ -22,7 +22,7 @@ from emulators.teaching.handout.student_files import collect_student_files
 from emulators.teaching.handout.suite_checks import check_own_solutions, find_weak_cases
 from emulators.teaching.handout.template_points import check_templates_are_unsolved
 from emulators.ui.cli.options.chosen_lectures import (
-    add_lectures_option,
+    add_lecture_options,
     format_lectures,
     select_lectures,
 )
@@ -39,8 +39,7 @@ def main(arguments: list[str]) -> int:
     try:
         check_location(folder)
         check_audience(folder, options.with_hidden_cases)
-        current_numbers = None if options.lectures else read_handout_lectures(folder)
-        numbers = select_lectures(options.lectures, current_numbers)
+        numbers = select_lectures(options.lectures, options.withdraw, read_handout_lectures(folder))
         with Progress("Collecting the files for students"):
             files, warnings = collect_student_files(numbers, options.with_hidden_cases)
         for number in numbers:
@@ -84,7 +83,7 @@ def _build_parser() -> CommandParser:
         metavar="DIR",
         help="a new folder, or an earlier handout to update",
     )
-    add_lectures_option(parser)
+    add_lecture_options(parser)
     parser.add_argument(
         "--with-hidden-cases",
         action="store_true",

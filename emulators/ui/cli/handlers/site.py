@@ -31,7 +31,7 @@ from emulators.teaching.handout.student_files import collect_student_files
 from emulators.teaching.handout.suite_checks import check_own_solutions
 from emulators.teaching.handout.template_points import check_templates_are_unsolved
 from emulators.ui.cli.options.chosen_lectures import (
-    add_lectures_option,
+    add_lecture_options,
     format_lectures,
     select_lectures,
 )
@@ -47,15 +47,14 @@ def main(arguments: list[str]) -> int:
     with temporary_folder() as scratch_folder:
         folder: Path = options.folder or scratch_folder / "site"
         check_folder(folder)
-        current_numbers = None if options.lectures else read_site_lectures(folder)
-        numbers = select_lectures(options.lectures, current_numbers)
+        numbers = select_lectures(options.lectures, options.withdraw, read_site_lectures(folder))
         try:
             byte_count = write_site(folder, numbers)
         except OSError as error:
             failed_path = error.filename or folder
             raise UsageError(f"cannot write {failed_path}: {error.strerror or error}") from None
         megabytes = byte_count / 1e6
-        contents = f"{format_lectures(numbers)}, {megabytes:.1f} MB for any web server"
+        contents = f"{format_lectures(numbers)} ({megabytes:.1f} MB, for any web server)"
         print_unless_quiet(options, f"The course is in {folder.resolve()}: {contents}")
         for number in numbers:
             warn_of_outdated_copy(number)
@@ -75,7 +74,7 @@ def _build_parser() -> CommandParser:
     parser.add_argument(
         "folder", type=path, nargs="?", metavar="FOLDER", help="the folder to write the site to"
     )
-    add_lectures_option(parser)
+    add_lecture_options(parser)
     parser.add_argument(
         "--open",
         action="store_true",
@@ -87,7 +86,7 @@ def _build_parser() -> CommandParser:
 def write_site(folder: Path, numbers: Sequence[int] | None = None) -> int:
     """Write the site for the lectures in `numbers`, or for all. Return its size in bytes."""
     if not numbers:
-        numbers = select_lectures(ranges=None)
+        numbers = select_lectures()
     with Progress("Collecting the files for students"):
         student_files, warnings = collect_student_files(numbers)
     check_templates_are_unsolved(student_files)

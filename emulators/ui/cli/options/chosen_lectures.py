@@ -1,9 +1,10 @@
-"""The option ``--lectures``, which selects the part of a course that is handed out."""
+"""The options ``--lectures`` and ``--withdraw``, which select what of a course is handed out."""
 
 from __future__ import annotations
 
 import argparse
 import re
+from collections.abc import Collection, Sequence
 
 from emulators.execution.course.catalog import current_course
 from emulators.support.base.usage_error import UsageError, warn
@@ -11,17 +12,16 @@ from emulators.support.bootstrap.course_folders import COURSE_SETTINGS_FILE
 from emulators.ui.cli.options.parser import CommandParser
 
 
-def add_lectures_option(parser: CommandParser) -> None:
-    """Add ``--lectures`` to the options of a command."""
-    parser.add_argument(
-        "--lectures",
-        type=_parse_ranges,
-        metavar="LIST",
-        help=(
-            "include only these lectures, as in 0-4,7 (default: those that the folder has, or all "
-            "for a new folder)"
-        ),
-    )
+def add_lecture_options(parser: CommandParser) -> None:
+    """Add ``--lectures`` and ``--withdraw`` to the options of a command."""
+    help_texts = {
+        "--lectures": "add these lectures, as in 0-4,7 (default: all for a new folder, else none)",
+        "--withdraw": "remove these lectures from the folder",
+    }
+    for flag, text in help_texts.items():
+        parser.add_argument(
+            flag, type=_parse_ranges, action="extend", default=[], metavar="LIST", help=text
+        )
 
 
 def _parse_ranges(text: str) -> list[range]:
@@ -40,39 +40,44 @@ def _parse_ranges(text: str) -> list[range]:
     return ranges
 
 
-def select_lectures(ranges: list[range] | None, current: list[int] | None = None) -> list[int]:
-    """Return the numbers of the course's lectures that are in `ranges`.
+def select_lectures(
+    added: Sequence[range] = (), withdrawn: Sequence[range] = (), current: Collection[int] = ()
+) -> list[int]:
+    """Return the lectures that a folder is to have: the `current` and `added`, less `withdrawn`.
 
-    Without `ranges`, these are the `current` lectures of the folder, or all if it has none.
-
-    Raises `UsageError` if a range contains no lecture, or if the course has none. Warns of
-    lectures in `ranges` that exist, but are not in the course.
+    A folder that has no lectures, and for which none are named, gets all. Raises `UsageError`.
     """
     course = current_course()
-    if not ranges and current:
-        if unknown := [number for number in current if number not in course]:
-            raise UsageError(
-                f"the folder has {format_lectures(unknown)}, but this course does not; name the "
-                "right course with --course, or other lectures with --lectures"
-            )
-        return [number for number in course if number in current]
-    if not ranges:
-        if not course:
-            raise UsageError("this course has no lectures")
-        return list(course)
-
-    selected_numbers = set()
-    for span in ranges:
-        numbers = [number for number in course if number in span]
-        if not numbers:
+    if not course:
+        raise UsageError("this course has no lectures")
+    for span in added:
+        if not any(number in span for number in course):
             course.lecture(span.start)  # raises the error that lists the available lectures
-        selected_numbers.update(numbers)
-    omitted = [
-        number for number in course.omitted_numbers if any(number in span for span in ranges)
-    ]
+    for span in withdrawn:  # It may be gone from the folder, so that a command can be repeated.
+        if not any(number in span for number in [*current, *course, *course.omitted_numbers]):
+            course.lecture(span.start)
+
+    numbers = {*current, *_filter_by_ranges(course, added)} or set(course)
+    numbers -= set(_filter_by_ranges(numbers, withdrawn))
+    if dropped := sorted(numbers.difference(course)):
+        remedy = "name the right course with --course"
+        if set(dropped) <= set(course.omitted_numbers):
+            remedy = f"add that to {COURSE_SETTINGS_FILE} again"
+        raise UsageError(
+            f"the folder has {format_lectures(dropped)}, but this course does not; {remedy}, or "
+            f"add --withdraw {','.join(map(str, dropped))}"
+        )
+    if not numbers:
+        raise UsageError("--withdraw would leave no lecture; add another with --lectures")
+
+    omitted = _filter_by_ranges(course.omitted_numbers, added)
     if omitted:
         warn(f"{format_lectures(omitted)} will be missing: not listed in {COURSE_SETTINGS_FILE}")
-    return [number for number in course if number in selected_numbers]
+    return [number for number in course if number in numbers]
+
+
+def _filter_by_ranges(numbers: Collection[int], ranges: Sequence[range]) -> list[int]:
+    return [number for number in numbers if any(number in span for span in ranges)]
 
 
 def format_lectures(numbers: list[int]) -> str:

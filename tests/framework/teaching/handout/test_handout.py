@@ -309,6 +309,15 @@ def test_a_rerun_keeps_the_lectures_of_the_folder(lost_file, out):
 
 
 @slow
+@pytest.mark.parametrize("options", [[], ["--with-hidden-cases"]])
+def test_lectures_are_added_to_those_of_the_folder(options, out):
+    hand_out(out, "--lectures", 1, *options)
+    names = files_in(out).keys()
+    assert ": lectures 1, 7\n" in command("handout", out, "--lectures", 7, *options).out
+    assert files_in(out).keys() > {*names, "docs/lectures/07.md"}
+
+
+@slow
 def test_a_rerun_with_another_course_is_refused(out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", "0,44")
     assert "the folder has lecture 44" in refusal("handout", out)
@@ -370,7 +379,7 @@ def test_writing_again_withdraws_files_and_keeps_those_of_others(out):
     append(out / "notes.txt", "mine")
     append(out / "tests/lectures/__pycache__/test_lecture43.cpython-311.pyc", "compiled")
     append(out / ".gitignore", "# mine")
-    assert "has been left as it is" in hand_out(out, "--course", OWN_COURSE, "--lectures", 44)
+    assert "has been left as it is" in hand_out(out, "--course", OWN_COURSE, "--withdraw", 43)
     files = files_in(out)
     assert [name for name in files if "43" in name] == []
     assert not (out / "data").exists()
@@ -384,7 +393,8 @@ def test_nothing_is_written_where_work_would_be_lost(name, out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", 44)
     append(out / name, "# mine")
     before = files_in(out)
-    assert name in refusal("handout", out, "--course", OWN_COURSE, "--lectures", 0)
+    options = ("--course", OWN_COURSE, "--lectures", 0, "--withdraw", 44)
+    assert name in refusal("handout", out, *options)
     assert files_in(out) == before
 
 
@@ -401,8 +411,9 @@ def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
     hand_out(out, "--course", OWN_COURSE, "--lectures", 42)
     mine = shutil.copytree(out, tmp_path / "mine")
     append(mine / "exercises/exercise42.py", "# mine\n")
-    hand_out(out, "--course", OWN_COURSE, "--lectures", "42,43")
+    hand_out(out, "--course", OWN_COURSE, "--lectures", 43)
     typed_in(mine, RUNNER, "new", "--update", "--from", out)
+    assert " points" in typed_in(mine, RUNNER, "grade", "--lecture", 42, status=1)
     assert "0 of 1 points" in typed_in(mine, RUNNER, "grade", "--lecture", 43, status=1)
     assert (mine / "exercises/exercise42.py").read_text("utf-8").endswith("# mine\n")
 
@@ -417,6 +428,8 @@ def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
         ([ROOT, "--lectures", "0"], "contains the course"),
         (["new", "--lectures", "4-2"], "not a list of lectures"),
         (["new", "--lectures", "0,99"], "there is no lecture 99"),
+        (["new", "--withdraw", "99"], "there is no lecture 99"),
+        (["new", "--lectures", "1", "--withdraw", "1"], "would leave no lecture"),
     ],
 )
 def test_wrong_input_is_told_in_one_line(arguments, told, tmp_path, monkeypatch):
@@ -424,6 +437,26 @@ def test_wrong_input_is_told_in_one_line(arguments, told, tmp_path, monkeypatch)
     append(tmp_path / "taken/mine.txt", "mine")
     assert told in refusal("handout", *arguments)
     assert files_in(tmp_path) == {"taken/mine.txt": b"mine"}
+
+
+@pytest.mark.parametrize(
+    ("current", "added", "withdrawn", "expected"),
+    [
+        ([42], [range(43, 44)], [], [42, 43]),
+        ([42, 43], [], [range(42, 43)], [43]),
+        ([43], [], [range(42, 43)], [43]),
+        ([], [range(42, 45)], [range(43, 44)], [42, 44]),
+        ([1, 42, 99], [], [range(1, 2), range(99, 100)], [42]),
+    ],
+)
+def test_selection_adds_and_then_withdraws(current, added, withdrawn, expected):
+    with using_course(OWN_COURSE):
+        assert select_lectures(added, withdrawn, current) == expected
+
+
+def test_lecture_that_the_course_has_dropped_must_be_withdrawn():
+    with using_course(OWN_COURSE), pytest.raises(UsageError, match=r"--withdraw 1$"):
+        select_lectures([range(42, 43)], current=[0, 1])
 
 
 def test_a_lecture_that_the_course_leaves_out_gets_a_warning(capsys):

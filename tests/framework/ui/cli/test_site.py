@@ -78,6 +78,18 @@ def test_a_rerun_keeps_the_lectures_of_the_site(written):
 
 
 @pytest.mark.slow
+def test_lectures_are_added_to_those_of_the_site(written):
+    written("--lectures", 1)
+    course = json.loads(written("--lectures", 7)["course.json"])
+    assert [lecture["number"] for lecture in course["lectures"]] == [1, 7]
+
+
+def test_site_whose_lectures_cannot_be_read_is_left_alone(tmp_path):
+    write_edition(tmp_path, {"lectures/0.json": b"0", "course.json": b"{"})
+    assert "course.json is damaged" in refusal("site", tmp_path, "--lectures", 7)
+
+
+@pytest.mark.slow
 def test_a_solved_template_is_refused_before_a_site_is_written(tmp_path):
     course = own_course(tmp_path / "own")
     shutil.copy(course / "tests/solutions/exercise42.py", course / "exercises")
@@ -126,7 +138,7 @@ def test_the_site_of_an_outside_course_has_its_lectures_without_hidden_cases(wri
 def test_writing_again_withdraws_pictures_and_keeps_files_of_others(written, tmp_path):
     assert "pictures/docs/lectures/pictures/run-01.svg" in written("--lectures", "0,1")
     (tmp_path / "site" / "CNAME").write_text("mine")
-    files = written("--lectures", 3)
+    files = written("--lectures", 3, "--withdraw", "0-1")
     pictures = {name.rpartition("/")[2] for name in files if name.startswith("pictures/")}
     assert {name for name in pictures if name.startswith("run-")} == {"run-03.svg"}
     assert pictures >= {"clock_exercise.svg", "site.png"}
@@ -144,11 +156,12 @@ def test_a_mistake_in_the_controls_of_a_lecture_is_one_line(tmp_path):
 def test_writing_over_a_site_of_the_release_removes_only_what_was_its_own(written, tmp_path):
     obsolete = ["example.html", "pyodide.mjs", "pyodide.asm.mjs", "pictures/lectures/old.svg"]
     own = ["CNAME", "slides/1.html", "pictures/teacher.png"]
+    lecture = {"number": 0, "text": "![](pictures/lectures/old.svg)"}
     site = tmp_path / "site"
     for name in obsolete + own:
         (site / name).parent.mkdir(parents=True, exist_ok=True)
         (site / name).write_text("earlier")
-    (site / "course.json").write_text('{"text": "![](pictures/lectures/old.svg)"}')
+    (site / "course.json").write_text(json.dumps({"lectures": [lecture]}))
     (site / "files.json").write_text(json.dumps(["./", *obsolete, *own]))
     files = written("--lectures", 0)
     assert {name for name in files if files[name] == b"earlier"} == set(own)
