@@ -14,8 +14,8 @@ To follow one submission from its suite to its points, read these in order:
 - `verdicts` turns the `outcome` of a case into points.
 
 `parallel` spreads the cases over several cores, `pytest_hooks` runs them under pytest, `locating`
-searches for the faulty line, and `mutants` tests the suites themselves. `isolation` limits what a
-program may do, and `reports` shows the result. A whole class is the job of
+searches for the faulty line, and `mutants` tests the suites themselves. `reports` shows the result.
+What a program may do is limited by `emulators.execution.isolation`, and a whole class is the job of
 `emulators.teaching.classroom`.
 
 The suites of the lectures are in tests/lectures. The properties that they use are in

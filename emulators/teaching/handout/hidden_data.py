@@ -18,12 +18,12 @@ from emulators.engine.inspection.device_classes import find_algorithms
 from emulators.engine.stand_ins.output_capture import capture_output
 from emulators.execution.course.catalog import current_course
 from emulators.execution.course.templates.unedited import folder_for_copies
+from emulators.execution.isolation import audit_hook, working_folder
 from emulators.execution.workers.local import LocalPool
 from emulators.support.base.usage_error import UsageError
 from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.cases.suites import collect_cases, load_suite
 from emulators.teaching.grading.grader import Grader, prepare_data
-from emulators.teaching.grading.isolation import audit_hook, working_folder
 from emulators.teaching.grading.submission import Submission
 from emulators.teaching.handout.hidden_cases import remove_hidden_cases
 

@@ -27,6 +27,11 @@ from pathlib import Path
 from emulators.execution.course.catalog import BUILTIN_COURSE, Course, current_course
 from emulators.execution.course.earlier_templates import ORIGINAL
 from emulators.execution.course.templates.choice import UNDECLARED_TEMPLATE
+from emulators.execution.isolation.access_rules import find_package_folders
+from emulators.execution.isolation.working_folder import (
+    FOLDER_VARIABLES,
+    create_working_folder,
+)
 from emulators.execution.workers.pool import ClusterErrorText, Pool, ThreadPool
 from emulators.support.base.clock import run_up_to
 from emulators.support.base.clutter import find_paths
@@ -60,11 +65,6 @@ from emulators.teaching.classroom.batch.supervision import (
 )
 from emulators.teaching.classroom.batch.versions import choose_version
 from emulators.teaching.classroom.batch.worker_answer import read_answer, read_recordings
-from emulators.teaching.grading.isolation.access_rules import find_package_folders
-from emulators.teaching.grading.isolation.working_folder import (
-    FOLDER_VARIABLES,
-    create_working_folder,
-)
 from emulators.teaching.grading.outcome import Outcome
 from emulators.teaching.grading.verdicts.provided_changes import list_solution_edits
 

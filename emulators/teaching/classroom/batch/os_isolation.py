@@ -16,9 +16,9 @@ from functools import lru_cache
 from pathlib import Path
 
 from emulators.execution.course.catalog import BUILTIN_COURSE, Course
+from emulators.execution.isolation.access_rules import list_spoiler_paths
 from emulators.support.base.clock import run_up_to
 from emulators.teaching.classroom.batch.visible_files import list_course_paths, list_python_paths
-from emulators.teaching.grading.isolation.access_rules import list_spoiler_paths
 
 BUBBLEWRAP = "bubblewrap"
 NAMESPACES = "namespaces"

@@ -23,7 +23,7 @@ from operator import is_
 from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType
 from typing import Any
 
-from emulators.teaching.grading.isolation.access_rules import PROTECTED_STDLIB_MODULES
+from emulators.execution.isolation.access_rules import PROTECTED_STDLIB_MODULES
 
 _FRAMEWORK_PREFIXES = ("emulators.", "lectures.", "tests.lectures.")
 _CHECKER_PREFIXES = (

@@ -17,6 +17,7 @@ from emulators.execution.course.catalog import Course
 from emulators.execution.course.course_errors import SOLUTION_FOLDERS
 from emulators.execution.course.manifest import MANIFEST_NAME
 from emulators.execution.course.provided_exercises import list_provided_exercises
+from emulators.execution.isolation.access_rules import find_package_folders, list_data_paths
 from emulators.support.base.clutter import find_paths
 from emulators.support.base.usage_error import UsageError
 from emulators.support.bootstrap.course_folders import (
@@ -25,7 +26,6 @@ from emulators.support.bootstrap.course_folders import (
     SUITES_FOLDER,
 )
 from emulators.support.bootstrap.file_locations import PACKAGE_DIR
-from emulators.teaching.grading.isolation.access_rules import find_package_folders, list_data_paths
 
 _SYSTEM_PATHS = (
     "/etc/alternatives",

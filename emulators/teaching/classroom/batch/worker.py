@@ -35,6 +35,10 @@ from emulators.engine.simulation import watchdog
 from emulators.engine.stand_ins.recursion import cap_recursion_limit
 from emulators.execution.course.catalog import current_course
 from emulators.execution.course.used_files import FileUseTracker
+from emulators.execution.isolation.confinement import (
+    Confinement,
+    disable_unaudited_functions,
+)
 from emulators.support.base import clock
 from emulators.support.base.clock import wait_up_to
 from emulators.support.base.files import redirect_to_null
@@ -47,10 +51,6 @@ from emulators.teaching.classroom.batch.sandbox import MEGABYTE, ProcessLimits
 from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.grader import Grader
-from emulators.teaching.grading.isolation.confinement import (
-    Confinement,
-    disable_unaudited_functions,
-)
 from emulators.teaching.grading.outcome import FailureKind, Outcome
 from emulators.teaching.grading.reports.json_report import serialize_verdict
 from emulators.teaching.grading.submission import Submission

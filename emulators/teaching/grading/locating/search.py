@@ -18,13 +18,13 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from emulators.engine.inspection.source import decode_source_leniently
+from emulators.execution.isolation.local_confinement import Workspace, WorkspaceError
 from emulators.execution.runs.signal_handlers import handle_signals
 from emulators.support.base.phrases import listed, replace_unprintable
 from emulators.support.base.source_locations import display_path
 from emulators.support.bootstrap.progress import Progress
 from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.grader import Grader
-from emulators.teaching.grading.isolation.local_confinement import Workspace
 from emulators.teaching.grading.locating.candidates import (
     EditCandidate,
     find_student_lines,
@@ -37,7 +37,7 @@ from emulators.teaching.grading.locating.edit_checker import (
     Undecided,
 )
 from emulators.teaching.grading.locating.trials import SearchOver, TrialRunner
-from emulators.teaching.grading.outcome import CouldNotRun, NotPassed, Outcome
+from emulators.teaching.grading.outcome import NotPassed, Outcome
 from emulators.teaching.grading.reports.causes import group_by_cause
 from emulators.teaching.grading.verdicts.findings import (
     Findings,
@@ -105,7 +105,7 @@ def locate(grader: Grader, failures: Mapping[str, Collection[int]]) -> Findings:
             except NotPassed, SyntaxError, OSError:  # The report says why it cannot be read.
                 return Findings()
             return search.run(failures)
-    except CouldNotRun:  # The grade must not be lost for want of a temporary folder.
+    except WorkspaceError:  # The grade must not be lost for want of a temporary folder.
         return Findings(status="stopped")
     finally:
         # An aborted run may leave a redirection open, which puts a stale stream back when it is

@@ -16,6 +16,7 @@ from typing import Any, TypeVar
 
 from emulators.engine.stand_ins.debuggers import skipping_debuggers
 from emulators.engine.stand_ins.output_capture import capture_output
+from emulators.execution.isolation.local_confinement import Workspace
 from emulators.execution.runs.config import RunConfig
 from emulators.execution.runs.many_runs import optimized_for_many_runs
 from emulators.support.base.clock import running_time
@@ -26,7 +27,6 @@ from emulators.teaching.grading.execution.graded_run import GradedRun, Judgement
 from emulators.teaching.grading.execution.run_execution import BoundedText
 from emulators.teaching.grading.given_classes import BriefTest
 from emulators.teaching.grading.grader import Grader
-from emulators.teaching.grading.isolation.local_confinement import Workspace
 from emulators.teaching.grading.locating.edited_program import EditableProgram, RunMeter
 from emulators.teaching.grading.locating.edits import Edit
 from emulators.teaching.grading.outcome import Failed, sanitize_text

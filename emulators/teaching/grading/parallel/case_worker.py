@@ -23,6 +23,7 @@ from typing import Any, NoReturn
 from emulators.engine.stand_ins.loader import GRADED_MARKER
 from emulators.engine.stand_ins.output_capture import capture_output
 from emulators.execution.course.edited_lectures import replace_lecture_files
+from emulators.execution.isolation import access_rules, audit_hook
 from emulators.execution.workers.worker import current_worker
 from emulators.support.base.replaced_files import REPLACEMENTS
 from emulators.support.base.source_locations import is_framework_file, is_library_file
@@ -31,7 +32,6 @@ from emulators.support.bootstrap.required_packages import AUTO_INSTALLED_PACKAGE
 from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.grader import Grader
-from emulators.teaching.grading.isolation import access_rules, audit_hook
 from emulators.teaching.grading.outcome import Outcome
 
 _grader: Grader | None = None

@@ -24,6 +24,7 @@ from emulators.execution.course.catalog import current_course
 from emulators.execution.course.earlier_templates import earlier_templates
 from emulators.execution.course.edited_lectures import describe_edited_lectures
 from emulators.execution.course.templates.choice import describe_other_template
+from emulators.execution.isolation.local_confinement import Workspace, WorkspaceError
 from emulators.execution.properties.violation import Violation
 from emulators.execution.runs.many_runs import optimized_for_many_runs
 from emulators.execution.runs.shared_memory.detection import watch_shared_variables
@@ -38,7 +39,6 @@ from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.cases.pytest_marks import get_pytest_exceptions
 from emulators.teaching.grading.cases.suites import load_cases
 from emulators.teaching.grading.execution.builtin_checks import GENERAL_EXPECTATIONS
-from emulators.teaching.grading.isolation.local_confinement import Workspace
 from emulators.teaching.grading.outcome import (
     CouldNotRun,
     Failed,
@@ -84,6 +84,8 @@ def grade_case(case: Case, submission: Submission) -> Verdict:
             copy = replace(submission, folder=workspace.program, traces=True)
             with closing(workspace), workspace.confining():
                 verdict = grade_confined_case(case, copy)
+    except WorkspaceError as error:
+        return _build_verdict(case, CouldNotRun(str(error)))
     except CouldNotRun as error:
         return _build_verdict(case, error)
 
@@ -99,7 +101,7 @@ def grade_case(case: Case, submission: Submission) -> Verdict:
 
 
 def _trace_in_workspace(trace: Callable[[], Why], submission: Submission) -> Why:
-    with suppress(CouldNotRun):
+    with suppress(CouldNotRun, WorkspaceError):
         workspace = Workspace(submission.lecture, submission.folder)
         with closing(workspace), workspace.confining():
             return trace()

@@ -13,9 +13,9 @@ import psutil
 import pytest
 
 from emulators.api.suites import case
+from emulators.execution.isolation.local_confinement import Workspace
 from emulators.search.explore.device.fingerprint import fingerprint
 from emulators.teaching.grading.cases.case import get_cases
-from emulators.teaching.grading.isolation.local_confinement import Workspace
 from emulators.teaching.grading.outcome import Outcome
 from emulators.teaching.grading.verdicts.single_case import grade_confined_case
 from tests.framework.command_line import ROOT, command

@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from emulators.teaching.grading.isolation.program_copy import copy_program, set_copy_aside
+from emulators.execution.isolation.program_copy import copy_program, set_copy_aside
 
 
 def read_tree(folder):

@@ -148,7 +148,7 @@ def install(monkeypatch):
     """Return a function that gives the worker an installed module `library` with some source."""
 
     def installed(source, more=""):
-        code = f"""import os, emulators.teaching.grading.isolation.access_rules as rules
+        code = f"""import os, emulators.execution.isolation.access_rules as rules
 os.mkdir('../packages')
 sys.path.append(os.path.abspath('../packages'))
 rules.find_package_folders = lambda given=rules.find_package_folders(): [*given, sys.path[-1]]
@@ -188,7 +188,7 @@ def test_a_library_that_does_without_excuses_no_mistake(install):
 def test_ctypes_is_open_to_a_library_of_windows_only_while_it_is_imported(install):
     use = "ctypes.create_string_buffer(1)"
     allow = (
-        "import emulators.teaching.grading.isolation.confinement as hook\n"
+        "import emulators.execution.isolation.confinement as hook\n"
         "hook._ALLOWED_DURING_IMPORT = hook._ALLOWED_DURING_IMPORT or ('ctypes.',)"
     )
     install(f"{LIBRARY}{use}", allow)

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from emulators.execution.course.catalog import BUILTIN_COURSE, Course
+from emulators.execution.isolation.access_rules import find_outside_effect
 from emulators.teaching.classroom.batch.isolated_process import GradingJob, grade_in_isolation
 from emulators.teaching.classroom.batch.os_isolation import (
     BUBBLEWRAP,
@@ -26,7 +27,6 @@ from emulators.teaching.classroom.batch.supervision import WorkerExit, read_erro
 from emulators.teaching.classroom.batch.worker import STUCK_PREFIX
 from emulators.teaching.grading.cases.suite_files import SUITES
 from emulators.teaching.grading.cases.suites import load_cases
-from emulators.teaching.grading.isolation.access_rules import find_outside_effect
 from emulators.teaching.grading.mutants import MUTANTS, SOLUTIONS
 from tests.framework.command_line import ROOT
 from tests.framework.teaching.classroom.batch.cheating_submissions import (

@@ -26,6 +26,16 @@ from emulators.engine.stand_ins import loader
 from emulators.engine.stand_ins.threads import Thread
 from emulators.execution.course.catalog import current_course
 from emulators.execution.course.templates.unedited import folder_for_copies
+from emulators.execution.isolation import access_rules, audit_hook
+from emulators.execution.isolation.program_copy import (
+    copy_program,
+    prevent_reuse,
+    set_copy_aside,
+)
+from emulators.execution.isolation.working_folder import (
+    FOLDER_VARIABLES,
+    create_working_folder,
+)
 from emulators.support.base.source_locations import (
     is_engine_file,
     is_program_file,
@@ -34,17 +44,6 @@ from emulators.support.base.source_locations import (
 from emulators.support.base.usage_error import UsageError
 from emulators.support.base.user_paths import keeping_users_folder
 from emulators.support.bootstrap.host import is_traced
-from emulators.teaching.grading.isolation import access_rules, audit_hook
-from emulators.teaching.grading.isolation.program_copy import (
-    copy_program,
-    prevent_reuse,
-    set_copy_aside,
-)
-from emulators.teaching.grading.isolation.working_folder import (
-    FOLDER_VARIABLES,
-    create_working_folder,
-)
-from emulators.teaching.grading.outcome import CouldNotRun
 
 __roles__ = ("validates_program", "takes_suite_calls")
 
@@ -52,11 +51,15 @@ _MODULES_THAT_CALL_FOR_PROGRAMS = (__name__, Thread.__module__, "threading")
 _active: Workspace | None = None
 
 
+class WorkspaceError(UsageError):
+    """Raised if the temporary folders of a program cannot be made."""
+
+
 class Workspace:
     """The temporary folders of one program, which are removed when it is closed.
 
     `original` is the program's file or folder. The program may read that folder, but it may change
-    it only if the workspace `has_copy`. Raises `CouldNotRun` if the folders cannot be made.
+    it only if the workspace `has_copy`. Raises `WorkspaceError`.
     """
 
     def __init__(self, lecture: int, original: Path, has_copy: bool = False) -> None:
@@ -86,7 +89,7 @@ class Workspace:
         shutil.rmtree(self._root, ignore_errors=True)
 
     def refresh(self) -> None:
-        """Fill the folders again, if a program has changed them. Raises `CouldNotRun`."""
+        """Fill the folders again, if a program has changed them. Raises `WorkspaceError`."""
         if self._is_fresh:
             return
         self.close()
@@ -172,7 +175,9 @@ def _explaining_failure() -> Iterator[None]:
     try:
         yield
     except (OSError, UsageError) as error:
-        raise CouldNotRun(f"its working folder could not be prepared: {error}") from None
+        raise WorkspaceError(
+            f"the program's working folder could not be prepared: {error}"
+        ) from None
 
 
 # -- checking an event

@@ -4,3 +4,5 @@ Start with `access_rules`. In the sandbox of a class, `confinement` enforces the
 process, `local_confinement` does, which listens through `audit_hook`. Both give the program a
 `working_folder`, and the latter a `program_copy` if it changes its own folder.
 """
+
+__roles__ = ("takes_suite_calls",)

@@ -27,7 +27,7 @@ from typing import Any, NamedTuple, NoReturn
 
 from emulators.engine.events import library_text
 from emulators.execution.course.catalog import current_course
-from emulators.teaching.grading.isolation.access_rules import (
+from emulators.execution.isolation.access_rules import (
     IMPORTLIB_PREFIX,
     UNAUDITED_FUNCTIONS,
     FileRules,
@@ -41,7 +41,7 @@ from emulators.teaching.grading.isolation.access_rules import (
     select_paths,
     strip_subclass,
 )
-from emulators.teaching.grading.isolation.audit_hook import FREQUENT_EVENTS, is_forwarding
+from emulators.execution.isolation.audit_hook import FREQUENT_EVENTS, is_forwarding
 
 __roles__ = ("validates_program", "takes_suite_calls")
 
