@@ -60,12 +60,18 @@ def results_folder(folder: str) -> Path:
     try:
         path.mkdir(parents=True, exist_ok=True)
         if os.access(path, os.W_OK):
+            os.utime(path)  # a sandbox refuses this, though the system would allow it
             return path
     except OSError:
         pass
-    path = Path(tempfile.gettempdir()) / f"mapreduce-results-{getattr(os, 'getuid', int)()}"
+    path = spare_results_folder()
     path.mkdir(mode=0o700, exist_ok=True)
     return path
+
+
+def spare_results_folder() -> Path:
+    """Where results go if their own folder cannot be written."""
+    return Path(tempfile.gettempdir()) / f"mapreduce-results-{getattr(os, 'getuid', int)()}"
 
 
 def write_counts(folder: str, filename: str, counts: Mapping[str, int]) -> None:

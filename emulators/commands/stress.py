@@ -29,6 +29,7 @@ from emulators.engine.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.execution.processes.child_process import available_cores
 from emulators.execution.runs.config import RunConfig
 from emulators.execution.runs.failure_model import FailureModel
+from emulators.execution.runs.program import create_sandbox
 from emulators.execution.runs.recording_header import with_recorded_violation
 from emulators.execution.runs.recording_reader import read_recording, with_recorded_decisions
 from emulators.execution.runs.replay_hint import replay_hint_lines
@@ -253,7 +254,7 @@ class _StressJob:
         config, stored_violation = _load_run_to_shrink(request)
         prepare_data(config)
         self._listener.announce(f"{config.heading}: shrinking a run of {config.devices} devices")
-        with self._track_runs(_SHRINKING_TITLE) as should_continue:
+        with create_sandbox(config), self._track_runs(_SHRINKING_TITLE) as should_continue:
             example = shrink_run(config, go_on=should_continue, **request.get_fault_model_options())
             if example is not None:
                 example = confirm(truncate_at_repetition(example))

@@ -164,10 +164,11 @@ class WordCounts(Property):
 
         If several files match, return the newest, since an earlier run may have left one behind.
         """
-        from ex9data.files import results_folder
+        from ex9data.files import results_folder, spare_results_folder
 
         default_path = results_folder(self._results_folder) / file
-        candidates = (default_path, Path(file), Path(self._results_folder) / file)
+        spare_path = spare_results_folder() / file  # A sandbox binds the program, but not us.
+        candidates = (default_path, spare_path, Path(file), Path(self._results_folder) / file)
         existing_paths = [path for path in candidates if path.is_file()]
         return max(existing_paths, key=lambda path: path.stat().st_mtime_ns, default=default_path)
 

@@ -15,6 +15,7 @@ from typing import Any
 from weakref import WeakSet
 
 from emulators.engine.inspection.attributes import clear_slot_cache
+from emulators.support.base.source_locations import file_of_globals
 
 ADDRESS_FIELDS = ("source", "destination")
 _STORED_AS = {"sender": "_source", "source": "_source", "destination": "_destination"}
@@ -142,7 +143,7 @@ def _has_handwritten_init(cls: Any) -> bool:
     init = vars(cls).get("__init__")
     if not isinstance(init, FunctionType) or init.__module__ != cls.__module__:
         return False
-    return init.__code__.co_filename == init.__globals__.get("__file__")
+    return init.__code__.co_filename == file_of_globals(init.__globals__)
 
 
 def _unwrap_init(init: Any) -> Any:

@@ -76,6 +76,13 @@ class ConfigOptions:
         "the template's version of them",
         not_for=[REAL_PROCESSES],
     )
+    sandbox: bool = option(
+        False,
+        "run the program in an empty folder and under the rules of grading; the replay of a graded "
+        "run always does",
+        not_for=["explore", "stress", "sweep", REAL_PROCESSES],
+        column=None,
+    )
     max_rounds: int | None = option(
         None,
         "stop after R rounds; in async, a round is 0.1 virtual seconds",

@@ -24,19 +24,21 @@ class DeviceCode:
     """The student's code in a run: the factory `kind`, and the classes of the devices it creates.
 
     While that code runs, its files see the stand-ins for `time`, `random` and similar modules.
-    `within()` returns a further context manager to run it in. A run `in_steps` enters the context
-    for every step, so there it is created only once.
+    `within()` returns a further context manager to run it in, and so is `sandbox`. A run `in_steps`
+    enters the context for every step, so there it is created only once.
     """
 
     def __init__(
         self,
         kind: Callable[..., Any],
         within: Callable[[], AbstractContextManager[None]],
+        sandbox: AbstractContextManager[None] | None,
         in_steps: bool,
     ) -> None:
         # The factory and classes of the devices. The files that define them get the stand-ins.
         self._definitions: list[Any] = [kind]
         self._create_extra_context = within
+        self._sandbox = sandbox
         self._in_steps = in_steps
         self._stand_ins = StandInResolver()
         self._active_run: ActiveRun | None = None
@@ -55,7 +57,8 @@ class DeviceCode:
         """
         if self._active_run is None or not self._in_steps:
             patch = GlobalsPatch(self._definitions, self._stand_ins)
-            self._active_run = ActiveRun(emulator, scheduler, patch, self._create_extra_context())
+            modules = self._create_extra_context()
+            self._active_run = ActiveRun(emulator, scheduler, patch, modules, self._sandbox)
         return self._active_run
 
     def warnings(self, devices: list[Device], is_alone: bool) -> Iterator[Failure]:

@@ -38,6 +38,8 @@ class InternalOptions:
     """Whether messages and rounds are counted."""
     within: Callable[[], AbstractContextManager[None]] = nullcontext
     """Returns a context manager in which all code of the devices runs."""
+    sandbox: AbstractContextManager[None] | None = None
+    """Confines the devices' code and its checks to a working folder. It is entered many times."""
     is_given: ProvidedCodeTest = never_provided
     """Recognizes provided code. Reports name the student's line that called it instead."""
     adversary: _Attacker | None = None

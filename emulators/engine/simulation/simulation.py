@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping
+from contextlib import nullcontext
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
@@ -185,7 +186,8 @@ class Simulation(EmulatorStub):
 
         self.serializer: Serializer | None = None  # the timing models of real processes set it
         self.timing = timing(self)
-        self._code = DeviceCode(kind, internal.within, self.in_steps)
+        self._sandbox = internal.sandbox
+        self._code = DeviceCode(kind, internal.within, self._sandbox, self.in_steps)
         with self.active_run(), rare_garbage_collection():
             self._create_ports(CallMedium if factory_uses_calls(kind) else Medium)
             self._create_devices()
@@ -400,7 +402,8 @@ class Simulation(EmulatorStub):
     @runs_program
     def run_final_checks(self) -> None:
         """Let all properties check, once, what can only be decided when the run is over."""
-        self._checkers.end(self)
+        with self._sandbox or nullcontext():  # A check may read the files of the devices.
+            self._checkers.end(self)
 
     def active_run(self) -> ActiveRun:
         """Return the context manager in which student code can run."""

@@ -16,6 +16,8 @@ from typing import Any, Self
 from emulators.engine.stand_ins.debuggers import is_unattended
 
 MODULES = ("os", "subprocess")
+is_confined = False
+"""Whether programs may start no process now, so that these commands are skipped anywhere."""
 _CONSOLE_COMMAND = re.compile(
     r"""
     (cmd(\.exe)?\ /c\ | (/usr)?/bin/)?
@@ -65,7 +67,7 @@ def _succeed_if_skipped(execute: Callable[..., int]) -> Callable[..., int]:
 def _is_skipped(command: object) -> bool:
     if isinstance(command, (list, tuple)):
         command = " ".join(map(str, command))
-    if not isinstance(command, str) or not is_unattended():
+    if not isinstance(command, str) or not (is_confined or is_unattended()):
         return False
     parts = re.split("[;&|\n]", command)  # as in "cls || clear"
     return all(_CONSOLE_COMMAND.fullmatch(part.strip()) for part in parts)

@@ -33,6 +33,7 @@ from pathlib import Path
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple, Protocol
 
+from emulators.engine.inspection.frames import walk_code
 from emulators.engine.inspection.surroundings import remember_error
 from emulators.engine.stand_ins import (
     UNAVAILABLE_MODULES,
@@ -49,7 +50,7 @@ from emulators.engine.stand_ins.per_run_modules import lecture_module_for_run
 from emulators.engine.stand_ins.shadowed_modules import merge_with_library
 from emulators.support.base.file_cache import cached_while_files_unchanged
 from emulators.support.base.replaced_files import find_replacement
-from emulators.support.base.source_locations import is_library_file
+from emulators.support.base.source_locations import file_of_globals, is_library_file
 from emulators.support.bootstrap import file_locations
 from emulators.support.bootstrap.course_folders import course_roots
 
@@ -71,6 +72,8 @@ on_load: Callable[[CodeType], object] | None = None
 is_grading = False
 """Whether the programs that are loaded now get `GRADED_MARKER` among their built-in names."""
 GRADED_MARKER = "__graded__"
+provide_folder_copy: Callable[[], Path] | None = None
+"""If set, it returns a copy of the program's folder, into which the program's `__file__` points."""
 
 
 ProgramCode = dict[Path, CodeType]
@@ -165,6 +168,7 @@ class Loader:
         self._program: ProgramCode = {} if program is None else program
         self._course_folders = _exercise_folders(course_roots())
         self.folder = _resolve_path(folder) if folder else self._course_folders[0]
+        self._folder_copy: Path | None = None
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
         default_to_utf8()
@@ -273,6 +277,9 @@ class Loader:
         assert spec is not None
         module = module_from_spec(spec)
         module.__dict__["__builtins__"] = self._builtins
+        if provide_folder_copy is not None and self._looks_for_own_folder(path, code):
+            self._folder_copy = provide_folder_copy()
+            module.__file__ = str(self._folder_copy / path.relative_to(self.folder))
         self._loaded[path] = module  # before it is executed, so that circular imports work
         _register_module(module)
         self._executing_file_count += 1
@@ -293,6 +300,13 @@ class Loader:
                 registered.append(module)
                 _register_module(module)
         return module
+
+    def _looks_for_own_folder(self, path: Path, code: CodeType) -> bool:
+        """Return whether a file is one of the student's, and reads its `__file__`."""
+        is_provided = str(path) in self._lecture_files or str(path) in self._library_names
+        if is_provided or not path.is_relative_to(self.folder):
+            return False
+        return any("__file__" in nested_code.co_names for nested_code in walk_code(code))
 
     def _load_afresh(self, shared: ModuleType) -> ModuleType:
         """Return this run's own copy of `shared`, a lecture's module that Python has imported."""
@@ -321,7 +335,7 @@ class Loader:
         if level:
             package = importer_globals.get("__package__") or ""
             name = resolve_name("." * level + name, package)
-        importer = importer_globals.get("__file__", "")
+        importer = file_of_globals(importer_globals)
         try:
             module = self.import_for(name, tuple(imported_names), importer)
         except ModuleNotFoundError as error:
@@ -405,7 +419,7 @@ class Loader:
     def _import_module(self, name: str, package: str | None = None) -> ModuleType:
         """Replacement for ``importlib.import_module``."""
         name = resolve_name(name, package)
-        importer = sys._getframe(1).f_globals.get("__file__", "")
+        importer = file_of_globals(sys._getframe(1).f_globals)
         # With a list of names, an import returns the module itself and not its package.
         return self._import(name, {"__file__": importer}, fromlist=["__name__"])
 
@@ -539,6 +553,9 @@ class Loader:
             other_folders = vars(main_module).get(file_locations.IMPORT_PATHS_GLOBAL, ())
             import_path = tuple(entry for entry in sys.path if type(entry) is str)  # as in Python
             other_folders = [*other_folders, *_subfolders_in_path(self.folder, import_path)]
+            if self._folder_copy is not None:
+                for subfolder in _subfolders_in_path(self._folder_copy, import_path):
+                    other_folders.append(self.folder / subfolder.relative_to(self._folder_copy))
         return [_stem_in(folder, relative_name) for folder in (self.folder, *other_folders)]
 
     def _find_student_file(self, name: str, importer: str) -> Path | None:

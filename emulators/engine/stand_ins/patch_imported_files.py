@@ -311,9 +311,9 @@ def _is_student_file(module: ModuleType) -> bool:
 class ActiveRun:
     """Context manager that makes a simulation this thread's active run, which student code uses.
 
-    It also enters `names`, which patches the student's globals, and `modules`, which puts the
-    exercise files into ``sys.modules``. A run in steps enters the same object again for each step,
-    so that the globals are searched only once.
+    It also enters `names`, which patches the student's globals, `modules`, which puts the exercise
+    files into ``sys.modules``, and any `sandbox`. A run in steps enters the same object again for
+    each step, so that the globals are searched only once.
     """
 
     def __init__(
@@ -322,11 +322,12 @@ class ActiveRun:
         scheduler: Scheduler,
         names: GlobalsPatch,
         modules: AbstractContextManager[None],
+        sandbox: AbstractContextManager[None] | None,
     ) -> None:
         self._run = run
         self._scheduler = scheduler
         # `names` patches the student's globals, and is left out if it has nothing to replace.
-        self._contexts = (names, modules) if names else (modules,)
+        self._contexts = [context for context in (sandbox, names, modules) if context]
         # What was active before each `__enter__`. It is a stack, because entries can be nested.
         self._previous: list[tuple[EmulatorStub | None, Scheduler | None]] = []
 

@@ -1,8 +1,9 @@
 """Gives a program the working folder and the `access_rules` of a class, in the user's own process.
 
 That protects the files of whoever grades it, and shows a student what the instructor will see. A
-browser has no other process, and a debugger needs this one. Unlike `confinement`, this guards only
-against accidents: it exempts the framework, and what a library does while it is imported.
+browser has no other process, and a debugger needs this one. A `RunSandbox` does the same for the
+replay of a graded run. Unlike `confinement`, this guards only against accidents: it exempts the
+framework, and what a library does while it is imported.
 
 The rules apply while the program's code is on the call stack, and they apply for good: a finalizer
 may run long after its case.
@@ -10,11 +11,13 @@ may run long after its case.
 
 from __future__ import annotations
 
+import atexit
 import os
 import shutil
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+import weakref
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager, suppress
 from functools import cache, cached_property, partial
 from pathlib import Path
@@ -22,7 +25,8 @@ from pkgutil import resolve_name
 from types import CodeType, FrameType
 from typing import Any
 
-from emulators.engine.stand_ins import loader
+from emulators.engine.simulation.observers import Observers
+from emulators.engine.stand_ins import console_commands, loader
 from emulators.engine.stand_ins.threads import Thread
 from emulators.execution.course.catalog import current_course
 from emulators.execution.course.templates.unedited import folder_for_copies
@@ -48,6 +52,9 @@ from emulators.support.bootstrap.host import is_traced
 __roles__ = ("validates_program", "takes_suite_calls")
 
 _MODULES_THAT_CALL_FOR_PROGRAMS = (__name__, Thread.__module__, "threading")
+_WORKING_FOLDER_NAME = "work"
+"""It has had this name in every release, at home and in a class."""
+_OBSERVERS_FILE = Observers.emit.__code__.co_filename
 _active: Workspace | None = None
 
 
@@ -68,13 +75,14 @@ class Workspace:
         self._original_folder = (original if original.is_dir() else original.parent).resolve()
         with _explaining_failure():
             self._root = Path(tempfile.mkdtemp(dir=folder_for_copies()))
-        self.working_folder = self._root / "work"
+        self.working_folder = self._root / _WORKING_FOLDER_NAME
         self._program_folder = self._original_folder
         self.program = original
         """The file or folder to grade."""
         if has_copy:
             self._program_folder = self._root / "submission"
             self.program = self._program_folder / ("" if original.is_dir() else original.name)
+        self._extra_folders: list[str] = []
         self.needs_copy = False
         """Whether the program was aborted, because it was about to change its own folder."""
         self.refusals: dict[str, None] = {}
@@ -117,6 +125,7 @@ class Workspace:
                     replace(owner, name, wrap(getattr(owner, name)))
             replace(sys.modules[__name__], "_active", self)
             replace(loader, "is_grading", True)
+            replace(console_commands, "is_confined", True)
             replace(tempfile, "tempdir", str(self.working_folder))
             os.chdir(self.working_folder)
             try:
@@ -129,7 +138,11 @@ class Workspace:
         self, event: str, arguments: tuple[Any, ...], may_read_all: bool
     ) -> str | None:
         """Describe how an event breaks the rules, or return None."""
-        own_folders = (str(self.working_folder), str(self._program_folder))
+        own_folders = (
+            str(self.working_folder),
+            str(self._program_folder),
+            *self._extra_folders,
+        )
         if offence := access_rules.find_outside_effect(event, arguments, own_folders):
             return offence
         if not self._has_copy and access_rules.find_outside_effect(
@@ -170,14 +183,115 @@ class Workspace:
         return access_rules.FileRules(current_course(), [str(self._program_folder)])
 
 
+class _RunWorkspace(Workspace):
+    """The workspace of a run that a user watches, which cannot be aborted and repeated on a copy.
+
+    The original files are executed, so that the user can edit them and set breakpoints. But a
+    program that looks for its folder through `__file__` finds a copy, which it may change.
+    """
+
+    def __init__(self, lecture: int, original: Path, settings: Mapping[str, object]) -> None:
+        super().__init__(lecture, original)
+        self._extra_folders = _restore_temporary_folders(settings)
+        self._project_folder = self._root / "project"
+        self._program_folder = self._project_folder / self._original_folder.name
+        self._has_copy = True
+        self._current_folder = self.working_folder
+
+    @contextmanager
+    def confining(self) -> Iterator[None]:
+        """Run the block in the working folder, and confine the programs that it loads."""
+        loader.provide_folder_copy = self._provide_copy
+        try:
+            with super().confining():
+                with suppress(OSError):  # The program may have gone to another, or removed it.
+                    os.chdir(self._current_folder)
+                yield
+                with suppress(OSError):
+                    self._current_folder = Path.cwd()
+        finally:
+            loader.provide_folder_copy = None
+
+    def _provide_copy(self) -> Path:
+        if not self._project_folder.exists():
+            course = current_course()
+            with _explaining_failure():
+                self._project_folder.mkdir()
+                # From the course's `exercises`, a program reaches the lecture's data through "..".
+                if any(self._original_folder.parent.samefile(root) for root in course.roots):
+                    create_working_folder(self._project_folder, course, self._lecture)
+            copy_program(self._original_folder, self._program_folder)
+        return self._program_folder
+
+    @cached_property
+    def _usual_prefixes(self) -> tuple[str, ...]:
+        folders = [self._original_folder, self._project_folder]
+        return super()._usual_prefixes + access_rules.make_prefixes(folders)
+
+
+def _restore_temporary_folders(settings: Mapping[str, object]) -> list[str]:
+    """Make again the folders that a case has made with `tempfile` and passed on as constants.
+
+    They lay in the working folder of the grading. They need the same paths, which the recorded
+    messages may contain. Return these, resolved.
+    """
+    folders = []
+    for value in settings.values():
+        path = Path(value) if isinstance(value, str) else None
+        if path is None or not path.is_absolute() or path.parent.name != _WORKING_FOLDER_NAME:
+            continue
+        if not path.name.startswith(tempfile.gettempprefix()):
+            continue
+        with suppress(OSError):  # The recording may be from another computer.
+            for folder in reversed((path, *path.parents)):
+                if not folder.exists():
+                    folder.mkdir()
+                    atexit.register(_remove_restored_folder, folder, with_files=folder == path)
+            folders.append(access_rules.resolve_path(path))
+    return folders
+
+
+def _remove_restored_folder(folder: Path, with_files: bool) -> None:
+    with suppress(OSError):
+        if with_files:
+            shutil.rmtree(folder)
+        else:
+            folder.rmdir()
+
+
+class RunSandbox:
+    """A context manager that confines a program as `grade` does, in a run outside a test case.
+
+    It may be entered many times, as for each step, and keeps its folders for as long as it exists.
+    Within another confinement it does nothing, so that the runs of a search share one folder.
+    """
+
+    def __init__(self, lecture: int, program: Path, settings: Mapping[str, object]) -> None:
+        self._create_workspace = partial(_RunWorkspace, lecture, program, settings)
+        self._open_blocks: list[ExitStack] = []
+
+    def __enter__(self) -> None:
+        block = ExitStack()
+        if _active is None:
+            block.enter_context(self._workspace.confining())
+        self._open_blocks.append(block)
+
+    def __exit__(self, *error: object) -> None:
+        self._open_blocks.pop().close()
+
+    @cached_property
+    def _workspace(self) -> Workspace:
+        workspace = self._create_workspace()
+        weakref.finalize(self, workspace.close)
+        return workspace
+
+
 @contextmanager
 def _explaining_failure() -> Iterator[None]:
     try:
         yield
     except (OSError, UsageError) as error:
-        raise WorkspaceError(
-            f"the program's working folder could not be prepared: {error}"
-        ) from None
+        raise WorkspaceError(f"the working folder could not be prepared: {error}") from None
 
 
 # -- checking an event
@@ -240,8 +354,9 @@ def _list_calls_by_program(
 ) -> list[CodeType] | None:
     """Return the calls that lead from a graded program to a frame, innermost first.
 
-    Return None if no such program is behind the frame. That includes our own checks, and the import
-    of a library. With `trusts_engine`, it includes all that the engine does for a program.
+    Return None if no such program is behind the frame. That includes our own checks, observers such
+    as that of ``--log``, and the import of a library. With `trusts_engine`, it includes all that
+    the engine does for a program.
     """
     calls: list[CodeType] = []
     while frame is not None:
@@ -250,7 +365,7 @@ def _list_calls_by_program(
             return calls
         if loader.GRADED_MARKER in frame.f_builtins and is_program_file(code.co_filename):
             return calls
-        if code is _audit.__code__:
+        if code is _audit.__code__ or code.co_filename == _OBSERVERS_FILE:
             return None
         is_import = code.co_filename.startswith(access_rules.IMPORTLIB_PREFIX)
         if is_import and not any(is_program_file(call.co_filename) for call in calls):

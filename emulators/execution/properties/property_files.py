@@ -24,6 +24,7 @@ from emulators.execution.properties.mistakes import (
     mistake_from_error,
 )
 from emulators.support.base import input_limits
+from emulators.support.base.source_locations import file_of_globals
 from emulators.support.base.usage_error import UsageError, closest_match
 from emulators.support.base.user_paths import anchor_path
 
@@ -114,7 +115,7 @@ class _PropertyFileLoader:
         module = ModuleType(str(path))
         self.modules[path] = module
         for namespace in self._program:
-            if namespace["__file__"] == str(path):
+            if file_of_globals(namespace) == str(path):
                 vars(module).update(namespace)
                 return module
         vars(module).update(__file__=str(path), __builtins__=self._builtins)
@@ -135,7 +136,7 @@ class _PropertyFileLoader:
         if top_level_name in sys.stdlib_module_names:
             return builtins.__import__(name, *arguments, **keywords)
         for namespace in self._program:
-            path = Path(namespace["__file__"])
+            path = Path(file_of_globals(namespace))
             if path.stem == name:
                 return self.load(path)
         sibling = self._folder / f"{name}.py"

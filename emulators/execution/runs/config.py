@@ -71,9 +71,9 @@ class RunConfig(ConfigOptions):
     `RunConfig(42, "Largest", "async", 3, seed=1)`.
 
     It also takes these options of `run` as keywords: `latency`, `fifo`, `load`, `mix`,
-    `thread_switches`, `separate`, `provided_harness`, `max_rounds`, `max_time` and `max_messages`.
-    Limits that you omit default to the lecture's limits. Here, `latency` is in seconds and only for
-    async. For a latency in rounds, pass a `network`.
+    `thread_switches`, `separate`, `provided_harness`, `sandbox`, `max_rounds`, `max_time` and
+    `max_messages`. Limits that you omit default to the lecture's limits. Here, `latency` is in
+    seconds and only for async. For a latency in rounds, pass a `network`.
     """
 
     lecture: int

@@ -33,7 +33,7 @@ from emulators.execution.runs.default_checks import (
     without_clock,
 )
 from emulators.execution.runs.load_hook import AttachHook, on_load
-from emulators.execution.runs.program import load
+from emulators.execution.runs.program import create_sandbox, load
 from emulators.execution.runs.run_network import build_network
 from emulators.execution.runs.schedule import TimedSchedule
 
@@ -60,8 +60,9 @@ class LoadedRun:
         """Load the run. `program` caches compiled files, and `properties` are extra checks."""
         self._config = config
         self._scheduler = scheduler
+        self._sandbox = create_sandbox(config)
         scheduler.attach()
-        with activate_scheduler(scheduler):
+        with self._sandbox, activate_scheduler(scheduler):
             self.loader, self.module, self.device_class = load(config, program)
             self.network = build_network(config, self.loader)
             self._guards, self._locator = _create_checks(
@@ -117,6 +118,7 @@ class LoadedRun:
             console=console,
             statistics=statistics,
             within=self.loader.in_sys_modules,
+            sandbox=self._sandbox if config.sandbox else None,
             is_given=is_provided,
             adversary=adversary,
             attack=config.attack if isinstance(config.schedule, TimedSchedule) else None,

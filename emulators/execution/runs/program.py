@@ -57,6 +57,20 @@ _DEVICE_COUNT_LIMIT = 200
 """The search for a number of devices that suits an algorithm stays below this."""
 
 
+def create_sandbox(config: RunConfig) -> contextlib.AbstractContextManager[None]:
+    """Return the context in which the program of a run is executed. It can be entered repeatedly.
+
+    With `config.sandbox`, it has the working folder and the rules of grading. Outside it, a program
+    that was loaded within it can change no file at all.
+    """
+    if not config.sandbox:
+        return contextlib.nullcontext()
+    # Imported here, so that an ordinary run starts faster.
+    from emulators.execution.isolation.local_confinement import RunSandbox
+
+    return RunSandbox(config.lecture, exercise_file(config), config.settings)
+
+
 def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader, ModuleType, Any]:
     """Execute the exercise file afresh, and return its loader, its module and the class to run.
 
@@ -66,15 +80,16 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     """
     path = exercise_file(config)
     cap_recursion_limit()
-    try:
-        loader = Loader(path.parent, program)
-        with watchdog.Watchdog(_ImportProgress()):
-            module = loader.load(path.stem, substitute_syntax_tree(config, path))
-    except SyntaxError as error:
-        raise unparsable_file_error(Path(error.filename or path), error) from None
-    except _LOAD_FAILURES as error:
-        remember_error(error)
-        raise execution_error(path, error) from None
+    with create_sandbox(config):
+        try:
+            loader = Loader(path.parent, program)
+            with watchdog.Watchdog(_ImportProgress()):
+                module = loader.load(path.stem, substitute_syntax_tree(config, path))
+        except SyntaxError as error:
+            raise unparsable_file_error(Path(error.filename or path), error) from None
+        except _LOAD_FAILURES as error:
+            remember_error(error)
+            raise execution_error(path, error) from None
 
     course = current_course()
     if labels := course.get(config.lecture, Lecture()).picture.labels:
@@ -295,6 +310,7 @@ def _silent_loading(config: RunConfig) -> Iterator[None]:
     """
     cap_recursion_limit()
     with (
+        create_sandbox(config),
         capture_output(),
         activate_scheduler(config.create_scheduler(Seeded(0))),
         watchdog.Watchdog(_ImportProgress()),

@@ -102,6 +102,7 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
         options["finding"] = config.finding
     if config.is_graded:
         options["graded"] = True
+        options.pop("sandbox", None)  # That goes without saying.
     if config.records_checks and (checks := recordable_checks(config.checks)):
         options["checks"] = checks
     return options
@@ -239,6 +240,8 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
     if header.type == "stepping":
         # Old stepped recordings say `true` although they ignored the order, so only this counts.
         declared_options["fifo"] = options.get("fifo") == _FIFO_KEPT
+    if options.get("graded"):
+        declared_options["sandbox"] = True
     real_run = None
     if "lives" in options:  # the incarnations of the devices in a run in real processes
         real_run = RealRunSchedule(options["lives"], options["end"], options.get("stopped"))

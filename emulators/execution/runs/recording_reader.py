@@ -56,11 +56,19 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
     except UsageError:
         recorded.close()
         raise
+    if _is_among_class_results(path):  # Earlier releases have not marked every graded run.
+        recorded.header.options["sandbox"] = True
     if not recorded.is_undamaged:
         with contextlib.closing(recorded):
             raise recorded.damaged_line_error(_find_damaged_line(recorded, exercises))
     detect_release_rules(recorded, partial(replay_silently, recorded, exercises))
     return recorded
+
+
+def _is_among_class_results(recording: Path) -> bool:
+    """Return whether a file lies where every release has kept the failed runs of a submission."""
+    folder = recording.resolve().parent
+    return (folder / "submission").is_dir() and Path(f"{folder}.json").is_file()
 
 
 def _validate_header(recorded: Recorded, path: Path) -> None:

@@ -19,6 +19,7 @@ from emulators.execution.properties.guard import raise_first_mistake
 from emulators.execution.runs.config import RunConfig
 from emulators.execution.runs.fingerprint import take_fingerprint
 from emulators.execution.runs.prepared_run import Result, prepared
+from emulators.execution.runs.program import create_sandbox
 from emulators.execution.runs.validation import validate_config
 from emulators.execution.runs.verdict import unfinished_parts, verdict_of
 from emulators.search.explore import budget
@@ -87,9 +88,10 @@ def run_search(
         return _confirm(options, answer)
 
     def search(options: SearchOptions) -> tuple[SearchOptions, ExploreAnswer]:
-        if options.unasked:
-            return search_checkable_promises(options, search_once)
-        return options, search_once(options)
+        with create_sandbox(options.config):
+            if options.unasked:
+                return search_checkable_promises(options, search_once)
+            return options, search_once(options)
 
     with budget.time_limit(question.seconds if schedule is None else None):
         question, answer = search(question)

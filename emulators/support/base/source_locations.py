@@ -11,11 +11,12 @@ from __future__ import annotations
 import linecache
 import os
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 from itertools import islice
 from types import CodeType, FrameType
+from typing import Any
 
 from emulators.support.base.file_cache import cached_while_files_unchanged
 from emulators.support.base.module_roles import ModuleRole, file_has_role
@@ -75,6 +76,16 @@ def absolute_path(file: str) -> str:
     if not os.path.isabs(file):
         file = os.path.join(users_folder(), file)
     return os.path.abspath(file)
+
+
+def file_of_globals(namespace: Mapping[str, Any]) -> str:
+    """Return the file that a module was executed from, or "", given the module's globals.
+
+    That is its `__file__`, except in a sandbox, where a program finds the path of a copy there.
+    """
+    spec = namespace.get("__spec__")
+    file = spec.origin if spec is not None and spec.has_location else namespace.get("__file__")
+    return file or ""
 
 
 # -- who owns a file

@@ -18,7 +18,12 @@ from typing import Any
 from emulators.engine.inspection.syntax_trees import parse_file
 from emulators.engine.stand_ins.loader import LateImport, Loader
 from emulators.support.base.errors import Failure
-from emulators.support.base.source_locations import SourceLocation, display_path, is_framework_file
+from emulators.support.base.source_locations import (
+    SourceLocation,
+    display_path,
+    file_of_globals,
+    is_framework_file,
+)
 
 _CONTAINER_TYPES = (list, set, dict, deque, bytearray)
 _DATA_TYPES = (*_CONTAINER_TYPES, int, float, str, bytes, tuple, frozenset, NoneType)
@@ -102,9 +107,10 @@ class SharedVariableDetector:
 
     def _watch_other_files(self, loader: Loader) -> None:
         for module in loader.student_modules():
-            if module.__file__ and module.__file__ not in self._watched_files:
-                self._watched_files.add(module.__file__)
-                self._watch(vars(module), _DATA_TYPES, "", module.__file__)
+            file = file_of_globals(vars(module))
+            if file and file not in self._watched_files:
+                self._watched_files.add(file)
+                self._watch(vars(module), _DATA_TYPES, "", file)
 
     def _watch(
         self, namespace: Mapping[str, Any], types: tuple[type, ...], class_name: str, file: str

@@ -18,7 +18,7 @@ from typing import Any
 
 from emulators.engine.inspection.frames import walk_code
 from emulators.engine.stand_ins.loader import LateImport, Loader
-from emulators.support.base.source_locations import is_per_run_file
+from emulators.support.base.source_locations import file_of_globals, is_per_run_file
 
 MISSING = object()
 """The value of a variable that does not exist yet."""
@@ -196,12 +196,12 @@ class ProgramVariables:
         for module in prefixes:
             self._seen.add(id(module))
             self.module_names.add(module.__name__)
-            self._files.add(module.__file__)
+            self._files.add(file_of_globals(vars(module)))
             if module.__file__ and is_per_run_file(module.__file__):
                 self._per_run_files[module.__name__] = module.__file__
             self.assigned_names |= _names_assigned_in_file(self._loader.code_of(module))
         for module, prefix in prefixes.items():
-            self._add_holder(prefix, module.__file__ or "", module)
+            self._add_holder(prefix, file_of_globals(vars(module)), module)
         self._add_imported_holders()
 
     def _add_holder(self, prefix: str, file: str, value: Any) -> None:

@@ -2,6 +2,7 @@
 
 The usual command replays a recording, whose name is so short that the command fits on one line.
 Without a recording, the command runs the program afresh, provided that options can express the run.
+Both keep the rules of grading: a recording says that it was graded, and the other has --sandbox.
 """
 
 from __future__ import annotations
@@ -83,7 +84,7 @@ def format_rerun_command(run: GradedRun) -> str | None:
     arguments += exercise_arguments(config.exercises)
     if config.checks:
         arguments += ["--check", ",".join(config.checks)]
-    return command(*arguments)
+    return command(*arguments, "--sandbox")
 
 
 def _drop_unreached_limits(run: GradedRun) -> RunConfig:

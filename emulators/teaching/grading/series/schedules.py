@@ -202,7 +202,7 @@ class Schedules:
         # The recording of a broken rule is the one that the report shows, so it must stay.
         recording = None if self.coverage.rules.broken else self.recording
         if ending is None:
-            config = with_byzantine_devices(self.config, self.byzantine)
+            config = with_byzantine_devices(replace(self.config, is_graded=True), self.byzantine)
             return SearchOptions(config, checks, save=recording, **self.options)
         situation = ending.situation
         config = situation.build_search_config(self.config.type)

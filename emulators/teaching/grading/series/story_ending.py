@@ -44,7 +44,8 @@ def tell_story(runs: Runs, checks: Sequence[str]) -> list[StoryEnding]:
         # each run, and only if its story has come to its end, which is when there is an ending.
         assert isinstance(current_runner, StoryRunner)
         if all(run.reached.values()):
-            situation = Situation.after_story(run.config, current_runner.drop_filter)
+            config = replace(run.config, is_graded=True)
+            situation = Situation.after_story(config, current_runner.drop_filter)
             endings.append(StoryEnding(situation, run.story))
             # A rule that stays in force may be meant for the messages of the search.
             lasting_rules = current_runner.drop_filters
