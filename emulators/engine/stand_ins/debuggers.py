@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import cache, partial
 from importlib import import_module
-from types import CodeType, ModuleType
+from types import CodeType, FrameType, ModuleType
 from typing import Any
 
 from emulators.engine.inspection.frames import walk_code
@@ -97,6 +97,12 @@ def may_call_debugger(code: CodeType) -> bool:
     """Return whether some code, or a function within it, uses the name of any debugger."""
     names = {name for nested_code in walk_code(code) for name in nested_code.co_names}
     return "breakpoint" in names or not names.isdisjoint(_REPLACEMENTS)
+
+
+def is_debugger_at_work(frame: FrameType) -> bool:
+    """Return whether a frame is a debugger's, which acts for the user and not for the program."""
+    package, _, _ = str(frame.f_globals.get("__name__")).partition(".")
+    return package in _REPLACEMENTS and not is_unattended()
 
 
 def stand_in(name: str) -> ModuleType | None:

@@ -26,7 +26,7 @@ from types import CodeType, FrameType
 from typing import Any
 
 from emulators.engine.simulation.observers import Observers
-from emulators.engine.stand_ins import console_commands, loader
+from emulators.engine.stand_ins import console_commands, debuggers, loader
 from emulators.engine.stand_ins.threads import Thread
 from emulators.execution.course.catalog import current_course
 from emulators.execution.course.templates.unedited import folder_for_copies
@@ -201,6 +201,7 @@ class _RunWorkspace(Workspace):
     @contextmanager
     def confining(self) -> Iterator[None]:
         """Run the block in the working folder, and confine the programs that it loads."""
+        self.working_folder.mkdir(exist_ok=True)  # The program may have removed it.
         loader.provide_folder_copy = self._provide_copy
         try:
             with super().confining():
@@ -355,8 +356,8 @@ def _list_calls_by_program(
     """Return the calls that lead from a graded program to a frame, innermost first.
 
     Return None if no such program is behind the frame. That includes our own checks, observers such
-    as that of ``--log``, and the import of a library. With `trusts_engine`, it includes all that
-    the engine does for a program.
+    as that of ``--log``, a debugger's prompt, and the import of a library. With `trusts_engine`, it
+    includes all that the engine does for a program.
     """
     calls: list[CodeType] = []
     while frame is not None:
@@ -366,6 +367,8 @@ def _list_calls_by_program(
         if loader.GRADED_MARKER in frame.f_builtins and is_program_file(code.co_filename):
             return calls
         if code is _audit.__code__ or code.co_filename == _OBSERVERS_FILE:
+            return None
+        if debuggers.is_debugger_at_work(frame):
             return None
         is_import = code.co_filename.startswith(access_rules.IMPORTLIB_PREFIX)
         if is_import and not any(is_program_file(call.co_filename) for call in calls):

@@ -288,6 +288,8 @@ def draw_network(rng: Random, kind: str, devices: int, in_rounds: bool) -> list[
     if kind not in ("explore", *REAL_PROCESSES):
         options.append("--thread-switches 0.3")
         options.append(rng.choice(["--max-rounds 8", "--max-time 1", "--max-messages 25"]))
+    if kind in ("run", "stepping"):
+        options.append("--sandbox")
     chosen = rng.sample(options, rng.choice([0, 1, 1, 2, 2, 3]))
     return list(dict.fromkeys(chosen))
 

@@ -214,8 +214,16 @@ def test_unmarked_recording_among_the_results_of_a_class_gets_the_sandbox(tmp_pa
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("call", ["breakpoint()", "import pdb; pdb.set_trace()"])
-def test_debugger_works_in_a_replay(call, graded):
+@pytest.mark.parametrize(
+    "call",
+    [
+        "breakpoint()",
+        "import pdb; pdb.set_trace()",
+        "from IPython.core.debugger import set_trace; set_trace()",
+    ],
+)
+def test_debugger_works_in_a_replay(call, graded, tmp_path, monkeypatch):
+    monkeypatch.setenv("IPYTHONDIR", str(tmp_path / "ipython"))
     options = graded(f"{EMPTIES}; {call}; pass", at_load="HERE = __file__")
     done = subprocess.run(
         [sys.executable, ROOT / "exercise_runner.py", *options],
@@ -224,7 +232,7 @@ def test_debugger_works_in_a_replay(call, graded):
         encoding="utf-8",
     )
     assert "42000" in done.stdout
-    assert "def print_result" in done.stdout
+    assert "print_result" in done.stdout
     assert "the devices say 0 and 1" in done.stdout + done.stderr
     assert "departs" not in done.stdout + done.stderr
 

@@ -40,3 +40,21 @@ def test_the_reported_failure_is_named_after_a_print_was_added(app, tmp_path):
     step = open_recording(verdict, 0, tmp_path)
     assert verdict.happened in text_of(step.sentence)
     assert "not checked" in list_indicator_labels(step.lights, has_ended=True)[0].text
+
+
+def test_graded_run_changes_no_file_but_those_that_the_user_saves(begin, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "grades.csv").write_text("mine")
+    empties = "open('grades.csv', 'w').close()"
+    verdict = verdicts(handed_in(tmp_path, empties, "self.index", out=tmp_path / "out"))[0]
+    session = begin()
+    for request in [("open", str(verdict.evidence.recording)), ("save", "saved.jsonl")]:
+        session.request(*request)
+        settled(session)
+    assert verdict.happened in text_of(session.snapshot.step.failure.sentence)
+
+    for request in [("open", "saved.jsonl"), ("go_to", 0), ("export", "run.html")]:
+        session.request(*request)
+        settled(session)
+    assert (tmp_path / "run.html").is_file()
+    assert (tmp_path / "grades.csv").read_text() == "mine"
