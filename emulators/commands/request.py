@@ -130,6 +130,8 @@ class ProgramRequest(Request, RunOptions):
         super().__post_init__()
         if self.file and self.exercises:
             raise UsageError("--file cannot be combined with --exercises")
+        if self.sandbox and "replay" in self.given_options():  # Opening it may run the program.
+            raise UsageError("--sandbox is for a new run: a recording says whether it needs that")
         program = self.program
         if program is not None and program.suffix == ".py" and program.is_file():
             # A Python file that is passed as `exercises` means the same as `file`.

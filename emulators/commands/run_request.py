@@ -103,8 +103,6 @@ class RunRequest(ProgramRequest):
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        if self.replay and self.sandbox:
-            raise UsageError("--sandbox is for a new run: a recording says whether it needs that")
         if self.replay or (self.hosts is None and self.index is None):
             return
         if self.hosts is None or self.index is None or self.type != "zeromq":

@@ -174,7 +174,8 @@ class _StressJob:
         """Search for a failing run, and shrink it."""
         models = _build_failure_models(self._request)
         self._announce(models)
-        outcome = self._search_and_shrink(models)
+        with create_sandbox(models[0].config):
+            outcome = self._search_and_shrink(models)
         if self.is_interrupted and not outcome.tally.runs:
             raise KeyboardInterrupt
 

@@ -80,8 +80,7 @@ class ConfigOptions:
         False,
         "run the program in an empty folder and under the rules of grading; the replay of a graded "
         "run always does",
-        not_for=["explore", "stress", "sweep", REAL_PROCESSES],
-        column=None,
+        not_for=[REAL_PROCESSES],
     )
     max_rounds: int | None = option(
         None,

@@ -283,13 +283,12 @@ def draw_network(rng: Random, kind: str, devices: int, in_rounds: bool) -> list[
         healing = rng.choice(["", f":{start + 4}r"])
         options.append(f"--cut {device}-{other}@{start}r{healing}")
         options += [f"--network {rng.choice(NETWORKS)}"] * 4
+        options.append("--sandbox")
     if kind != "explore":
         options.append(draw_latency(rng, in_rounds))
     if kind not in ("explore", *REAL_PROCESSES):
         options.append("--thread-switches 0.3")
         options.append(rng.choice(["--max-rounds 8", "--max-time 1", "--max-messages 25"]))
-    if kind in ("run", "stepping"):
-        options.append("--sandbox")
     chosen = rng.sample(options, rng.choice([0, 1, 1, 2, 2, 3]))
     return list(dict.fromkeys(chosen))
 

@@ -37,6 +37,7 @@ CHANGES = [
     ("", "--load low"),
     ("", "--thread-switches 0.9"),
     ("", "--separate Sensitive.turns_of_all"),
+    ("", "--sandbox"),
     ("", "--max-rounds 1"),
     ("--max-rounds 90", "--max-time 0.1"),
     ("", "--max-messages 9"),

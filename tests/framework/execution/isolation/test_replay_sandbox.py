@@ -190,6 +190,17 @@ def test_plain_run_and_its_replay_have_no_rules(graded, tmp_path):
         os.remove("log.txt")
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "words", ["explore", "stress --runs 9 --jobs 2", "sweep --seeds 2 --jobs 2"]
+)
+def test_option_confines_a_search_and_a_sweep(words, tmp_path):
+    source = f"{EMPTIES}\n{GREETER.format(then=EMPTIES, says=7)}"
+    handed_in(tmp_path / "program", source=source)
+    answer = command(*words.split(), *PING[:4], "--exercises=../program", "--sandbox")
+    assert answer.status == 0, answer
+
+
 def test_sandbox_is_refused_where_it_would_not_hold():
     assert "--sandbox" in refusal(*PING, "--sandbox", "--type", "process")
     assert "--sandbox" in refusal("--replay", "run.jsonl", "--sandbox")
