@@ -107,8 +107,20 @@ def open_replay(request: RunRequest) -> Iterator[Recorded | None]:
         return
     with Progress("Reading the recording"):
         recorded = read_recording(request.replay, request.program)
-    with contextlib.closing(recorded):
+    with (
+        contextlib.closing(recorded),
+        _using_lectures_as_in_run(recorded.header.options.get("graded")),
+    ):
         yield recorded
+
+
+def _using_lectures_as_in_run(is_graded: bool | None) -> contextlib.AbstractContextManager[None]:
+    """Return the context for repeating a run. Grading has ignored any edits in `lectures`."""
+    if not is_graded:
+        return contextlib.nullcontext()
+    from emulators.execution.course.edited_lectures import using_original_lectures
+
+    return using_original_lectures()
 
 
 def _get_reusable_replay(request: RunRequest) -> Path | None:
@@ -307,7 +319,11 @@ def _trace_violation(
 
     if config.type in REAL_PROCESS_TYPES:
         config = replace(config, type="async")
-    with request.in_course(), Progress("Tracing the run"):
+    with (
+        request.in_course(),
+        _using_lectures_as_in_run(config.is_graded),
+        Progress("Tracing the run"),
+    ):
         return explain(config, violation, original=original, program=program)
 
 

@@ -164,6 +164,16 @@ def test_pass_that_depends_on_an_edited_lecture_does_not_count(handout, argument
     assert "my_record" in (handout / NODES).read_text("utf-8")
 
 
+def test_replay_of_a_graded_run_ignores_the_edit_too(handout):
+    append(handout / NODES, "\nNode.my_record = Node.record\n")
+    program = read_solution(13).replace("self.record(snapshot)", "self.my_record(snapshot)")
+    write_files(handout / "exercises", as_submitted(13, program))
+    first_case = json.loads(run_python(handout, *GRADE, "--json").stdout)["cases"][0]
+    replay = ("exercise_runner.py", "--replay", first_case["evidence"]["recording"], "--json")
+    result = json.loads(run_python(handout, *replay).stdout)
+    assert (result["ended"], result["departure"]) == ("failed", "")
+
+
 @pytest.mark.parametrize("name", [NODES, "lectures/lecture13_bank/__init__.py"])
 def test_broken_lecture_costs_no_points(handout, name):
     append(handout / name, "def broken(:\n")
