@@ -83,7 +83,8 @@ class ScriptProgram:
         if is_provided_code and self.lecture is not None:
             return _get_exercise_file(self.lecture)  # which imports the provided classes
         differences = _compare_with_file(classes, file, script_module="")
-        _report_differences(differences, classes[0].__name__, advice="change it in its file")
+        advice = "change it only in its file, and then import it again in a new process or kernel"
+        _report_differences(differences, classes[0].__name__, advice)
         return file
 
     def _create_faithful_copy(self) -> Path:

@@ -15,8 +15,8 @@ executes it. So the rest of the framework inspects programs through this package
 - Cutting a program down to what some names need: `slicing`, which builds on `name_usage`.
 - Comparing two loaded programs: `comparison`. Recognizing known code without loading it, such as
   that of a template: `file_parts` and `fingerprints`.
-- Classes that are defined in a script or notebook: `script_extraction`, `copy_differences` and
-  `referenced_classes`.
+- Classes that are defined in a script or notebook: `script_extraction`, `copy_differences`,
+  `definition_versions` and `referenced_classes`.
 - Other styles of writing a program: `call_spelling` and `generated_messages`.
 - The errors of programs that may be due to the grader's computer: `surroundings`.
 

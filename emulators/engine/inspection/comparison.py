@@ -203,7 +203,7 @@ class Comparer:
         """Return whether two functions have the same instructions."""
         # Functions that share their global variables on one side must do so on the other.
         self._global_namespaces.add(first.__globals__, second.__globals__)
-        return _strip_location(first.__code__) == _strip_location(second.__code__)
+        return strip_location(first.__code__) == strip_location(second.__code__)
 
     def is_same_object(self, first: Any, second: Any) -> bool:
         """Compare two values that are neither scalars nor functions, apart from their children."""
@@ -258,9 +258,10 @@ def _remove_bookkeeping(namespace: Mapping[str, Any]) -> Children:
 
 
 @lru_cache(maxsize=1024)
-def _strip_location(code: CodeType) -> CodeType:
+def strip_location(code: CodeType) -> CodeType:
+    """Return code without its file and line numbers, so that it equals the same code elsewhere."""
     constants = tuple(
-        _strip_location(constant) if isinstance(constant, CodeType) else constant
+        strip_location(constant) if isinstance(constant, CodeType) else constant
         for constant in code.co_consts
     )
     return code.replace(co_consts=constants, co_filename="", co_firstlineno=1, co_linetable=b"")

@@ -7,6 +7,7 @@ was loaded afresh, so its libraries may be stand-ins, and its code may be compil
 
 from __future__ import annotations
 
+import builtins
 import dis
 import math
 import sys
@@ -14,6 +15,7 @@ from collections import deque
 from collections.abc import Iterator, Mapping
 from enum import Enum
 from functools import partial
+from importlib.machinery import SourceFileLoader
 from types import CodeType, FunctionType, MethodType, ModuleType, SimpleNamespace
 from typing import Any, NamedTuple
 
@@ -26,18 +28,25 @@ from emulators.engine.inspection.comparison import (
     ValuePair,
     number_children,
 )
+from emulators.engine.inspection.definition_versions import (
+    find_class_versions,
+    find_function_versions,
+    get_version_at,
+)
 from emulators.engine.inspection.frames import walk_code
 from emulators.engine.inspection.referenced_classes import (
     IPYTHON_HISTORY,
     closure_variables,
     is_user_function,
 )
+from emulators.engine.inspection.source import current_source_text
 from emulators.support.base.source_locations import is_framework_file, is_library_file
 
 _COLLECTION_TYPES = (list, tuple, set, frozenset, dict, deque)
 _WRAPPER_TYPES = (staticmethod, classmethod, property, MethodType)
 _DYNAMIC_LOOKUPS = frozenset({"eval", "exec", "globals", "__subclasses__"})
 """The ways in which code can reach objects that it does not name, and that we cannot compare."""
+_LOCATION_NAMES = ("__module__", "__qualname__")
 _PYTEST_PREFIX = "@"
 """The start of the names that pytest adds when it rewrites assertions."""
 
@@ -119,21 +128,22 @@ class _CopyComparer(Comparer):
         names = (name for code in walk_code(first.__code__) for name in code.co_names)
         if first.__module__ == self._script and not _DYNAMIC_LOOKUPS.isdisjoint(names):
             return False
-        is_from_notebook = IPYTHON_HISTORY in first.__globals__
-        return _is_same_code(first.__code__, second.__code__, is_from_notebook)
+        return _has_same_source(first, second.__code__)
 
     def is_same_object(self, first: Any, second: Any) -> bool:
         """Return whether two objects are equal, apart from their children.
 
-        Enum members are compared by `repr`, collections by size, and classes by name. Any other
-        objects can differ only in their children.
+        Enum members are compared by `repr`, collections by size, and classes by their names and
+        those of their members. Any other objects can differ only in their children.
         """
         if isinstance(first, Enum):
             return repr(first) == repr(second)
         if isinstance(first, _COLLECTION_TYPES):
             return len(first) == len(second)
         if isinstance(first, type):  # The qualified name differs for a class within a function.
-            return bool(first.__name__ == second.__name__)
+            has_new_members = self.list_members(second).keys() - self.list_members(first).keys()
+            has_same_name = first.__name__ == second.__name__
+            return has_same_name and not has_new_members and not _is_unknown_version(first)
         return True
 
     def classify(self, value: object) -> type:
@@ -172,7 +182,8 @@ class _CopyComparer(Comparer):
         if isinstance(value, Enum):
             return {}
         attributes: Mapping[Any, Any] = attributes_of(value)
-        return dict(attributes)
+        # A decorator such as `functools.cache` notes where the function was defined.
+        return {name: item for name, item in attributes.items() if name not in _LOCATION_NAMES}
 
 
 def _belongs_to_library(value: object) -> bool:
@@ -203,22 +214,37 @@ def _is_library_module(module: ModuleType) -> bool:
     return not file or is_library_file(file) or is_framework_file(file)
 
 
-def _is_same_code(original: CodeType, copy: CodeType, is_from_notebook: bool) -> bool:
-    """Return whether two code objects were compiled from the same source.
-
-    The bytecode cannot tell, because pytest rewrites it, so we compare the first lines. Each cell
-    of a notebook counts its lines from 1, so there we compare names and constants instead.
-    """
-    if original.co_name != copy.co_name:
+def _has_same_source(original: FunctionType, copy: CodeType) -> bool:
+    """Return whether a function and the code of its copy were compiled from the same definition."""
+    code = original.__code__
+    if code.co_name != copy.co_name:
         return False
-    if not is_from_notebook:
-        return original.co_firstlineno == copy.co_firstlineno
-    copy_has_all_names = set(original.co_names).issubset(copy.co_names)
-    return copy_has_all_names and _scalar_constant_reprs(original) == _scalar_constant_reprs(copy)
+    if IPYTHON_HISTORY in original.__globals__:
+        texts = original.__globals__[IPYTHON_HISTORY]
+    elif is_user_function(original) and _is_ordinary_import(original.__globals__):
+        texts = [current_source_text(code.co_filename)]  # It may have been edited since.
+    else:  # pytest, a debugger or our loader may have rewritten the code of this running file
+        return code.co_firstlineno == copy.co_firstlineno
+    copied_version = get_version_at(current_source_text(copy.co_filename), copy.co_firstlineno)
+    return copied_version in find_function_versions(code, texts)
 
 
-def _scalar_constant_reprs(code: CodeType) -> set[str]:
-    return {repr(constant) for constant in code.co_consts if type(constant) in SCALAR_TYPES}
+def _is_ordinary_import(module_globals: dict[str, Any]) -> bool:
+    """Return whether Python itself has compiled a module, when it was imported."""
+    is_from_file = type(module_globals.get("__loader__")) is SourceFileLoader
+    has_real_builtins = module_globals.get("__builtins__") is vars(builtins)
+    return is_from_file and has_real_builtins and module_globals["__name__"] != "__main__"
+
+
+def _is_unknown_version(cls: type) -> bool:
+    """Return whether a notebook has replaced a class, and several versions have its methods.
+
+    They may then differ in what is not compared, such as a library's decorator or base class.
+    """
+    namespace = getattr(sys.modules.get(cls.__module__), "__dict__", {})
+    if IPYTHON_HISTORY not in namespace or namespace.get(cls.__qualname__, cls) is cls:
+        return False
+    return len(find_class_versions(cls, namespace[IPYTHON_HISTORY])) > 1
 
 
 def _is_bookkeeping(name: str, value: object) -> bool:

@@ -16,6 +16,7 @@ import warnings
 from collections.abc import Callable
 from functools import lru_cache
 from importlib.util import decode_source
+from types import CodeType
 
 from emulators.support.base.input_limits import MAX_TEXT_BYTES, MB, read_at_most
 from emulators.support.base.replaced_files import find_replacement
@@ -132,6 +133,13 @@ def parse_expression(text: str) -> ast.expr:
     """Return the syntax tree of an expression. Raises SyntaxError."""
     tree: ast.Expression = _run_parser(ast.parse, text, _UNNAMED, "eval")
     return tree.body
+
+
+def compile_quietly(tree: ast.Module, flags: int) -> CodeType:
+    """Compile a syntax tree, without showing Python's warnings again. Raises SyntaxError."""
+    with _parser_lock, warnings.catch_warnings(action="ignore"):
+        code: CodeType = compile(tree, _UNNAMED, "exec", flags, dont_inherit=True)
+    return code
 
 
 def symbol_table_of(source: bytes | str, name: str = _UNNAMED) -> symtable.SymbolTable:
