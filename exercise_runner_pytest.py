@@ -28,7 +28,7 @@ _PROGRAM_PATTERNS = (
     "tests/lectures/*.py",
 )
 _FRAMEWORK_IMPORT = re.compile(
-    r"^\s*(?:from|import) +emulators(?:\.| +import[\s(]+)(\w+)", re.MULTILINE
+    r"^\s*(?:lazy +)?(?:from|import) +emulators(?:\.| +import[\s(]+)(\w+)", re.MULTILINE
 )
 _LECTURES_SETTING = re.compile(r"^lectures *= *\[[\d\s,]+\]", re.MULTILINE)
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import builtins
 import sys
+import types
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from inspect import getattr_static
@@ -39,6 +40,10 @@ FROZEN_DICT_TYPES: tuple[type[Mapping[Any, Any]], ...] = (
     (vars(builtins)["frozendict"],) if sys.version_info >= (3, 15) else ()
 )
 """`frozendict`, if this Python has it. It is no subclass of `dict`."""
+LAZY_IMPORT_TYPES: tuple[type, ...] = (
+    (vars(types)["LazyImportType"],) if sys.version_info >= (3, 15) else ()
+)
+"""The type of a global that is imported lazily and has not been used yet, if this Python has it."""
 
 Label = str | Callable[[Any], str | None]
 """A lecture's short text for the instances of a class: a template, or a function of the fields."""

@@ -40,7 +40,7 @@ _BASES_BY_FRAMEWORK_MODULE = {
 _LECTURES_PREFIX = "lectures."
 _BASE_CLASS_NAME = re.compile(r"Base[A-Z]")
 """Matches the name of a class in a per-run module that is only there to be extended."""
-_IMPORT_LINE = re.compile(rb"(from|import)\b")
+_IMPORT_LINE = re.compile(rb"(lazy[ \t]+)?(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 _MIN_FACTORY_PARAMETERS = 4
 """The class itself, and a device's index, number of devices and medium."""

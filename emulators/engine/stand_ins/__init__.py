@@ -9,7 +9,8 @@ fall back on the real clock, real random numbers and real threads.
 The real modules are never replaced for the whole process, because pytest, the window and every
 library need them. Only the program's files see the stand-ins, in one of three ways:
 
-- `loader` executes an exercise file afresh for each run and answers its imports. Start here.
+- `loader` executes an exercise file afresh for each run and answers its imports, the lazy ones
+  with `lazy_imports`. Start here.
 - `patch_imported_files` swaps the globals of a script or test file for the duration of a run.
 - `provided_programs` permanently swaps the globals of the programs that a lecture provides.
 

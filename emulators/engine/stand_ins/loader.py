@@ -11,8 +11,8 @@ therefore has a `Loader`, which is a small private import system:
   module can ask for that too (`per_run_modules`). All other imports are left to Python.
 - Its modules are in ``sys.modules`` only temporarily: while they are executed, and within
   `Loader.in_sys_modules`. So several runs can exist side by side.
-- A function of the program may import more modules during the run. Whoever keeps track of the
-  program's variables learns of such a *late import* through `Loader.observe_imports`.
+- A function of the program, or a lazy import, may load more modules during the run. Whoever keeps
+  track of the program's variables learns of such a *late import* through `Loader.observe_imports`.
 
 Only compiled code is shared between runs. Start reading at `Loader.load` and `Loader._import`.
 """
@@ -63,8 +63,6 @@ _FRAMEWORK_PACKAGE = "emulators"
 _LECTURES_PREFIX = "lectures."
 _VERSIONED_PACKAGES = sys.stdlib_module_names | {_FRAMEWORK_PACKAGE, "lectures"}
 """A name that one of these lacks may exist in the student's version of Python or the framework."""
-_real_lazy_import = getattr(builtins, "__lazy_import__", None)
-"""Python's ``__lazy_import__`` (since 3.15), which can only be called from module-level code."""
 on_import: Callable[[str, Sequence[str]], object] | None = None
 """Called after each import of a program, with the name of the module and the names from it."""
 on_load: Callable[[CodeType], object] | None = None
@@ -200,6 +198,10 @@ class Loader:
         """The late imports that have added to the `modules`."""
         self._import_observers: dict[type, ImportObserver] = {}
         self._executing_file_count = 0
+        self._may_execute_files = True
+        self._has_lazy_imports = False
+        self._lazy_submodules: dict[tuple[str, str], list[str]] = {}
+        """The names in ``lazy import a.b``, by importer and ``a``."""
         self._registered: list[list[ModuleType]] = []
         """The modules that each active `SysModulesPatch` has put into ``sys.modules``."""
 
@@ -233,10 +235,43 @@ class Loader:
 
     def read_constant(self, name: str, default: Any = None) -> Any:
         """Return the value of a global of the exercise, or `default` if there is none."""
+        self.resolve_lazy_imports([name])
         for module in self.modules():
             if name in vars(module):
                 return vars(module)[name]
         return default
+
+    def resolve_lazy_imports(self, names: Iterable[str]) -> None:
+        """Carry out the lazy imports that provide these names, so that the `modules` have them."""
+        if not self._has_lazy_imports:
+            return
+        from emulators.engine.stand_ins.lazy_imports import find_placeholders_for
+
+        wanted_names = set(names)
+        searched: set[ModuleType] = set()
+        while modules := [module for module in self.modules() if module not in searched]:
+            searched.update(modules)
+            for module in modules:
+                for name in find_placeholders_for(wanted_names, module, self._find_student_file):
+                    try:
+                        getattr(module, name)
+                    except Exception:
+                        # Any other import stays lazy, and fails only if the program uses it.
+                        if name in wanted_names:
+                            raise
+
+    def bind_lazy_imports(self) -> None:
+        """Carry out the lazy imports that need no further file, so that no device has to."""
+        if not self._has_lazy_imports:
+            return
+        self._may_execute_files = False
+        try:
+            for module in self.modules():
+                for name in list(vars(module)):
+                    with suppress(Exception):
+                        getattr(module, name)
+        finally:
+            self._may_execute_files = True
 
     def observe_imports(self, observer: ImportObserver) -> None:
         """Tell an observer of all late imports. The context of a later observer is the inner one.
@@ -267,6 +302,8 @@ class Loader:
         """Execute a file as the module `name`, unless this run has already loaded it."""
         if path in self._loaded:
             return self._loaded[path]
+        if not self._may_execute_files:
+            raise ImportError(f"{name} is not needed yet")
         if path not in self._program:
             self._program[path] = self._compile(path, None)  # no tree replaces the file's own
         code = self._program[path]
@@ -336,6 +373,10 @@ class Loader:
             package = importer_globals.get("__package__") or ""
             name = resolve_name("." * level + name, package)
         importer = file_of_globals(importer_globals)
+        if not imported_names:  # The package that is bound now replaces any earlier placeholder.
+            for submodule in self._lazy_submodules.get((importer, name.partition(".")[0]), ()):
+                with suppress(ModuleNotFoundError):
+                    self.import_for(submodule, (), importer)
         try:
             module = self.import_for(name, tuple(imported_names), importer)
         except ModuleNotFoundError as error:
@@ -399,22 +440,29 @@ class Loader:
         fromlist: Any = (),
         level: int = 0,
     ) -> Any:
-        """Replacement for ``__lazy_import__`` (Python 3.15) that imports at once if it can.
+        """Replacement for ``__lazy_import__`` (Python 3.15), which each lazy import calls.
 
-        Python itself would import later, and take the real module from ``sys.modules``. An import
-        that fails now is left to Python, and stays lazy.
+        The standard library, the framework and the lectures are imported at once if possible. The
+        analyses of a program must be able to see that a global is `time.sleep`, for example.
         """
-        with suppress(ImportError):
-            module = self._import(name, importer_globals, importer_locals, fromlist, level)
-            if all(hasattr(module, attribute) for attribute in fromlist or ()):
-                return module
-        # Python's function can only be called from module-level code, which `eval` provides.
-        namespace = {
-            "__builtins__": self._builtins,
-            "lazily": _real_lazy_import,
-            "arguments": (name, importer_globals, importer_globals, fromlist, level),
-        }
-        return eval("lazily(*arguments)", namespace)
+        from emulators.engine.stand_ins.lazy_imports import make_placeholder
+
+        def load(names: Sequence[str]) -> ModuleType:
+            return self._import(name, importer_globals, importer_locals, names, level)
+
+        importer = file_of_globals(importer_globals or {})
+        package = name.partition(".")[0]
+        is_provided = not level and package in _VERSIONED_PACKAGES
+        is_hidden = self._find_student_file(package, importer) and package not in self._stand_ins
+        if is_library_file(importer) or (is_provided and not is_hidden):
+            with suppress(ImportError):
+                module = load(fromlist)
+                if all(hasattr(module, attribute) for attribute in fromlist or ()):
+                    return module
+        if name != package and not fromlist:
+            self._lazy_submodules.setdefault((importer, package), []).append(name)
+        self._has_lazy_imports = True
+        return make_placeholder(name, fromlist, load)
 
     def _import_module(self, name: str, package: str | None = None) -> ModuleType:
         """Replacement for ``importlib.import_module``."""

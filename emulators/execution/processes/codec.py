@@ -2,8 +2,8 @@
 
 A message is encoded in MessagePack as the name of its class and its fields. Types that MessagePack
 lacks (tuples, sets, enums, objects of the exercise's classes) are extension types. Decoding creates
-objects only of classes that the exercise files or their lecture define. It imports nothing, and
-calls none of their constructors or hooks.
+objects only of classes that the exercise files or their lecture define. It imports nothing that the
+program does not, and calls none of their constructors or hooks.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from emulators.engine.inspection.attributes import (
     slots_of,
 )
 from emulators.engine.inspection.call_spelling import BUILTIN_BY_CALLABLE
+from emulators.engine.stand_ins.loader import Loader
 from emulators.MessageStub import MessageStub
 from emulators.support.base.errors import StudentError
 from emulators.support.base.traversal import find_reachable
@@ -98,6 +99,10 @@ class ClassRegistry:
         """Return the class that a message names. Raise `MalformedMessage` if there is none."""
         cls = self._classes.get(name)
         if cls is None:
+            # The sender may have used a lazy import that this process has not needed yet.
+            for module in self._get_modules():
+                if loader := Loader.of(vars(module)):
+                    loader.resolve_lazy_imports(name.split("."))
             self._scan_modules()
             cls = self._classes.get(name)
         if cls is None:

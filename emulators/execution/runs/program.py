@@ -85,6 +85,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
             loader = Loader(path.parent, program)
             with watchdog.Watchdog(_ImportProgress()):
                 module = loader.load(path.stem, substitute_syntax_tree(config, path))
+                loader.resolve_lazy_imports(_list_read_names(config))
         except SyntaxError as error:
             raise unparsable_file_error(Path(error.filename or path), error) from None
         except _LOAD_FAILURES as error:
@@ -115,6 +116,15 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     if config.real_run is not None:
         return loader, module, _create_isolated_factory(config, program)
     return loader, module, device_class
+
+
+def _list_read_names(config: RunConfig) -> Iterator[str]:
+    """Yield the names that a run looks up in the program, as its lecture and options declare."""
+    yield config.algorithm
+    yield from current_course().get(config.lecture, Lecture()).reads
+    yield from config.settings
+    if config.is_live and not config.is_resumed:
+        yield from config.workload().constants
 
 
 def _attach_labels(labels: Mapping[str, Label], modules: list[ModuleType]) -> None:
@@ -257,6 +267,7 @@ def default_device_count(config: RunConfig) -> int:
         with _silent_loading(config):
             loader = Loader(path.parent)
             module = loader.load(path.stem)
+            loader.resolve_lazy_imports(_list_read_names(config))
             apply_settings(config.settings, loader.modules())
             return _find_suitable_device_count(config, module, loader, preferred)
     except _LOAD_FAILURES:  # reported when the file is loaded for the run
@@ -287,6 +298,7 @@ def constant_of(config: RunConfig, name: str) -> object:
             path = exercise_file(config)
             loader = Loader(path.parent)
             main_module = loader.load(path.stem, substitute_syntax_tree(config, path))
+            loader.resolve_lazy_imports([name])
             for module in [main_module, *loader.modules()]:
                 for owner in find_constant_owners(module, name):
                     return vars(owner)[name]

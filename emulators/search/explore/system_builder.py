@@ -189,6 +189,7 @@ def _load_program(
         except Exception as error:
             problem = f"{late_import.name} cannot be imported before the devices start"
             raise SearchInconclusive(f"{problem}: {describe(error)}") from None
+    loader.bind_lazy_imports()
     if draws.taken:
         raise UnsupportedSharing("the file draws random numbers while it is loaded")
     exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))

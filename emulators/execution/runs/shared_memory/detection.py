@@ -13,6 +13,7 @@ from types import FunctionType
 
 from emulators.engine.events.envelopes import CLASS, FIELDS
 from emulators.engine.events.model import Observer, RawEvent
+from emulators.engine.inspection.attributes import LAZY_IMPORT_TYPES
 from emulators.engine.kernel.scheduler import Scheduler
 from emulators.engine.simulation.simulation import Simulation
 from emulators.engine.stand_ins.loader import LateImport, Loader
@@ -23,7 +24,11 @@ from emulators.execution.runs.shared_memory.template_sharing import (
     template_variables,
 )
 from emulators.execution.runs.shared_memory.values import MutableStateSnapshot, captures_state
-from emulators.execution.runs.shared_memory.variables import ProgramVariable, ProgramVariables
+from emulators.execution.runs.shared_memory.variables import (
+    CODE_TYPES,
+    ProgramVariable,
+    ProgramVariables,
+)
 
 _ALWAYS_WATCHED_RUNS = 3
 _RUN_INTERVAL = 3
@@ -229,4 +234,7 @@ class _WatchedVariable:
 
     def has_changed(self) -> bool:
         """Return whether the variable has been reassigned, or its value has been mutated."""
-        return self.variable.get() is not self._first_value or self.snapshot.has_changed()
+        value = self.variable.get()
+        if isinstance(self._first_value, LAZY_IMPORT_TYPES) and isinstance(value, CODE_TYPES):
+            return False  # Python has carried out the import. Data, however, may be shared by it.
+        return value is not self._first_value or self.snapshot.has_changed()

@@ -32,7 +32,7 @@ from types import (
 from typing import Any, NamedTuple
 
 from emulators.engine.events.value_text import format_value
-from emulators.engine.inspection.attributes import IMMUTABLE_TYPES
+from emulators.engine.inspection.attributes import IMMUTABLE_TYPES, LAZY_IMPORT_TYPES
 from emulators.engine.inspection.code_analysis import NotComparable
 from emulators.engine.inspection.frames import walk_code
 from emulators.engine.inspection.generated_messages import complete_message_classes
@@ -56,6 +56,7 @@ _UNCHANGING_TYPES = (
     re.Pattern,
     GenericAlias,
     UnionType,
+    *LAZY_IMPORT_TYPES,
 )
 """Types of values that devices do not change."""
 _ComparisonKey = tuple[type, Any] | None

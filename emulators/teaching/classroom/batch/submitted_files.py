@@ -14,7 +14,9 @@ from emulators.support.base.files import write_atomically
 MAX_BYTES = 50_000_000
 MAX_FILES = 2_000
 _DIGEST_LENGTH = 16
-_IMPORT_STATEMENT = re.compile(rb"^[ \t]*(from[ \t]+\w+|import[ \t][\w., \t]+)", re.MULTILINE)
+_IMPORT_STATEMENT = re.compile(
+    rb"^[ \t]*(?:lazy[ \t]+)?(from[ \t]+\w+|import[ \t][\w., \t]+)", re.MULTILINE
+)
 _NAME_IN_IMPORT = re.compile(rb"[ \t,](\w+)")
 _FILE_NAME_ERRORS = frozenset(
     {

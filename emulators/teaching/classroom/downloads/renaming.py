@@ -70,6 +70,7 @@ def _rewrite_source(source: bytes, new_names: Mapping[str, str]) -> bytes:
 
 
 def _find_replacements(node: ast.AST, new_names: Mapping[str, str]) -> Iterator[_Replacement]:
+    lazy = "lazy " if getattr(node, "is_lazy", False) else ""  # new in Python 3.15
     match node:
         case ast.Constant(value=str(text)):
             if new_names.get(text, text) != text:
@@ -77,9 +78,9 @@ def _find_replacements(node: ast.AST, new_names: Mapping[str, str]) -> Iterator[
         case ast.Import(names=aliases):
             if any(_make_parts_portable(alias.name, ".") != alias.name for alias in aliases):
                 clauses = [_format_module_import(alias) for alias in aliases]
-                yield _Replacement(node, f"import {', '.join(clauses)}")
+                yield _Replacement(node, f"{lazy}import {', '.join(clauses)}")
         case ast.ImportFrom():
-            new_import = _format_from_import(node, new_names)
+            new_import = lazy + _format_from_import(node, new_names)
             if new_import != ast.unparse(node):
                 yield _Replacement(node, new_import)
         case ast.JoinedStr(values=parts) | ast.TemplateStr(values=parts):
