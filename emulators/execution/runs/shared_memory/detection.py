@@ -24,11 +24,7 @@ from emulators.execution.runs.shared_memory.template_sharing import (
     template_variables,
 )
 from emulators.execution.runs.shared_memory.values import MutableStateSnapshot, captures_state
-from emulators.execution.runs.shared_memory.variables import (
-    CODE_TYPES,
-    ProgramVariable,
-    ProgramVariables,
-)
+from emulators.execution.runs.shared_memory.variables import ProgramVariable, ProgramVariables
 
 _ALWAYS_WATCHED_RUNS = 3
 _RUN_INTERVAL = 3
@@ -220,8 +216,12 @@ class _Watcher(Observer):
 
     def _record_changes(self, variables: list[_WatchedVariable]) -> None:
         for watched in variables:
-            if watched.variable.name not in self._changed and watched.has_changed():
-                self._changed.add(watched.variable.name)
+            variable = watched.variable
+            if variable.name in self._changed or not watched.has_changed():
+                continue
+            is_assigned = variable.short_name in self._variables.assigned_names
+            if is_assigned or not watched.is_lazy_constant():
+                self._changed.add(variable.name)
 
 
 class _WatchedVariable:
@@ -234,7 +234,9 @@ class _WatchedVariable:
 
     def has_changed(self) -> bool:
         """Return whether the variable has been reassigned, or its value has been mutated."""
-        value = self.variable.get()
-        if isinstance(self._first_value, LAZY_IMPORT_TYPES) and isinstance(value, CODE_TYPES):
-            return False  # Python has carried out the import. Data, however, may be shared by it.
-        return value is not self._first_value or self.snapshot.has_changed()
+        return self.variable.get() is not self._first_value or self.snapshot.has_changed()
+
+    def is_lazy_constant(self) -> bool:
+        """Return whether this was a lazy import, and now has a value that cannot be mutated."""
+        was_lazy = isinstance(self._first_value, LAZY_IMPORT_TYPES)
+        return was_lazy and MutableStateSnapshot(self.variable.get()).size == 0

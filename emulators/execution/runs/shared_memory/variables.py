@@ -280,13 +280,13 @@ def _defaults_and_closure(name: str, function: FunctionType) -> list[ProgramVari
     return variables
 
 
-CODE_TYPES = (type, ModuleType, FunctionType, staticmethod, classmethod, property)
+_CODE_TYPES = (type, ModuleType, FunctionType, staticmethod, classmethod, property)
 
 
 def _is_variable(name: str, value: object) -> bool:
     """Return whether an attribute holds data, rather than code or something of Python's own."""
     is_dunder = name.startswith("__") and name.endswith("__")
-    return not is_dunder and not isinstance(value, CODE_TYPES)
+    return not is_dunder and not isinstance(value, _CODE_TYPES)
 
 
 @lru_cache(maxsize=16)
