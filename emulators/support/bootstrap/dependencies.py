@@ -168,7 +168,7 @@ CHILD_PREAMBLE = (
 )
 """The start of CODE in `python -c CODE FOLDER`, which lets a child process import the framework."""
 _PYTEST_CODE = CHILD_PREAMBLE + (
-    "from emulators.support.bootstrap.dependencies import ensure; ensure('grading'); "
+    "from emulators.support.bootstrap.dependencies import ensure; ensure(); ensure('grading'); "
     "from emulators.support.bootstrap.restart import restart; "
     "restart([sys.executable, '-m', 'pytest', *sys.argv[1:]], {})"
 )

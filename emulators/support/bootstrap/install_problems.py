@@ -9,6 +9,7 @@ import os
 import sys
 import tempfile
 from pathlib import Path
+from traceback import walk_tb
 
 from emulators.support.bootstrap.file_locations import (
     PYTHON_IN_VENV,
@@ -104,7 +105,13 @@ def _find_failing_package(error: ImportError) -> str:
     """Return which of the framework's packages an import error is about, or an empty string."""
     top_level_module, _, _ = (error.name or "").partition(".")
     path_parts = Path(error.path or "").parts
-    for name in (top_level_module, *path_parts):
+    # The error need not name the package, but it was raised while that was being imported.
+    importers = [
+        str(frame.f_globals.get("__name__")).partition(".")[0]
+        for frame, _ in walk_tb(error.__traceback__)
+        if frame.f_code.co_name == "<module>"
+    ]
+    for name in (top_level_module, *path_parts, *importers):
         if name in AUTO_INSTALLED_PACKAGES:
             return name
     return ""

@@ -29,7 +29,7 @@ def _cryptography_requirement() -> str:
 
 
 AUTO_INSTALLED_PACKAGES = {
-    "greenlet": ("greenlet>=3.5", 1, "a run"),
+    "greenlet": ("greenlet>=3.5.5", 1, "a run"),
     "msgspec": ("msgspec>=0.23", 0, "a run"),
     "PyQt6": (_qt_requirement(), 90, "the window"),
     "zmq": ("pyzmq>=27.3", 1, "real networks"),

@@ -16,6 +16,7 @@ import site
 import subprocess
 import sys
 import sysconfig
+import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -101,6 +102,18 @@ def install_packages(requirements: list[str], purpose: str = "", restarted: bool
 
 def _install_here(requirements: list[str], purpose: str) -> None:
     """Install packages into the running Python, and make them importable right away."""
+    site_packages = sysconfig.get_path("platlib")
+    is_upgraded = not os.path.isdir(site_packages)  # the base Python was replaced in place
+    if is_upgraded and is_in_venv() and _is_venv_of_other_version():
+        _create_venv(requirements, purpose)
+    else:
+        _install_missing(requirements, purpose)
+    if site_packages not in sys.path:
+        site.addsitedir(site_packages)
+    importlib.invalidate_caches()
+
+
+def _install_missing(requirements: list[str], purpose: str) -> None:
     module_by_requirement = {requirement_for(module): module for module in ALL_PACKAGES}
     with _install_lock():
         # Another command may have installed some of them while we waited for the lock.
@@ -113,10 +126,6 @@ def _install_here(requirements: list[str], purpose: str) -> None:
         ]
         if still_missing:
             _install(sys.executable, still_missing, purpose)
-    site_packages = sysconfig.get_path("platlib")
-    if site_packages not in sys.path:  # the folder is new if Python was upgraded
-        site.addsitedir(site_packages)
-    importlib.invalidate_caches()
 
 
 def _can_install_here() -> bool:
@@ -179,6 +188,8 @@ def _is_venv_usable() -> bool:
         return False
     if version is not None and version < needed_version:
         return False
+    if is_in_venv() and _is_venv_of_other_version():
+        return False
     if not os.path.isdir(base_python_folder) or not os.access(VENV_PYTHON, os.X_OK):
         return False
     # Starting the interpreter takes time, so it is tried only if the settings are in doubt. A copy
@@ -210,11 +221,19 @@ def _parse_version(text: str) -> tuple[int, int] | None:
     return (int(match[1]), int(match[2])) if match else None
 
 
+def _is_venv_of_other_version() -> bool:
+    """Return whether `.venv` was created for another version of Python than the running one."""
+    try:
+        return _read_venv_version() not in (None, sys.version_info[:2])
+    except OSError:
+        return False
+
+
 def _create_venv(requirements: list[str], purpose: str) -> None:
     """Create `.venv` and install packages in it. If that fails, a new `.venv` is removed again.
 
-    An existing `.venv` is switched to the running Python. It keeps its packages, unless they were
-    installed for another version.
+    An existing `.venv` is switched to the running Python. It keeps its contents only if it was
+    created for the same version.
     """
     problem = install_problems.explain_unusable_folder(VENV.parent)
     if problem:
@@ -222,10 +241,13 @@ def _create_venv(requirements: list[str], purpose: str) -> None:
     with _install_lock():
         if _is_venv_usable():  # another command has created it while we waited for the lock
             return
-        is_new = not VENV.exists()
+        is_new = VENV.is_symlink() or not VENV.exists()
         try:
-            _set_up_interpreter()
-            _install(str(VENV_PYTHON), requirements, purpose)
+            if VENV.is_symlink():  # the environment behind it is not ours to change
+                VENV.unlink()
+            with _renewing_venv() if _is_venv_of_other_version() else contextlib.nullcontext():
+                _set_up_interpreter()
+                _install(str(VENV_PYTHON), requirements, purpose)
         except BaseException as error:
             if is_new:
                 shutil.rmtree(VENV, ignore_errors=True)
@@ -233,9 +255,35 @@ def _create_venv(requirements: list[str], purpose: str) -> None:
                 advice = install_problems.suggest_venv_elsewhere()
                 raise SetupError(f"Cannot write {VENV} ({error.strerror}); {advice}") from None
             raise
-    if sys.prefix != sys.base_prefix:  # the user has activated an environment of their own
+    if sys.prefix != sys.base_prefix and not is_in_venv():  # the user has their own environment
         pip_command = format_pip_command("NAME")
         print_to_stderr(f"{sys.prefix} stays as it is. To add a package of your own: {pip_command}")
+
+
+@contextlib.contextmanager
+def _renewing_venv() -> Iterator[None]:
+    """Empty `.venv` for the block. If that fails, as without a network, restore the contents."""
+    with tempfile.TemporaryDirectory(dir=VENV, ignore_cleanup_errors=True) as folder:
+        aside = Path(folder)
+
+        def move_contents(source: Path, target: Path) -> None:
+            target.mkdir(exist_ok=True)
+            for entry in set(source.iterdir()) - {aside}:
+                # The old Python may be waiting for us. Windows then only lets single files move.
+                shutil.move(entry, target, copy_function=os.rename)
+
+        move_contents(VENV, aside / "old")
+        try:
+            yield
+        except BaseException:
+            move_contents(VENV, aside / "new")
+            move_contents(aside / "old", VENV)
+            raise
+    major, minor = sys.version_info[:2]
+    print_to_stderr(
+        f"{relative_to_cwd(VENV)} was renewed for Python {major}.{minor}. If you had used `setup` "
+        "or `setup grading`, or installed packages of your own, repeat that."
+    )
 
 
 def _set_up_interpreter() -> None:
@@ -244,10 +292,6 @@ def _set_up_interpreter() -> None:
 
     for old_interpreter in VENV_PYTHON.parent.glob("python*"):
         old_interpreter.unlink()
-    with contextlib.suppress(FileNotFoundError):  # A new environment has no settings yet.
-        # Windows has one folder of packages for all versions, but a compiled package fits only one.
-        if os.name == "nt" and _read_venv_version() != sys.version_info[:2]:
-            shutil.rmtree(VENV / "Lib")
     venv.create(VENV, symlinks=os.name != "nt")
 
 

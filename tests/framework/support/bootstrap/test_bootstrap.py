@@ -283,15 +283,52 @@ def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(proje
     assert (project.venv / "mine.txt").exists()
 
 
-@pytest.mark.slow
-def test_an_environment_of_an_unsupported_python_gets_new_packages(project):
+def make_venv_outdated(project, version="3.11.2"):
+    """Give `.venv` another version and some files of it. Return the paths of these."""
     project.start()
     settings = project.venv / "pyvenv.cfg"
-    settings.write_text(re.sub(r"version = .*", "version = 3.11.2", settings.read_text()))
-    if os.name == "nt":
-        (project.venv / "Lib" / "site-packages" / "old.py").touch()
-    assert project.start("old")[:2] == (0, f"no old\nran in {project.venv}\n")
-    assert "3.11.2" not in settings.read_text()
+    settings.write_text(re.sub(r"version = .*", f"version = {version}", settings.read_text()))
+    site = next(project.venv.glob("[Ll]ib/**/site-packages"))
+    if os.name != "nt":  # Windows has no folder of packages for each version
+        site = site.parent.rename(site.parent.with_name("python3.old")) / site.name
+    (site / "old.py").touch()
+    script = (project.venv / PYTHON_IN_VENV).with_name("pytest")
+    script.touch()
+    return [site / "old.py", script]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("version", ["3.11.2", "3.99.0"], ids=["unsupported", "replaced in place"])
+def test_renewed_venv_has_no_remains_of_the_old_one(project, version):
+    if os.name == "nt" and version == "3.99.0":
+        pytest.skip("on Windows, each version of Python has its own folder")
+    old_files = make_venv_outdated(project, version)
+    entries = sorted(project.venv.iterdir())
+    code, out, err = project.start()
+    assert (code, out) == (0, f"ran in {project.venv}\n")
+    assert not any(file.exists() for file in old_files)
+    assert sorted(project.venv.iterdir()) == entries
+    assert "setup grading" in "".join(err)
+    assert project.start() == (0, f"ran in {project.venv}\n", [])
+
+
+@pytest.mark.slow
+def test_failed_renewal_keeps_the_old_venv(project):
+    make_venv_outdated(project)
+    files = sorted(project.venv.rglob("*"))
+    assert project.start(mode="offline")[0] == 2
+    assert sorted(project.venv.rglob("*")) == files
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.name == "nt", reason="a link needs a privilege")
+def test_renewal_leaves_the_target_of_a_link_alone(project):
+    make_venv_outdated(project)
+    target = project.venv.rename(project.root / "shared")
+    project.venv.symlink_to(target)
+    files = sorted(target.rglob("*"))
+    assert project.start()[0] == 0
+    assert sorted(target.rglob("*")) == files
 
 
 @pytest.mark.slow
@@ -318,9 +355,10 @@ def test_a_disk_that_may_not_hold_programs_is_named_before_anything_is_installed
 
 
 @pytest.mark.slow
-def test_a_package_of_another_system_is_one_line(tmp_path):
+@pytest.mark.parametrize("source", ["from ._greenlet import greenlet", "raise ImportError('DLL')"])
+def test_a_package_of_another_system_is_one_line(tmp_path, source):
     (tmp_path / "greenlet").mkdir()
-    (tmp_path / "greenlet" / "__init__.py").write_text("from ._greenlet import greenlet")
+    (tmp_path / "greenlet" / "__init__.py").write_text(source)
     done = run_python("exercise_runner.py", *PING, environment={"PYTHONPATH": str(tmp_path)})
     (line,) = done.stderr.splitlines()
     assert done.returncode == 2

@@ -43,6 +43,16 @@ ensure()
 from emulators.ui.cli.main import main
 raise SystemExit(main(None))
 """
+CAPTURING_PYTEST = """
+import os, sys
+sys.path.insert(0, os.getcwd())
+real_output = os.dup(1)
+os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+try:
+    import emulators
+finally:
+    os.dup2(real_output, 1)
+"""
 HOST = "import runpy, sys; del sys.argv[0]; runpy.run_path(sys.argv[0], run_name='__main__')"
 
 
@@ -163,6 +173,16 @@ def test_handover_mends_a_venv_whose_settings_hide_an_unsuitable_python(clone, o
     (clone.venv / PYTHON_IN_VENV).symlink_to(old_python if is_old else "nowhere")
     clone.put_on_path("python3")
     clone.assert_runs_in_venv(old_python, "exercise_runner.py")
+
+
+def test_old_pytest_hands_over_after_releasing_its_streams(clone, old_python):
+    clone.write("fake/_pytest/config.py", CAPTURING_PYTEST)
+    clone.write("old/pytest", "import _pytest.config")
+    clone.write("fake/pytest.py", SCRIPT.replace("ensure()", "import greenlet"))
+    for module in ("yaml", "markdown_it", "mdit_py_plugins", "charset_normalizer"):
+        clone.write(f"fake/{module}.py", "")  # the stand-in for pip does not know these names
+    clone.put_on_path("python3")
+    clone.assert_runs_in_venv(old_python, "old/pytest")
 
 
 def test_missing_python_is_one_line_with_the_download_page(clone, old_python):
