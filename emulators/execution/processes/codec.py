@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import sys
 from collections import Counter, OrderedDict, defaultdict, deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum, Flag
 from types import FunctionType, ModuleType
 from typing import Any
@@ -21,6 +21,7 @@ from msgspec.msgpack import Ext
 from emulators.Device import Device
 from emulators.engine.events.copies import all_immutable
 from emulators.engine.inspection.attributes import (
+    FROZEN_DICT_TYPES,
     IMMUTABLE_TYPES,
     attributes_of,
     set_attributes,
@@ -48,7 +49,7 @@ _COLLECTION = 12
 
 _CONTAINER_CODES: dict[type, int] = {tuple: _TUPLE, set: _SET, frozenset: _FROZENSET}
 _COLLECTION_CLASSES: dict[str, type] = {
-    cls.__name__: cls for cls in (Counter, OrderedDict, defaultdict, deque)
+    cls.__name__: cls for cls in (Counter, OrderedDict, defaultdict, deque, *FROZEN_DICT_TYPES)
 }
 _DEFAULT_FACTORIES: dict[str, type] = {
     cls.__name__: cls for cls in (int, float, str, bool, bytes, list, tuple, set, dict)
@@ -278,7 +279,7 @@ class Codec:
         return self._make_extension(_TUPLE_SUBCLASS, [class_name, items])
 
     def _pack_collection(self, value: Any, cls: type, depth: int) -> Ext:
-        """Pack a container from `collections` as its class name, one option and its items.
+        """Pack a frozendict or a container from `collections`: its class name, an option and items.
 
         The option is the `maxlen` of a deque, or the name of the default factory of a defaultdict.
         It is None if the container has neither.
@@ -291,7 +292,7 @@ class Codec:
                 raise NotSerializable(
                     "a defaultdict whose default is not a type such as int or list"
                 )
-        items = value.items() if isinstance(value, dict) else value
+        items = value.items() if isinstance(value, Mapping) else value
         packed_items = [self._pack(item, depth) for item in items]
         return self._make_extension(_COLLECTION, [cls.__name__, option, packed_items])
 
@@ -357,7 +358,7 @@ class Codec:
         return instance
 
     def _read_collection(self, data: memoryview) -> Any:
-        """Decode a deque, defaultdict, Counter or OrderedDict that `_pack_collection` wrote."""
+        """Decode a container that `_pack_collection` wrote."""
         class_name, option, items = self._read_list(data)
         cls = _COLLECTION_CLASSES.get(class_name)
         if cls is None:

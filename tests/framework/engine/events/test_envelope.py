@@ -15,6 +15,7 @@ from hypothesis import strategies as st
 from emulators.engine.events import envelopes
 from emulators.engine.events.copies import copy_message_fields, restore_fields
 from emulators.engine.events.envelopes import Envelope
+from emulators.engine.inspection.attributes import FROZEN_DICT_TYPES
 from emulators.execution.processes.codec import ClassRegistry, Codec
 from emulators.MessageStub import MessageStub
 
@@ -156,6 +157,7 @@ def test_a_value_arrives_equal_and_shares_nothing_that_can_change(arriving, valu
             Right(0),
         ),
         *(Slotted(), Block(1, Block(0)), Block.Part),
+        *(frozen({(0, 1): [2], "b": frozen(a=1)}) for frozen in FROZEN_DICT_TYPES),
     ],
 )
 def test_values_of_many_types_arrive_without_a_call_of_their_code(arriving, value):
