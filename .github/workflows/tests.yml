@@ -29,10 +29,10 @@ jobs:
     env:
       QT_QPA_PLATFORM: offscreen
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # some tests unpack earlier releases
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with:
           python-version: ${{ matrix.python }}
 
@@ -72,11 +72,11 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-python@v6  # reads .python-version
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-python@v7  # reads .python-version
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       # The check runs as root, and git trusts only the owner of a checkout.
@@ -88,9 +88,9 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-python@v6
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: actions/setup-python@v7
+      - uses: mamba-org/setup-micromamba@v3
       - name: Install Wine and a display
         run: |
           sudo apt-get update -qq
