@@ -8,6 +8,7 @@ import pytest
 from emulators.api.scripts import explore, grade, run
 from emulators.engine.inspection.device_classes import find_algorithms
 from emulators.engine.stand_ins.loader import Loader
+from emulators.execution.runs.shared_memory.detection import watch_shared_variables
 from tests.framework.device_runs import loaded
 
 pytestmark = pytest.mark.skipif(sys.version_info < (3, 15), reason="no lazy imports before 3.15")
@@ -113,6 +114,16 @@ def test_setting_reaches_a_lazily_imported_constant(write, statement, value):
         statement, f"self.limit = {value}", limits="LIMIT = 1", helper="lazy import limits"
     )
     assert run("Gossip", settings={"LIMIT": 7}, **options).devices[0].limit == 7
+
+
+@pytest.mark.parametrize(
+    ("body", "shared"), [("LIMIT, limits", set()), ("global LIMIT; LIMIT += 1", {"LIMIT"})]
+)
+def test_lazy_constant_is_shared_only_if_devices_assign_to_it(write, body, shared):
+    options = write("lazy import limits\nlazy from limits import LIMIT", body, limits="LIMIT = 1")
+    with watch_shared_variables(1) as changed:
+        run("Gossip", **options)
+    assert changed == shared
 
 
 def test_reading_a_constant_executes_only_its_file(write, tmp_path):
