@@ -48,9 +48,8 @@ _DICT = 11  # a dictionary with keys that MessagePack cannot represent
 _COLLECTION = 12
 
 _CONTAINER_CODES: dict[type, int] = {tuple: _TUPLE, set: _SET, frozenset: _FROZENSET}
-_COLLECTION_CLASSES: dict[str, type] = {
-    cls.__name__: cls for cls in (Counter, OrderedDict, defaultdict, deque, *FROZEN_DICT_TYPES)
-}
+_COLLECTION_TYPES: tuple[type, ...] = (Counter, OrderedDict, defaultdict, deque, *FROZEN_DICT_TYPES)
+_COLLECTION_CLASSES = {cls.__name__: cls for cls in _COLLECTION_TYPES}
 _DEFAULT_FACTORIES: dict[str, type] = {
     cls.__name__: cls for cls in (int, float, str, bool, bytes, list, tuple, set, dict)
 }
