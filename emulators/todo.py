@@ -8,6 +8,8 @@ from emulators.EmulatorStub import active_emulator
 
 __roles__ = ("validates_program",)
 
+ANY_TEXT = "*"
+"""Among the texts to skip, this stands for all."""
 _SKIPPED_TEXTS = "__skipped_todos__"
 """A name among the built-ins of a loaded program, which all of its files share."""
 
@@ -20,7 +22,8 @@ def todo(text: str) -> None:
     """
     emulator = active_emulator()
     caller = sys._getframe(1)
-    if emulator is not None and str(text) not in caller.f_builtins.get(_SKIPPED_TEXTS, ()):
+    skipped_texts = caller.f_builtins.get(_SKIPPED_TEXTS, ())
+    if emulator is not None and ANY_TEXT not in skipped_texts and str(text) not in skipped_texts:
         emulator.todo(text, caller.f_code.co_filename, caller.f_lineno)
 
 

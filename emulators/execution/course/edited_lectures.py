@@ -54,6 +54,12 @@ def replace_lecture_files(replacements: Mapping[str, str]) -> None:
     forget_lectures()
 
 
+def refuse_edited_lectures() -> None:
+    """Raise `UsageError` if a file is edited. A sandbox would read it as it is."""
+    for file, _ in _find_originals():
+        raise _build_edit_error(file)
+
+
 def describe_edited_lectures() -> str | None:
     """Return a note that names the files whose edits are set aside, if there are any."""
     if not REPLACEMENTS:
@@ -73,8 +79,12 @@ def _find_originals() -> Iterator[tuple[str, str]]:
                 if content_digest(file.read_bytes()) == entry.digest:
                     continue
                 if entry.text is None:
-                    raise UsageError(
-                        f"{display_path(str(file))} is edited, but your instructor grades with "
-                        "the original: copy it from the handout"
-                    )
+                    raise _build_edit_error(str(file))
                 yield os.path.realpath(file), str(write_temporary_copy(file.name, entry.text))
+
+
+def _build_edit_error(file: str) -> UsageError:
+    return UsageError(
+        f"{display_path(file)} is edited, but only the original counts for a grade: copy it from "
+        "the handout"
+    )

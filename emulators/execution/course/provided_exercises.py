@@ -30,9 +30,13 @@ def list_provided_exercises(course: Course) -> list[Path]:
         for path in course.exercise_files()
         if path.name in declared_names or template_lecture_number(path.name) is not None
     ]
-    files = list(templates)
+    files = [*templates, *(Path(root, "exercises", "__init__.py") for root in course.roots)]
     for template in templates:
         files += list_imported_exercises(course, f"exercises/{template.name}", template)
+    for lecture in course.valid_lectures():
+        for name, file in course.data_files(lecture.number).items():
+            if name.endswith(".py"):
+                files += list_imported_exercises(course, name, file)
     for root in course.roots:
         for file in _find_importers(Path(root), (LECTURES_FOLDER, SUITES_FOLDER)):
             files += list_imported_exercises(course, file.relative_to(root).as_posix(), file)

@@ -15,6 +15,7 @@ import sys
 import sysconfig
 from collections.abc import Iterable
 from contextlib import suppress
+from importlib.util import cache_from_source
 from pathlib import Path
 from threading import Timer
 from types import CodeType
@@ -207,7 +208,8 @@ class FileRules:
         # What may be read and listed
         self._readable_prefixes = make_prefixes([*code_folders, *_SYSTEM_FOLDERS])
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
-        files = [*list_provided_exercises(course), *manifests, *_SYSTEM_FILES]
+        exercises = [str(path) for path in list_provided_exercises(course)]
+        files = [*exercises, *map(cache_from_source, exercises), *manifests, *_SYSTEM_FILES]
         self._readable_files = frozenset(map(resolve_path, [*files, *mimetypes.knownfiles]))
         exercise_folders = [root / "exercises" for root in roots]
         self._import_path_prefixes = make_prefixes([*sys.path, *exercise_folders])

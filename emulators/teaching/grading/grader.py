@@ -190,9 +190,8 @@ class Grader:
 
         earlier_verdicts = self.list_earlier_verdicts(case)
         losses = [earlier for earlier in earlier_verdicts if not earlier.has_full_points]
-        if self._list_leftover_todos(
-            case
-        ):  # A test ahead of the earlier cases has not skipped them.
+        # A test ahead of the earlier cases has not skipped their calls of `todo`.
+        if self._list_leftover_todos(case):
             self._early_verdicts.pop(case.name, None)
         verdict = self._test_after_losses(case, losses)
         if verdict.todos and not is_untouched(self.submission, case):

@@ -89,6 +89,22 @@ def test_points_that_may_be_higher_at_home_need_a_look(lines, options, tmp_path)
     assert (grade.status, grade.total) == (Status.NEEDS_A_LOOK, None)
 
 
+def test_name_that_a_provided_module_has_only_at_home_needs_a_look(tmp_path):
+    [(name, program)] = as_submitted(13, read_solution(13)).items()
+    files = {name: f"{program}from exercises.server import my_addition\n"}
+    assert grade_in_class(13, write_files(tmp_path / "class/ida", files)).total is None
+
+
+def test_modules_that_the_course_hands_out_can_be_read(tmp_path):
+    template = BUILTIN_COURSE.template_path(13).read_text("utf-8")
+    modules = {"exercise13.py": f"{template}import tools\n", "tools.py": "import exercises.more"}
+    write_files(tmp_path / "course/exercises", {**modules, "more.py": ""})
+    write_files(tmp_path / "course", {"course.toml": "lectures = [13]"})
+    [(name, program)] = as_submitted(13, read_solution(13)).items()
+    folder = write_files(tmp_path / "class/ida", {name: f"{program}import exercises.tools\n"})
+    assert grade_in_class(13, folder, course=tmp_path / "course").total == 12
+
+
 @pytest.mark.parametrize("is_weak", [False, True], ids=["strongest", "weak"])
 @pytest.mark.parametrize(
     ("name", "program"),
@@ -184,6 +200,12 @@ def test_broken_lecture_costs_no_points(handout, name):
 def test_other_line_endings_are_no_edit(handout):
     (handout / NODES).write_bytes((handout / NODES).read_bytes().replace(b"\n", b"\r\n"))
     assert NODES not in run_python(handout, *GRADE).stdout
+
+
+def test_autograder_in_an_edited_handout_gives_no_points(handout):
+    append(handout / NODES, "\nNode.my_record = Node.record\n")
+    done = run_python(handout, *GRADE, "--classroom=result.json")
+    assert (done.returncode, NODES in done.stderr) == (2, True)
 
 
 def test_edited_framework_gets_no_points(handout):

@@ -45,8 +45,13 @@ def find_doubts(record: GradingRecord, report: Report, unread: Sequence[str]) ->
         return []
     doubts = [f"{obstacle}, and may hold a better version" for obstacle in unread]
     if record.ungraded_classes:
-        ungraded_classes = listed(record.ungraded_classes)
-        doubts.append(f"not graded: {ungraded_classes}; missing: {listed(record.missing_classes)}")
+        # A class with a leftover `todo` has only seemed to be missing.
+        passed = [verdict for verdict in report.verdicts if verdict.outcome is Outcome.PASSED]
+        working = {verdict.case.algorithm for verdict in passed if not verdict.case.given}
+        if missing := [name for name in record.missing_classes if name not in working]:
+            doubts.append(
+                f"not graded: {listed(record.ungraded_classes)}; missing: {listed(missing)}"
+            )
     doubts += _find_missing_exercises(record, lost_verdicts)
     if record.load_error or record.problem:  # That no case has run is the student's mistake.
         return doubts
@@ -60,17 +65,22 @@ def find_doubts(record: GradingRecord, report: Report, unread: Sequence[str]) ->
 
 
 def _find_missing_exercises(record: GradingRecord, lost_verdicts: Sequence[Verdict]) -> list[str]:
-    """Name each other exercise that a program imports, and that may be solved only at home."""
+    """Name each file of the grader's `exercises` that a program may have needed in its own version.
+
+    That is another lecture's template, or any file if the program does not even load with it.
+    """
     if not record.used_templates:
         return []
     course = current_course()
     template = course.template_path(record.lecture)
-    provided = [template, *list_imported_exercises(course, f"exercises/{template.name}", template)]
-    names = {name for name in record.used_templates if template_lecture_number(name) is not None}
-    names -= {path.name for path in provided}
+    names = set(record.used_templates) - {template.name}
+    if not record.load_error:
+        provided = list_imported_exercises(course, f"exercises/{template.name}", template)
+        names -= {path.name for path in provided}
+        names = {name for name in names if template_lecture_number(name) is not None}
     if all(verdict.outcome is Outcome.NOT_YET_IMPLEMENTED for verdict in lost_verdicts):
         names &= {Path(verdict.place.file).name for verdict in lost_verdicts if verdict.place}
-    return [f"it got the template of {name}, which was not handed in" for name in sorted(names)]
+    return [f"it got the course's {name}, since it did not hand in one" for name in sorted(names)]
 
 
 def _describe_first_cause(report: Report) -> str:

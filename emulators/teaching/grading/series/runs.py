@@ -192,9 +192,9 @@ class Runs:
         Whatever the checks are, a run fails if a device raises an exception, loops endlessly, or
         enters an occupied critical section. The case also fails if no run sends a message, unless
         it tests provided code. A run whose devices never terminate, or are all waiting, is accepted
-        unless you check `"termination"`. The outcome is *not implemented yet* if a run calls `todo`
-        or raises `NotImplementedError`, or if a failing run has called a method that is still an
-        earlier template's stub.
+        unless you check `"termination"`. The outcome is *not implemented yet* if a run calls a
+        `todo` that is not just left over, or raises `NotImplementedError`, or if a failing run has
+        called a method that is still an earlier template's stub.
 
         After a failure, the remaining runs with the same number of devices are still performed,
         unless they are long. The shortest failing run is reported, with its explanation and the

@@ -13,12 +13,13 @@ from emulators.teaching.grading.cases.case import Case
 from emulators.teaching.grading.submission import Submission
 from emulators.teaching.grading.verdicts.provided_changes import is_untouched
 from emulators.teaching.grading.verdicts.verdict import Verdict
+from emulators.todo import ANY_TEXT
 
 CaseJudge = Callable[[Case, Submission], Verdict]
 """A function that tests a submission with one case, as `grade_case` does."""
 
-_MAX_ATTEMPTS = 20
-"""Each attempt may reach further calls, and a program can make up their texts as it runs."""
+_MAX_ATTEMPTS = 10
+"""Each attempt may reach further calls."""
 
 
 def skip_todos(submission: Submission, texts: Iterable[str]) -> Submission:
@@ -45,6 +46,8 @@ def grade_without_todos(judge: CaseJudge, case: Case, submission: Submission) ->
         verdict = judge(case, skip_todos(submission, skipped_todos))
         if not verdict.todos:
             break
+    else:  # The program makes up new texts as it runs.
+        verdict = judge(case, skip_todos(submission, [ANY_TEXT]))
     return replace(verdict, leftover_todos=skipped_todos)
 
 

@@ -87,6 +87,14 @@ def test_todo_of_a_finished_task_does_not_affect_a_later_one(tmp_path):
 
 
 @pytest.mark.slow
+def test_todo_with_ever_new_texts_costs_no_points(tmp_path):
+    line = "self.balance += message.amount"
+    source = BANK.replace(line, f'{line}; todo(f"check {{self.balance}}")')
+    verdicts = grade(13, as_submitted(13, source), tmp_path)
+    assert all(verdict.has_full_points for verdict in verdicts), told(verdicts)
+
+
+@pytest.mark.slow
 def test_replay_of_a_later_failure_skips_the_todo_too(tmp_path):
     folder = write_files(tmp_path, as_submitted(13, LEFTOVER_AND_WRONG))
     recorded = scripts.grade(13, exercises=folder, seeds=2, record=tmp_path / "out").recorded
