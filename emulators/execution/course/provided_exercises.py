@@ -5,7 +5,6 @@ An instructor may keep anything else there, such as a solution or a backup.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -18,8 +17,6 @@ from emulators.support.bootstrap.course_folders import (
     SUITES_FOLDER,
     template_lecture_number,
 )
-
-_IMPORT_OF_EXERCISES = re.compile(rb"\b(from|import) +exercises\b")
 
 
 def list_provided_exercises(course: Course) -> list[Path]:
@@ -57,5 +54,6 @@ def _find_importers(root: Path, folders: Iterable[str]) -> Iterator[Path]:
     for folder in folders:
         for file in (root / folder).rglob("*.py"):
             with suppress(OSError):
-                if _IMPORT_OF_EXERCISES.search(file.read_bytes()):
+                source = file.read_bytes()
+                if b"from exercises" in source or b"import exercises" in source:
                     yield file
