@@ -12,6 +12,7 @@ from typing import NamedTuple
 from emulators.engine.inspection.device_classes import find_algorithms
 from emulators.execution.course.catalog import BUILTIN_COURSE
 from emulators.execution.runs.run import RunConfig, prepared
+from emulators.support.base.old_rules import OLD_RULE_KEYS
 from tests.framework.command_line import ROOT
 from tests.untouched import find_changed_exercises
 
@@ -100,5 +101,5 @@ def record(config: RunConfig, file: Path) -> bytes:
 
 def as_old_recording(content: bytes) -> bytes:
     """Return a recording without the keys that name its release and its rules."""
-    rules = rb',"(\w+_release|must_end|unseeded_numpy|shifted_operations)":true(?=[,}])'
+    rules = rb',"(%s)":true(?=[,}])' % "|".join(OLD_RULE_KEYS).encode()
     return re.sub(rb',"release":"[^"]*"|' + rules, b"", content)

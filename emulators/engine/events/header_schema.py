@@ -103,6 +103,7 @@ class _Options(msgspec.Struct):
     fifth_release: bool = False
     unseeded_numpy: bool = False
     shifted_operations: bool = False
+    guessed_deadlocks: bool = False
     must_end: bool = False
     stands_for: str = ""
     skipped_todos: list[str] = []

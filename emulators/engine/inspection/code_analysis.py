@@ -17,8 +17,10 @@ import dis
 from bisect import bisect_right
 from collections.abc import Iterator
 from functools import cache, cached_property
-from types import CodeType
+from types import BuiltinFunctionType, CodeType, FrameType
 from typing import NamedTuple
+
+from emulators.engine.inspection.attributes import has_hidden_c_state
 
 
 class NotComparable(Exception):
@@ -44,7 +46,7 @@ _NO_RESULT = frozenset({"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG
 _NAMES_THAT_READ_ALL_LOCALS = frozenset({"locals", "eval", "exec", "vars", "dir", "f_locals"})
 _C_FUNCTION_NAMES = frozenset(
     name for owner in (builtins, list, dict, set, str, bytes, tuple, int) for name in vars(owner)
-) | {"reduce", "partial", "sub", "subn", "heapify", "heappush", "heappop"}
+) | {"deque", "reduce", "partial", "sub", "subn", "heapify", "heappush", "heappop"}
 """Names of C functions that may call back into Python, while hiding their own state."""
 _UNNAMED = "an expression"
 """Stands for the name of a called function that has no single name."""
@@ -261,7 +263,20 @@ class CodeAnalysis:
         Otherwise a C function, whose state is hidden, may stand between the two frames.
         """
         name = self._call_at(self.instruction_index(offset)).function_name
-        if name != called or name in _C_FUNCTION_NAMES:
+        if name.removeprefix("self.") != called or name in _C_FUNCTION_NAMES:
+            raise NotComparable(f"{called} called by {name}")
+
+    def reject_call_through_c(self, frame: FrameType, called: str) -> None:
+        """Raise `NotComparable` if a frame has called `called` by way of a C function.
+
+        Unlike `require_direct_call`, this allows a Python function to have another name.
+        """
+        name = self._call_at(self.instruction_index(frame.f_lasti)).function_name
+        if name in (called, "__next__", "send"):  # A loop keeps its iterator on the stack.
+            return
+        function = frame.f_locals.get(name, frame.f_globals.get(name))
+        is_c_class = isinstance(function, type) and has_hidden_c_state(function)
+        if is_c_class or isinstance(function, BuiltinFunctionType) or name in _C_FUNCTION_NAMES:
             raise NotComparable(f"{called} called by {name}")
 
     def _analyze_call(self, index: int) -> _Call:
@@ -305,11 +320,18 @@ class CodeAnalysis:
                 is_jump = instruction.opcode in _JUMP_OPCODES
                 produces_value = not is_jump and instruction.opname not in _NO_RESULT
                 if depth <= depth_below_arguments and produces_value:
-                    names.add(_loaded_name(instruction))
+                    names.add(self._name_loaded_at(predecessor))
                 elif predecessor not in visited:
                     visited.add(predecessor)
                     pending.append(predecessor)
         return names.pop() if len(names) == 1 else _UNNAMED
+
+    def _name_loaded_at(self, index: int) -> str:
+        """Return the name of a function, such as ``self.join``, which is not that of `str`."""
+        previous, instruction = self.instructions[index - 1], self.instructions[index]
+        is_own_method = instruction.opname == "LOAD_ATTR" and _loaded_name(previous) == "self"
+        name = _loaded_name(instruction)
+        return f"self.{name}" if is_own_method else name
 
 
 def _loaded_name(instruction: dis.Instruction) -> str:

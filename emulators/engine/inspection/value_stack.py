@@ -17,7 +17,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
 from itertools import pairwise
-from types import FrameType, GeneratorType
+from types import FrameType
 from typing import Any
 
 from emulators.engine.inspection.code_analysis import NotComparable, analysis_of
@@ -58,17 +58,15 @@ def stack_values(frame: FrameType, count: int) -> list[Any]:
     return [_decode_word(word) for word in _read_stack_words(frame, count)]
 
 
-def loop_iterators(frame: FrameType) -> list[Any]:
+def loop_iterators(frame: FrameType, stack_depth: int) -> list[Any]:
     """Return the iterators of the loops in which a frame is suspended, or raise `NotComparable`.
 
     Python 3.15 loops over a list or a tuple without one. That gives the sequence and the index.
     """
-    values = stack_values(frame, analysis_of(frame.f_code).depth_below_call(frame.f_lasti))
+    values = stack_values(frame, stack_depth) if stack_depth else []
     iterators: list[Any] = []
     for below, value in pairwise([EMPTY_SLOT, *values]):
-        # A running generator has no state but that of its frame, which is on the same call stack.
-        is_running = type(value) is GeneratorType and value.gi_running
-        if isinstance(value, Iterator) and not is_running:
+        if hasattr(type(value), "__next__"):
             iterators.append(value)
         elif type(value) is int and isinstance(below, Sequence):
             iterators.append((below, value))

@@ -3,13 +3,13 @@
 Devices that block are easy to notice, because the scheduler runs out of work. Devices that poll
 their inbox in a loop keep it busy, and are found by comparing states instead. A device is
 deterministic: if its variables have the same values at two times, and in between it has received
-nothing, read no clock and drawn no number, then it will repeat itself forever.
+nothing, read no clock and drawn no number, then it will repeat itself forever. If its state cannot
+be read, nothing is claimed, and the detector's `doubt` says why.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from types import FrameType
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.Device import WorkerDevice, serves
@@ -26,11 +26,7 @@ from emulators.support.base.deadlock_rules import (
 )
 from emulators.support.base.errors import DEADLOCK_PROBLEM, RECORDED_DEADLOCK, Failure
 from emulators.support.base.old_rules import OldRules
-from emulators.support.base.source_locations import (
-    SourceLocation,
-    is_framework_file,
-    is_library_file,
-)
+from emulators.support.base.source_locations import SourceLocation
 from emulators.support.base.time_units import NEVER, ticks
 
 if TYPE_CHECKING:
@@ -97,6 +93,21 @@ class DeadlockDetector:
         self._check_interval = QUIET_PERIOD
         self._first_snapshot: tuple[int, bytes] | None = None  # from `snapshot_state`
         self._first_snapshot_time = 0
+        self._unreadable: str | None = None  # why the last snapshot has failed, if that matters
+        self._sent_at_last_snapshot = 0
+
+    @property
+    def doubt(self) -> str | None:
+        """Why the run may be in a deadlock that could not be proved, or None.
+
+        A later message shows that it was none, and so does the end of the devices.
+        """
+        run = self._run
+        if self._unreadable is None or run.transport.sent != self._sent_at_last_snapshot:
+            return None
+        if self.standstill or self.deadlocked or not run.lifecycle.waiting_locations():
+            return None
+        return self._unreadable
 
     def schedule_check(self) -> None:
         """Have the scheduler call `check` at the current time, when no device is running."""
@@ -255,24 +266,28 @@ class DeadlockDetector:
         if self._expects_change(is_live=is_live):
             return None
         run = self._run
-        if is_live or run.old_rules.deadlock_check_is_coarse:  # Stored runs depend on this.
-            state = self._serialize_state(with_loops=False)
-        elif self._has_long_wait():
-            threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
-            if threads:  # Their waits can drift apart, which no snapshot shows.
-                return None
-            state = self._serialize_state(with_loops=True)
+        is_coarse = is_live or run.old_rules.deadlock_check_is_coarse
+        has_long_wait = not is_coarse and self._has_long_wait()
+        threads = set(run.scheduler.tasks) - {port.main_task for port in run.ports.values()}
+        if has_long_wait and threads:  # Their waits can drift apart, which no snapshot shows.
+            return None
+        if run.old_rules.deadlock_may_be_guessed:
+            from emulators.engine.simulation.old_snapshots import serialize_old_state
+
+            state = serialize_old_state(
+                run.lifecycle.devices,
+                run.scheduler,
+                with_loops=not is_coarse,
+                may_guess=not has_long_wait,
+            )
         else:
-            state = self._serialize_state(with_loops=True)
-            if state is None:
-                # A loop cannot be read, such as one over a generator. Among short waits, it would
-                # need dozens of equal items to seem endless.
-                state = self._serialize_state(with_loops=False)
+            state = self._serialize_state(awaits_user=is_live)
         if state is None:
             return None
         if serial is None:
-            serial = self._run.scheduler.next_serial()
-        return serial, state
+            serial = run.scheduler.next_serial()
+        inbox_sizes = [len(port.inbox) for port in run.ports.values()]
+        return serial, state + repr(inbox_sizes).encode()
 
     def _expects_change(self, *, is_live: bool) -> bool:
         """Return whether a timer or a message is about to change the state.
@@ -313,53 +328,21 @@ class DeadlockDetector:
                 return True
         return False
 
-    def _serialize_state(self, *, with_loops: bool) -> bytes | None:
-        """Serialize all on which the devices' future depends, or return None if that is hidden.
-
-        That is the position, the variables and the loops of each suspended function, the variables
-        of their modules and of the devices' classes, the devices, and the sizes of the inboxes.
-        """
+    def _serialize_state(self, awaits_user: bool) -> bytes | None:
+        """Serialize all on which the devices' future depends, or return None if that is hidden."""
         # Imported here, because few runs come this far.
-        from emulators.engine.inspection.code_analysis import NotComparable
-        from emulators.engine.inspection.frames import local_variables, position_in_code
-        from emulators.engine.inspection.value_stack import loop_iterators
-        from emulators.engine.simulation.state_bytes import serialize_state
+        from emulators.engine.simulation.program_state import UnreadableDevice, serialize_program
 
         run = self._run
-        devices = run.lifecycle.devices
-        frames = _suspended_frames(run.scheduler)
-        calls = [
-            (id(frame.f_code), position_in_code(frame), local_variables(frame)) for frame in frames
-        ]
+        self._unreadable = None
+        self._sent_at_last_snapshot = run.transport.sent
+        devices = {index: port.device for index, port in run.ports.items()}
         try:
-            loops = [loop_iterators(frame) for frame in frames if with_loops]
-        except NotComparable:
+            return serialize_program(devices, run.scheduler)
+        except UnreadableDevice as error:
+            if self.has_stuck_device(awaits_user):  # Idle devices are no deadlock in any case.
+                self._unreadable = str(error)
             return None
-
-        # The variables of a library such as `threading` are not the program's, and do not pickle.
-        frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
-        modules = {id(frame.f_globals): frame.f_globals for frame in frames}
-        classes = {cls for device in devices for cls in type(device).__mro__ if cls is not object}
-        shared_values = [_defined_values(namespace) for namespace in modules.values()]
-        shared_values += [_defined_values(vars(cls)) for cls in classes]
-
-        inbox_sizes = [len(port.inbox) for port in run.ports.values()]
-        state = (calls, loops, shared_values, devices, inbox_sizes)
-        return serialize_state(state, with_closures=with_loops)
-
-
-def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:
-    """Return the frames in which the tasks are suspended, except those of the framework."""
-    frames: list[FrameType] = []
-    for task in scheduler.tasks:
-        if task.coroutine is not None:
-            frames += task.coroutine.frames()
-    return [frame for frame in frames if not is_framework_file(frame.f_code.co_filename)]
-
-
-def _defined_values(namespace: Mapping[str, Any]) -> list[Any]:
-    """Return the values in a module or class, without those that Python itself puts there."""
-    return [value for name, value in namespace.items() if not name.startswith("__")]
 
 
 def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:

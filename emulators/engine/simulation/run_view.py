@@ -43,6 +43,10 @@ class RunView(Protocol):
         """Whether the run ended in a deadlock."""
 
     @property
+    def deadlock_doubt(self) -> str | None:
+        """Why the run may be in a deadlock that could not be proved, or None."""
+
+    @property
     def standstill(self) -> bool:
         """Whether all devices were found to be waiting forever, which is allowed for servers."""
 

@@ -780,6 +780,11 @@ class Simulation(EmulatorStub):
         return self.deadlock_detector.deadlocked
 
     @property
+    def deadlock_doubt(self) -> str | None:
+        """Why the run may be in a deadlock that could not be proved, or None."""
+        return self.deadlock_detector.doubt
+
+    @property
     def standstill(self) -> bool:
         """Whether all devices were found to be waiting forever, which is allowed for servers."""
         return self.deadlock_detector.standstill

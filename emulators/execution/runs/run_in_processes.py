@@ -152,6 +152,7 @@ class _NotReplayed:
     warnings: list[Failure] = field(default_factory=list)
     in_steps: bool = False
     standstill: bool = False
+    deadlock_doubt: str | None = None
     standing: dict[int, SourceLocation | None] = field(default_factory=dict)
     liars: set[int] = field(default_factory=set)
     observers: list[object] = field(default_factory=list)

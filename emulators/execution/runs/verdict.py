@@ -46,7 +46,7 @@ from emulators.execution.runs.untolerated_faults import (
     NO_OVERTAKING,
     list_untolerated_faults,
 )
-from emulators.support.base.deadlock_rules import QUIET_PERIOD
+from emulators.support.base.deadlock_rules import QUIET_PERIOD, UNREADABLE_HINT
 from emulators.support.base.errors import UsageError
 from emulators.support.base.outcomes import (
     BAD,
@@ -289,6 +289,7 @@ def _base_verdict(result: Result, judgements: Sequence[PropertyVerdict] | None) 
     todos = unfinished_parts(result)
     if judgements is None:
         judgements = judgements_of(result, todos)
+    judgements = _with_unchecked_deadlock(judgements, result)
     violated = _violated_properties(judgements)
     # A deadlock is left out, because the verdict reports it separately.
     names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
@@ -746,6 +747,25 @@ class _JudgementAdjuster:
         if is_cut_short(self._result):
             return "the recording ends before the run does"
         return ""
+
+
+def _with_unchecked_deadlock(
+    judgements: Sequence[PropertyVerdict], result: Result
+) -> Sequence[PropertyVerdict]:
+    """Add that deadlock was not checked, if so. Every run checks it, even without the property."""
+    doubt = result.emulator.deadlock_doubt
+    is_violated = any(
+        judgement.name == "deadlock" for judgement in _violated_properties(judgements)
+    )
+    if doubt is None or is_violated or result.failures or is_deadlock(result):
+        return judgements
+    from emulators.execution.properties.textbook.deadlock_and_termination import Deadlock
+
+    others = [judgement for judgement in judgements if judgement.name != Deadlock.name]
+    unchecked = PropertyVerdict(
+        Deadlock.name, Deadlock.sentence, NOT_JUDGED, doubt, UNREADABLE_HINT
+    )
+    return [*others, unchecked]
 
 
 def _mark_not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:

@@ -27,7 +27,8 @@ class Sample(msgspec.Struct, omit_defaults=True):
     - `values`: The value of each measure that the run has.
     - `failure`: Why the run failed, if it did, unless that is only a violation in `votes`.
     - `violated`: The names of the promises that the run has violated, other than those in `votes`.
-    - `undecided`: For each such promise whose outcome is *cannot tell*, the reason.
+    - `undecided`: For each such promise whose outcome is *cannot tell*, and likewise for
+      ``deadlock``, the reason.
     - `missed_faults`: The requested faults that never happened.
     - `limit`: The limit that stopped the run, if any: "rounds", "time" or "messages".
     - `votes`: The verdict of each property that the user asked to check.
@@ -136,5 +137,7 @@ def _build_sample(
     sample.undecided = {
         judgement.name: judgement.detail for judgement in promises if judgement.outcome == UNDECIDED
     }
+    if emulator.deadlock_doubt and all(vote.name != "deadlock" for vote in sample.votes):
+        sample.undecided["deadlock"] = emulator.deadlock_doubt
     sample.missed_faults = [fault.text for fault in verdict.missed_faults]
     return sample

@@ -157,6 +157,8 @@ class ExploreAnswer:
     """The same properties, if no run has ended."""
     has_uncertain_end: bool = False
     """Whether some run ends in a violation, unless a device does what the search has left out."""
+    deadlock_doubt: str | None = None
+    """Why the search could have missed a deadlock even in the schedules that it has tried."""
     follows_counting_loops: bool = False
     """Whether the verdict depended on what a device does at the end of a long count."""
     left_out: dict[str, str] = field(default_factory=dict)
@@ -280,6 +282,16 @@ class ExploreAnswer:
         if self.holds and doubts:
             self.verdict = UNKNOWN
             self.because = doubts + self.because
+
+    def weaken_if_blind(self, quiescent_checks: list[str]) -> None:
+        """Change a positive verdict to `UNKNOWN` if these checks suffer from a `deadlock_doubt`."""
+        doubt = self.deadlock_doubt
+        if doubt is None or not quiescent_checks:
+            return
+        self.weaken_if_doubtful([doubt])
+        for index, judgement in enumerate(self.judgements):
+            if judgement.name in quiescent_checks:
+                self.judgements[index] = replace(judgement, outcome=UNDECIDED, detail=doubt)
 
     def weaken_if_no_run_ended(self, at_end: list[str], is_asked: bool = True) -> None:
         """Mark the end-of-run properties as undecided if the search has seen no run end.

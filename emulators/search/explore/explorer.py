@@ -56,6 +56,7 @@ from emulators.search.explore.search.global_states import TransitionSystem
 from emulators.search.explore.search.limitations import (
     describe_device_bounds,
     describe_opaque_devices,
+    describe_opaque_loop,
     has_gaps,
 )
 from emulators.search.explore.search.livelock import find_livelock
@@ -130,6 +131,7 @@ class Explorer:
         self._quiescent_checks = options.quiescent_checks
         self._builder = SystemBuilder(options)
         self._polls_outside_user_code = 0
+        self._opaque_loop: str | None = None  # It outlasts a restart, which may not get as far.
         self.system: TransitionSystem | None = None
         """The transition system of the latest search."""
         self._continuable_search: BreadthFirst | None = None
@@ -145,6 +147,8 @@ class Explorer:
             start_time = running_time()
             answer = self._search_and_shorten()
             answer.seconds = running_time() - start_time
+            if answer.stop_reason:  # A search that has got to its end has weighed each such loop.
+                answer.deadlock_doubt = self._opaque_loop
             self._qualify_verdict(answer)
             return answer
 
@@ -275,7 +279,10 @@ class Explorer:
         self.system = system
         with contextlib.closing(system), suppress_output(), watchdog.Watchdog(self):
             with rare_garbage_collection():
-                search.run()
+                try:
+                    search.run()
+                finally:
+                    self._opaque_loop = self._opaque_loop or describe_opaque_loop(system)
             system.monitors.caller.reject_external_state()
             if system.situation is not None:
                 system.situation.reject_shared_changes()

@@ -105,6 +105,8 @@ def run_search(
         # Only now, since a counterexample that was discarded must not replace a saved one.
         if answer.counterexample is not None and question.save is not None:
             save_recording(answer.counterexample, question.run_properties, question.save)
+    # Only now, since a search that cannot tell is repeated without the algorithm's promises.
+    answer.weaken_if_blind(question.quiescent_checks)
     answer.unchecked_note = _describe_unchecked_promises(question)
     if question.situation is not None:
         answer.start = question.situation.description

@@ -68,12 +68,13 @@ class _PropertyCoverage(NamedTuple):
 def verdict_of(answer: StressOutcome) -> str:
     """Return the verdict for the outcome of a search: `BROKEN`, `NOT_BROKEN` or `UNKNOWN`.
 
-    It is `UNKNOWN` if the exercise is unfinished, or if the search could not check anything.
+    It is `UNKNOWN` if the exercise is unfinished, or if the search could not check for a deadlock,
+    or could not check anything.
     """
     if answer.found is not None or answer.lost_worker is not None:
         return BROKEN
     tally = answer.tally
-    if tally.todos or not tally.runs or _is_vacuous(answer):
+    if tally.todos or not tally.runs or tally.deadlock_doubt or _is_vacuous(answer):
         return UNKNOWN
     if _requested_checks(answer) and not tally.judged:
         return UNKNOWN
@@ -136,6 +137,8 @@ def format_summary(answer: StressOutcome) -> str:
 def _explain_unknown(outcome: StressOutcome) -> str:
     if not outcome.tally.runs:
         return "there was no time for a single run"
+    if outcome.tally.deadlock_doubt:
+        return outcome.tally.deadlock_doubt
     runs = plural(outcome.tally.runs, "run")
     if _is_vacuous(outcome):
         return (

@@ -125,6 +125,8 @@ class StressTally:
     """For each property that had nothing to check in some run, the first reason for that."""
     undecided: set[str] = field(default_factory=set)
     """Those of the `unjudged` properties that failed or could not tell in some run."""
+    deadlock_doubt: str | None = None
+    """Why deadlock was not checked, from the first run in which it was not."""
     todos: list[str] = field(default_factory=list)
     """The unfinished parts of the exercise, from the first run that reached any."""
     corners: Counter[str] = field(default_factory=Counter)
@@ -150,6 +152,7 @@ class StressTally:
         self.corners.update(emulator.run_options.mix)
         if not self.todos:
             self.todos = emulator.todos
+        self.deadlock_doubt = self.deadlock_doubt or trial.deadlock_doubt
 
         is_cut_off = emulator.stopped_by == "moves" and not is_at_rest
         for guard in emulator.properties:
@@ -176,6 +179,7 @@ class StressTally:
         self.judged += later.judged
         self.unjudged = {**later.unjudged, **self.unjudged}
         self.undecided |= later.undecided
+        self.deadlock_doubt = self.deadlock_doubt or later.deadlock_doubt
         if not self.todos:
             self.todos = later.todos
 

@@ -210,10 +210,19 @@ class Trial:
             if checker.violation is not None and not self._config.waives(checker.name):
                 return Defect((checker.name,), checker.violation, is_safety=False)
         # Only a deadlock is left. As in `explore`, a search for particular properties ignores it.
-        is_default_search = not self._checkers or self._config.checks == self._config.promises
-        if self.emulator.failures and is_default_search:
+        if self.emulator.failures and self._is_default_search:
             return _defect_from_failure(self.emulator.failures[0])
         return None
+
+    @property
+    def _is_default_search(self) -> bool:
+        return not self._checkers or self._config.checks == self._config.promises
+
+    @property
+    def deadlock_doubt(self) -> str | None:
+        """Why the finished run may be in a deadlock, if that would be a defect."""
+        is_asked = any(checker.name == "deadlock" for checker in self._checkers)
+        return self.emulator.deadlock_doubt if is_asked or self._is_default_search else None
 
     @property
     def config(self) -> RunConfig:

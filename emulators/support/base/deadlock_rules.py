@@ -15,6 +15,12 @@ QUIET_ROUNDS = 50
 """After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
 QUIET_PERIOD = QUIET_ROUNDS * ROUND
 """The same time in ticks."""
+UNREADABLE_HINT = "keep that part of the state in plain values, such as a list and an index"
+
+
+def describe_unreadable(device: int, part: str) -> str:
+    """Say why a deadlock cannot be checked. `part` is what hides its state from the check."""
+    return f"the state of device {device} cannot be read ({part}), so a deadlock would go unnoticed"
 
 
 def forbids_idling(promises: Collection[str], has_workers: bool) -> bool:

@@ -17,13 +17,19 @@ UNTIL_1_1 = "third_release"
 UNTIL_1_3 = "fifth_release"
 UNTIL_1_4 = "unseeded_numpy"
 UNTIL_1_5 = "shifted_operations"
+UNTIL_2_0 = "guessed_deadlocks"
 MUST_END = "must_end"
-OLD_RULE_KEYS = (UNTIL_0, ONLY_1_0, UNTIL_1_1, UNTIL_1_3, UNTIL_1_4, UNTIL_1_5, MUST_END)
+OLD_RULE_KEYS = (UNTIL_0, ONLY_1_0, UNTIL_1_1, UNTIL_1_3, UNTIL_1_4, UNTIL_1_5, UNTIL_2_0, MUST_END)
 
 FIRST_BYZANTINE_MODULE = "emulators.check.lying"
 """Where the recordings of the first release have the classes of `emulators.network.byzantine`."""
 
-_IMPLIED_BY = {UNTIL_1_1: (UNTIL_0, ONLY_1_0), UNTIL_1_3: (UNTIL_1_1,), UNTIL_1_5: (UNTIL_1_4,)}
+_IMPLIED_BY = {
+    UNTIL_1_1: (UNTIL_0, ONLY_1_0),
+    UNTIL_1_3: (UNTIL_1_1,),
+    UNTIL_1_5: (UNTIL_1_4,),
+    UNTIL_2_0: (UNTIL_1_3, UNTIL_1_5),
+}
 _KEYS_BY_RELEASE = {
     "0": (UNTIL_0, UNTIL_1_4),
     "1.0": (ONLY_1_0, UNTIL_1_4),
@@ -33,7 +39,8 @@ _KEYS_BY_RELEASE = {
     "1.4": (UNTIL_1_4,),
     "": (UNTIL_1_4,),  # Those above wrote no `release`, so `runs.release_rules` tells them apart.
     "1.5": (UNTIL_1_5,),
-    "2.0": (),
+    "2.0": (UNTIL_2_0,),
+    "2.1": (),
 }
 
 
@@ -126,6 +133,9 @@ class OldRules:
     """A message's `__str__` or a device's `leader` may read the clock or draw a random number."""
     busy_waits_stay_quick = _rule(UNTIL_1_5)
     """Reading the clock takes a millisecond, however long a task has done nothing else."""
+
+    deadlock_may_be_guessed = _rule(UNTIL_2_0)
+    """States are compared without the loops that cannot be read, and without much else."""
 
 
 NO_OLD_RULES = OldRules()

@@ -51,7 +51,7 @@ _PRELOADED_MODULES = (
     "emulators.engine.events.value_layout",
     "emulators.engine.inspection.lineage",
     "emulators.engine.simulation.faults.attack_injector",
-    "emulators.engine.simulation.state_bytes",
+    "emulators.engine.simulation.program_state",
 )
 """Modules that a check would otherwise import lazily, while the student is waiting."""
 

@@ -9,7 +9,8 @@ from emulators.Device import serves
 from emulators.engine.events.model import AnyEvent, RawEvent
 from emulators.execution.properties import subjects as about
 from emulators.execution.properties.property import Property
-from emulators.support.base.deadlock_rules import QUIET_ROUNDS, are_requests_stuck
+from emulators.support.base.cannot_tell import CannotTell
+from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNREADABLE_HINT, are_requests_stuck
 from emulators.support.base.phrases import devices, wait_or_waits
 from emulators.support.base.time_units import ROUND, Limits
 
@@ -32,8 +33,9 @@ class Deadlock(Property):
 
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
     cannot tell that devices wait forever while they count, draw random numbers, read the clock or
-    set timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. If no
-    device sends a message or asks to enter the critical section, there is nothing to check.
+    set timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. If the
+    state of a device cannot be read, as with `itertools.cycle`, the verdict says so. If no device
+    sends a message or asks to enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1
@@ -118,6 +120,8 @@ class Deadlock(Property):
                 ),
                 about=map(about.device, run.standing),
             )
+        elif run.deadlock_doubt:
+            raise CannotTell(run.deadlock_doubt, UNREADABLE_HINT)
 
     def not_judged(self) -> str:
         """Return the reason why the run could not be checked, or an empty string if it was.

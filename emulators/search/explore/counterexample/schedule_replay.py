@@ -122,6 +122,8 @@ class ScheduledRun(Observer):
         raise_if_framework_fault(self._emulator.failures)
         raise_first_mistake(self._emulator.properties)
 
+        self.deadlock_doubt: str | None = self._emulator.deadlock_doubt
+        """Why the run may be in a deadlock that could not be proved."""
         # A run that a limit has cut off has no end at which properties could be checked.
         is_cut_off = length is None and bool(self._emulator.stopped_by)
         self.violations = [] if is_cut_off else self._violations_so_far()

@@ -118,6 +118,7 @@ def _check_schedule(config: RunConfig, checks: RunChecks, schedule: StepSchedule
     if not continued_names or continued_names[:1] != short_names[:1]:
         run = continued_run
     if not run.violations:
-        return ExploreAnswer(UNVIOLATED, ["this schedule violates nothing"])
+        because = ["this schedule violates nothing"]
+        return ExploreAnswer(UNVIOLATED, because, deadlock_doubt=run.deadlock_doubt)
     example = replace(run.to_counterexample(run.violations[0]), parsed_schedule=schedule)
     return ExploreAnswer(VIOLATED, counterexample=example)

@@ -86,6 +86,9 @@ _SAMPLE_ITERATORS: tuple[Any, ...] = (
     reversed({}),
     enumerate([]),
     zip(),
+    map(int, ()),
+    filter(None, ()),
+    iter(int, 0),
 )
 _REDUCIBLE_ITERATORS = frozenset(map(type, _SAMPLE_ITERATORS))
 """Iterator types whose ``__reduce__`` reveals their position without changing it."""
@@ -501,6 +504,7 @@ _BUILTIN_ENCODE_FUNCTIONS: dict[Any, EncodeFunction] = {
     timezone: _encode_by_repr,
     Decimal: _encode_by_repr,
     EllipsisType: _encode_by_repr,
+    itertools.count: _encode_by_repr,
     type: _encode_class,
     ModuleType: _encode_by_address,
     FunctionType: _encode_function,

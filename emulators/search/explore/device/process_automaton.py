@@ -86,6 +86,8 @@ _MOVES_LEFT_TO_CHANCE = 20_000
 """For how many steps an idle device gets real random numbers, to see whether it stays idle."""
 _MOVES_TO_FIRST_DRAW = 2_000
 """An idle device that has drawn no number after this many steps is taken not to draw any."""
+_MIN_STEPS_OF_OPAQUE_LOOP = 10
+"""After so many `opaque_steps`, a device may be going round a cycle that the search cannot see."""
 
 
 class AutomatonState(NamedTuple):
@@ -110,6 +112,8 @@ class AutomatonState(NamedTuple):
     """False once as many of its timers and timeouts have expired as the search allows."""
     empty_polls: int = 0
     """How often in a row the device had polled in vain when it first got here."""
+    opaque_steps: int = 0
+    """How many steps in a row, without a message, had then led to a state without a fingerprint."""
 
     @property
     def finished_work_count(self) -> int:
@@ -171,6 +175,7 @@ class ProcessAutomaton:
         self.acts_by_chance = cache(self._acts_by_chance)
 
         # What has been seen of the device so far, in any of its states.
+        self.has_opaque_loop = False
         self.can_have_work = False
         self.is_worker = False
         self.is_server = False
@@ -477,6 +482,11 @@ class ProcessAutomaton:
         next_incarnation = 0  # the device cannot restart here
         if restart is not None:
             next_incarnation = self.incarnations.number_of(restart, origin)
+        previous_state, step, _ = origin
+        has_sent = any(output.kind == "send" for output in isolated.outputs)
+        opaque_steps = 0
+        if fingerprint is None and not has_sent and not _receives_message(step):
+            opaque_steps = self.states[previous_state].opaque_steps + 1
         self.states[state] = AutomatonState(
             requests=isolated.all_requests,
             origin=origin,
@@ -488,7 +498,9 @@ class ProcessAutomaton:
             next_incarnation=next_incarnation,
             may_time_out=isolated.timeout_count != self.program.max_timeouts,
             empty_polls=self._count_empty_polls(origin),
+            opaque_steps=opaque_steps,
         )
+        self.has_opaque_loop |= opaque_steps >= _MIN_STEPS_OF_OPAQUE_LOOP
         if fingerprint is None:
             self.opaque_state_count += 1
         self.can_have_work |= isinstance(isolated.device, WorkerDevice)
@@ -506,7 +518,7 @@ class ProcessAutomaton:
             # already. Allowing it another before its first message would double its states.
             is_waiting = self.situation is not None and self.program.abstraction.counts_empty_polls
             return 1 if is_waiting else 0
-        if step.kind == "message" or (step.kind == "batch" and step.message):
+        if _receives_message(step):
             return 0
         count = self.states[previous_state].empty_polls
         return count + 1 if step.kind in ("nothing", "batch") else count
@@ -838,3 +850,7 @@ def _output_signature(outputs: Iterable[DeviceOutput]) -> list[DeviceOutput | st
         elif output.kind not in (OBSERVE, SNAPSHOT, IDLE):
             signature.append(output.kind)
     return signature
+
+
+def _receives_message(step: ScheduleStep) -> bool:
+    return step.kind == "message" or (step.kind == "batch" and bool(step.message))

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from emulators.search.explore.search.global_states import TransitionSystem
 from emulators.search.explore.search.local_states import MAX_COUNTING_STATES
+from emulators.support.base.deadlock_rules import describe_unreadable
 from emulators.support.base.phrases import devices, plural
 
 
@@ -18,6 +19,14 @@ def describe_opaque_devices(system: TransitionSystem) -> Iterator[str]:
             f"{devices(opaque)} cannot be inspected ({reason}): "
             "different histories count as different states"
         )
+
+
+def describe_opaque_loop(system: TransitionSystem) -> str | None:
+    """Say that a device waits in a loop in which the search cannot recognize a deadlock, if so."""
+    for automaton in system.automata:
+        if automaton.has_opaque_loop:
+            return describe_unreadable(automaton.index, automaton.opaque_reason)
+    return None
 
 
 def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:

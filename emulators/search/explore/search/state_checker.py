@@ -28,7 +28,7 @@ from emulators.search.explore.search.limitations import describe_dropped_work, h
 from emulators.search.explore.search.transition_table import pack_state
 from emulators.search.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
 from emulators.search.explore.transition import GlobalState, Transition
-from emulators.support.base.deadlock_rules import forbids_idling, is_stuck
+from emulators.support.base.deadlock_rules import describe_unreadable, forbids_idling, is_stuck
 from emulators.support.base.outcomes import describe_violated
 from emulators.support.base.phrases import devices, wait_or_waits
 from emulators.support.base.traversal import find_reachable
@@ -78,7 +78,7 @@ class StateChecker:
         if counting_devices:
             # This starts the search anew, unless it already follows counts as far as it can.
             self.system.program.abstraction.require(follows_counting_loops=True)
-            doubt = _describe_endless_count(name, counting_devices)
+            doubt = _describe_endless_count(self.system, name, counting_devices)
         else:
             doubt = self._describe_untried_behavior(name, state, final_paths)
         # As in an ordinary run, a long silence while a worker waits to enter is a deadlock.
@@ -232,7 +232,7 @@ class StateChecker:
             # The way to finish may lie beyond a long count. Start the search anew to follow such
             # counts, or report the search as inconclusive if it follows them already.
             system.program.abstraction.require(follows_counting_loops=True)
-            self.doubt = self.doubt or _describe_endless_count(CAN_FINISH, counting_devices)
+            self.doubt = self.doubt or _describe_endless_count(system, CAN_FINISH, counting_devices)
             return None
         return unable_to_finish[0]
 
@@ -350,7 +350,12 @@ def _describe_outcome(name: str) -> str:
     return "there is a deadlock" if name == "deadlock" else describe_violated(name)
 
 
-def _describe_endless_count(name: str, counting_devices: list[int]) -> str:
+def _describe_endless_count(
+    system: TransitionSystem, name: str, counting_devices: list[int]
+) -> str:
+    for device in counting_devices:
+        if system.automata[device].has_opaque_loop:
+            return describe_unreadable(device, system.automata[device].opaque_reason)
     return (
         f"the search could not follow a loop of {devices(counting_devices)} to its end; if it "
         f"never ends, {_describe_outcome(name)}. Make the loop count to a smaller number, or not "
@@ -405,6 +410,7 @@ class _FinalRun:
         if system.situation is not None:
             self.requests = system.situation.requests
         # The remaining members of a `RunView` are the same at the end of every searched run.
+        self.deadlock_doubt = None
         self.standstill = False
         self.time = _END_TIME
         self.stopped_by = ""

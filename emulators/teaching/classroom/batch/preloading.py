@@ -41,7 +41,7 @@ _CHECKER_MODULES = (
     "emulators.engine.events.value_layout",
     "emulators.engine.simulation.faults.attack_injector",
     "emulators.teaching.grading.series.schedules",
-    "emulators.engine.simulation.state_bytes",
+    "emulators.engine.simulation.program_state",
     "emulators.execution.runs.assumptions",
     "emulators.views.export.run_data",
     "emulators.engine.simulation.mix",

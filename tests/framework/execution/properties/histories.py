@@ -117,6 +117,7 @@ class Over:
     now: int = 1000 * ROUND
     standing: dict[int, Any] = field(default_factory=dict)
     deadlocked: bool = False
+    deadlock_doubt: str | None = None
     standstill: bool = False
     stopped_by: str = ""
     waiting: list[Any] = field(default_factory=list)
