@@ -135,7 +135,7 @@ class _StatePickler(pickle.Pickler):
     def _read_state(self, value: Any) -> object:
         """Return the state of a value, or `NotImplemented` if `pickle` would write all of it."""
         cls = type(value)
-        if issubclass(cls, _FRAMEWORK_TYPES + _STATELESS_TYPES):
+        if issubclass(cls, _FRAMEWORK_TYPES + _STATELESS_TYPES) or _is_output_file(value):
             return id(value)
         if issubclass(cls, type):
             if author_of(value) != PROGRAM:
@@ -144,7 +144,7 @@ class _StatePickler(pickle.Pickler):
         if issubclass(cls, ModuleType):
             variables = vars(value)
             if variables.get("__name__") == "random":  # Once it is seeded, a draw is no input.
-                return value.getstate(), id(value)
+                return id(value), value.getstate()
             return id(value), self._read_module(variables, variables.get("__file__") or "<none>")
         if cls is FunctionType:
             return self._read_function(value)
@@ -154,27 +154,9 @@ class _StatePickler(pickle.Pickler):
             if frame is None or value.gi_running:
                 return value.gi_code, value.gi_running
             return self._read_frame(frame, analysis_of(frame.f_code).depth_at_yield(frame.f_lasti))
-        if cls is CellType:
-            try:
-                return [value.cell_contents]
-            except ValueError:  # The variable has no value yet.
-                return []
-        if cls is property:
-            return value.fget, value.fset, value.fdel
-        if cls in (staticmethod, classmethod, _CACHED_FUNCTION_TYPE):
-            return value.__wrapped__
-        if cls in (itertools.count, itertools.repeat):
-            return repr(value)
-        if cls is MappingProxyType:
-            return dict(value)
-        if issubclass(cls, _VIEW_TYPES):
-            return dict(value.mapping)
-        if issubclass(cls, io.IOBase) and hasattr(value, "name"):
-            if value.closed or not value.readable():  # A log cannot affect the program.
-                return id(value)
-        elif is_written_in_python(cls) and author_of(cls) in (PROGRAM, LECTURE_AUTHOR):
+        if is_written_in_python(cls) and author_of(cls) in (PROGRAM, LECTURE_AUTHOR):
             return cls, attributes_of(value)  # Its `__getstate__` might leave some of them out.
-        return NotImplemented
+        return _read_built_in(value)
 
     def _read_function(self, function: FunctionType) -> object:
         code = function.__code__
@@ -183,6 +165,33 @@ class _StatePickler(pickle.Pickler):
             return code, vars(function).get("__wrapped__")
         defaults = function.__defaults__, function.__kwdefaults__
         return code, function.__closure__, defaults, _defined_values(vars(function)), module
+
+
+def _read_built_in(value: Any) -> object:
+    """Return the state of a built-in value that `pickle` does not write, or `NotImplemented`."""
+    cls = type(value)
+    if cls is CellType:
+        try:
+            return [value.cell_contents]
+        except ValueError:  # The variable has no value yet.
+            return []
+    if cls is property:
+        return value.fget, value.fset, value.fdel
+    if cls in (staticmethod, classmethod, _CACHED_FUNCTION_TYPE):
+        return value.__wrapped__
+    if cls in (itertools.count, itertools.repeat):
+        return repr(value)
+    if cls is MappingProxyType:
+        return dict(value)
+    if issubclass(cls, _VIEW_TYPES):
+        return dict(value.mapping)
+    return NotImplemented
+
+
+def _is_output_file(value: Any) -> bool:
+    """Return whether a value is a file that the program cannot read, such as a log."""
+    is_file = issubclass(type(value), io.IOBase) and hasattr(value, "name")
+    return is_file and (value.closed or not value.readable())
 
 
 def _defined_values(namespace: Mapping[str, Any]) -> list[object]:

@@ -79,6 +79,8 @@ class PropertyVerdict:
             return f"{describe_nothing_to_check(self.name)} ({self.detail})"
         if self.outcome == BLOCKED:
             return f"{self.name}: {BLOCKED}"
+        if self.outcome == NOT_JUDGED and self.name == "deadlock":  # A colon would announce one.
+            return f"deadlock was {outcome_name(NOT_JUDGED)}: {self.detail}"
         if self.outcome != HOLDS:
             return f"{self.name}: {outcome_name(self.outcome)}: {self.detail}"
         holds = describe_holds(self.name)

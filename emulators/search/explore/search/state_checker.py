@@ -354,8 +354,9 @@ def _describe_endless_count(
     system: TransitionSystem, name: str, counting_devices: list[int]
 ) -> str:
     for device in counting_devices:
-        if system.automata[device].has_opaque_loop:
-            return describe_unreadable(device, system.automata[device].opaque_reason)
+        automaton = system.automata[device]
+        if automaton.has_opaque_loop and name in QUIESCENT_CHECKS:
+            return describe_unreadable(device, automaton.opaque_reason)
     return (
         f"the search could not follow a loop of {devices(counting_devices)} to its end; if it "
         f"never ends, {_describe_outcome(name)}. Make the loop count to a smaller number, or not "

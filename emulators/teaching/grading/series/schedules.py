@@ -212,6 +212,8 @@ class Schedules:
         """Check runs in place of a search that could not tell, for whatever reason."""
         if CAN_FINISH in options.checks:  # This is as much of it as a single run can show.
             options = replace(options, checks=(*options.checks, "deadlock"))
+        elif not options.checks:  # Unlike a search, runs look for a deadlock only if asked to.
+            options = replace(options, checks=tuple(options.quiescent_checks))
         with _guard_search():
             answer = check_fallback_runs(options)
         self._require_success(answer, options, ending)

@@ -20,6 +20,8 @@ from emulators.search.stress.series import FoundFailure, Series, StressTally, sp
 from emulators.search.stress.series_runner import SeriesRunner
 from emulators.search.stress.shrink import Shrinker, checks_that_detect
 from emulators.search.stress.trial import Defect
+from emulators.support.base.cannot_tell import CannotTell
+from emulators.support.base.deadlock_rules import UNREADABLE_HINT
 from emulators.support.base.errors import UsageError
 from emulators.support.base.phrases import listed
 from emulators.teaching.grading.execution.graded_run import GradedRun, Judgement
@@ -192,6 +194,8 @@ class Stress:
             if defect is not None and not (defect.is_deadlock and simulation.properties):
                 failure = FoundFailure(run_number, model, trial.config, defect.signature)
                 raise self._blame(failure, defect, simulation.sent, runner)
+            if simulation.deadlock_doubt and not simulation.properties:
+                raise CannotTell(simulation.deadlock_doubt, UNREADABLE_HINT)
             if long_runs is None or simulation.timing.has_own_clocks:
                 continue
             # Under faults that the algorithm does not claim to survive, an endless run is normal.

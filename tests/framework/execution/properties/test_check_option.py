@@ -40,7 +40,7 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
     monkeypatch.chdir(str(greedy[1]))
     status, out, err = command(*greedy, "--check", "mutual_exclusion", "--check", "deadlock")
     assert status == 1
-    assert "Properties\n\tdeadlock: not checked: a device has failed\n" in out
+    assert "Properties\n\tdeadlock was not checked: a device has failed\n" in out
     assert "devices 0 and 1 are in the critical section at the same time" in err
     assert re.search(r"\n +> +8  ", err)
     assert "\nAlso: mutual_exclusion is violated: device " in err

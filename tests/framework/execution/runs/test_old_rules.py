@@ -47,7 +47,7 @@ def test_old_rules_have_a_row_for_every_release():
 
 
 def test_old_rules_shrink_from_release_to_release():
-    releases = ["0", "1.1", "1.3", "1.4", "1.5"]
+    releases = ["0", "1.1", "1.3", "1.4", "1.5", "2.0"]
     rules = [in_force(OldRules.of_recording(name, {})) for name in releases]
     assert all(earlier > later for earlier, later in pairwise([*rules, set()]))
 
@@ -63,6 +63,8 @@ def test_old_rules_shrink_from_release_to_release():
         ("unseeded_numpy", "numpy_ignores_seed"),
         ("unseeded_numpy", "faults_shift_operations"),
         ("shifted_operations", "faults_shift_operations"),
+        ("shifted_operations", "deadlock_may_be_guessed"),
+        ("guessed_deadlocks", "deadlock_may_be_guessed"),
         ("must_end", "devices_must_end"),
     ],
 )

@@ -126,7 +126,7 @@ def test_quitting_a_counterexample_says_once_what_is_unchecked(call, tmp_path, s
     file = tmp_path / "lost.jsonl"
     call(f"explore --lecture 4 --algorithm Centralised --devices 2 --losses 1 --record {file}")
     _, out, _ = call(f"--replay {file} --type stepping --no-gui", f"goto {steps}\nquit\n")
-    assert out.count("deadlock: not checked: the run is not over") == unchecked
+    assert out.count("deadlock was not checked: the run is not over") == unchecked
 
 
 def test_a_remote_needs_keys(call):

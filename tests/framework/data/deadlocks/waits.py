@@ -1,0 +1,157 @@
+"""Device 0 waits for long before it sends, or waits forever. Each class does so in another way."""
+
+import abc
+import collections
+import functools
+import itertools
+import random
+import threading
+
+from emulators.api.students import Device, MessageStub
+
+ROUNDS = 150
+
+
+class Waits(Device):
+    def run(self):
+        if self.index == 0:
+            self.hesitate()
+            self.medium.send(MessageStub(0, 1))
+        else:
+            self.medium.wait_for_message()
+
+    def hesitate(self):
+        for _ in self.rounds():
+            self.pause()
+
+    def pause(self, *_):
+        self.medium.wait_for_next_round()
+
+
+class InChain(Waits):
+    def rounds(self):
+        return itertools.chain([None] * ROUNDS)
+
+
+class InGenerator(Waits):
+    def rounds(self):
+        yield from [None] * ROUNDS
+
+
+class InMapOfZip(Waits):
+    def rounds(self):
+        return map(len, zip(itertools.count(), enumerate([None] * ROUNDS)))
+
+
+class Countdown:
+    def __init__(self):
+        self.left = ROUNDS
+
+    def __next__(self):
+        self.left -= 1
+        if self.left < 0:
+            raise StopIteration
+
+    def __getstate__(self):
+        return None
+
+
+class InIterator(Waits):
+    def rounds(self):
+        return self
+
+    def __iter__(self):
+        return Countdown()
+
+
+class InBuiltIn(Waits):
+    def hesitate(self):
+        collections.deque(map(self.pause, [None] * ROUNDS), maxlen=0)
+
+
+class InClosure(Waits):
+    def hesitate(self):
+        is_early = (lambda items: lambda: next(items, False))(iter([True] * ROUNDS))
+        while is_early():
+            self.pause()
+
+
+class Counter:
+    calls = 0
+
+
+class InOtherClass(Waits):
+    def hesitate(self):
+        while Counter.calls < ROUNDS:
+            Counter.calls += 1
+            self.pause()
+
+
+class InDefault(Waits):
+    def hesitate(self):
+        while self.is_early():
+            self.pause()
+
+    def is_early(self, items=[False] + [True] * ROUNDS):
+        return items.pop()
+
+
+class InSeededDraws(Waits):
+    def hesitate(self):
+        random.seed(2)
+        while random.random() > 0.002:
+            self.pause()
+
+
+class Hangs(Waits):
+    def hesitate(self):
+        while self.medium.receive() is None:
+            self.pause()
+
+
+class HangsInGenerator(Waits):
+    def rounds(self):
+        while True:
+            yield
+
+
+class HangsInJoin(Hangs):
+    def hesitate(self):
+        self.join()
+
+    def join(self):
+        super().hesitate()
+
+
+class HangsWithTools(Hangs, abc.ABC):
+    def hesitate(self):
+        self.tools = [self.medium.send, threading.Lock(), {}.keys(), functools.cache(abs)]
+        super().hesitate()
+
+
+class HangsWithCycle(Hangs):
+    def hesitate(self):
+        self.turns = itertools.cycle([0, 1])
+        super().hesitate()
+
+
+class HangsInCycle(Waits):
+    def rounds(self):
+        return itertools.cycle([None])
+
+
+class IdlesWithCycle(HangsWithCycle):
+    def run(self):
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        self.medium.wait_for_message()
+        self.hesitate()
+
+
+class FailsWithCycle(HangsWithCycle):
+    def run(self):
+        if self.index == 0:
+            self.medium.send(MessageStub(0, 1))
+            self.hesitate()
+        else:
+            self.medium.wait_for_message()
+            raise ValueError("a mistake")

@@ -1,0 +1,139 @@
+"""A deadlock is proved, or not claimed. Where a state cannot be read, each command says so."""
+
+import io
+import json
+from contextlib import closing
+
+import pytest
+
+from emulators.execution.runs.run import RunConfig, in_steps
+from tests.framework.command_line import ROOT, command
+
+FOLDER = ROOT / "tests/framework/data/deadlocks"
+PROGRAM = FOLDER / "waits.py"
+RUNS = ["--type sync", "--type async", "--type stepping --no-gui"]
+SEARCHES = [
+    "stress --runs 2 --jobs 1 --max-time 30 --check none",
+    "stress --runs 2 --jobs 1 --type sync --check deadlock",
+    "explore --budget 2",
+    "explore --type sync --states 40 --budget 2",
+    "explore --strategy random --budget 2",
+    "explore --schedule 0",
+]
+LONG_WAITS = [
+    "InChain",
+    "InGenerator",
+    "InMapOfZip",
+    "InIterator",
+    "InBuiltIn",
+    "InClosure",
+    "InOtherClass",
+    "InDefault",
+    "InSeededDraws",
+]
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """Return a function that gives a command's exit status and its JSON."""
+    monkeypatch.setattr("sys.stdin", io.StringIO())
+    report = tmp_path / "report.json"
+
+    def run(words, algorithm):
+        program = ("--file", PROGRAM, "--algorithm", algorithm, "--devices", 2, "--seed", 1)
+        status = command(*words.split(), *program, "--json", report).status
+        return status, json.loads(report.read_text("utf-8"))
+
+    return run
+
+
+def outcomes(report):
+    return {entry["name"]: entry["outcome"] for entry in report["properties"]}
+
+
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize("algorithm", LONG_WAITS)
+@pytest.mark.parametrize("words", RUNS)
+def test_a_long_wait_finishes(run, words, algorithm):
+    status, report = run(words, algorithm)
+    assert (status, report["ended"], outcomes(report)) == (0, "done", {})
+
+
+@pytest.mark.sampled(every=4)
+@pytest.mark.parametrize("algorithm", ["HangsInGenerator", "HangsInJoin", "HangsWithTools"])
+@pytest.mark.parametrize("words", RUNS)
+def test_a_readable_hang_is_a_deadlock(run, words, algorithm):
+    status, report = run(words, algorithm)
+    assert (status, report["ended"]) == (1, "failed")
+    assert report["verdict"]["text"].startswith("Deadlock")
+
+
+@pytest.mark.sampled(every=3)
+@pytest.mark.parametrize("algorithm", ["HangsWithCycle", "HangsInCycle"])
+@pytest.mark.parametrize("words", RUNS)
+def test_an_unreadable_hang_is_not_checked(run, words, algorithm):
+    status, report = run(words, algorithm)
+    assert (status, report["failures"], outcomes(report)) == (0, [], {"deadlock": "not judged"})
+    assert "deadlock was not checked" in report["verdict"]["text"]
+
+
+@pytest.mark.parametrize("check", ["deadlock", "termination"])
+def test_an_unreadable_hang_passes_no_named_check(run, check):
+    status, report = run(f"--check {check}", "HangsWithCycle")
+    assert (status, outcomes(report)["deadlock"]) == (1, "not judged")
+
+
+def test_idle_devices_need_not_be_readable(run):
+    status, report = run("--check deadlock", "IdlesWithCycle")
+    assert (status, outcomes(report)) == (0, {"deadlock": "holds"})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("algorithm", ["HangsWithCycle", "HangsInCycle"])
+@pytest.mark.parametrize("words", SEARCHES)
+def test_a_blind_search_cannot_tell(run, words, algorithm):
+    status, report = run(words, algorithm)
+    assert (status, report["verdict"]) == (3, "cannot tell")
+    assert "the state of device 0 cannot be read" in str(report)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("words", [SEARCHES[0], SEARCHES[2]])
+def test_a_blind_search_still_finds_a_failure(run, words):
+    status, _ = run(words, "FailsWithCycle")
+    assert status == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("words", [SEARCHES[0], "explore", "explore --type sync"])
+def test_a_search_passes_an_unreadable_wait_that_ends(run, words):
+    status, _ = run(words, "InChain")
+    assert status == 0
+
+
+def test_explore_reads_a_method_with_a_built_in_name(run):
+    status, report = run("explore", "HangsInJoin")
+    assert (status, report["counterexample"]["property"]) == (1, "deadlock")
+
+
+@pytest.mark.slow
+def test_a_sweep_names_the_unchecked_deadlock():
+    program = ("--file", PROGRAM, "--algorithm", "HangsWithCycle", "--devices", 2)
+    answer = command("sweep", *program, "--seeds", 2, "--jobs", 1)
+    assert "deadlock: cannot tell in 2 of 2 runs" in answer.out
+
+
+@pytest.mark.parametrize("algorithm", ["InChain", "InGenerator"])
+def test_a_live_run_sits_out_a_long_wait(algorithm):
+    config = RunConfig(-1, algorithm, "stepping", 2, 1, PROGRAM, synchronous=True)
+    with closing(in_steps(config)[1]) as stepper:
+        stepper.act("live")
+        stepper.finish()
+        assert stepper.emulator.sent == 1
+
+
+@pytest.mark.parametrize("algorithm", ["InChain", "InGenerator", "InClosure"])
+def test_a_guessed_deadlock_of_release_2_0_replays(algorithm):
+    answer = command("--replay", FOLDER / f"{algorithm}.jsonl", "--file", PROGRAM)
+    assert answer.status == 1
+    assert answer.out.splitlines()[-1] == "Deadlock: devices 0 and 1 wait forever"
