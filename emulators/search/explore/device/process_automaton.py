@@ -50,12 +50,14 @@ from emulators.search.explore.transition import (
     Nondeterministic,
     Numbering,
     ScheduleStep,
+    SearchInconclusive,
     SearchStopped,
     Transition,
     Unsupported,
 )
 from emulators.search.explore.work_limit import LOOKUP_COST, STEP_COST
 from emulators.support.base.clock import running_time
+from emulators.support.base.deadlock_rules import describe_unreadable
 
 _MAX_SUSPENDED_DEVICES = 3000
 """How many suspended devices are kept for a next step, and how many more for inspection."""
@@ -88,6 +90,8 @@ _MOVES_TO_FIRST_DRAW = 2_000
 """An idle device that has drawn no number after this many steps is taken not to draw any."""
 _MIN_STEPS_OF_OPAQUE_LOOP = 10
 """After so many `opaque_steps`, a device may be going round a cycle that the search cannot see."""
+_MAX_STEPS_OF_OPAQUE_LOOP = 5_000
+"""After so many, the search gives up, because only ever longer replays restore such states."""
 
 
 class AutomatonState(NamedTuple):
@@ -487,6 +491,8 @@ class ProcessAutomaton:
         opaque_steps = 0
         if fingerprint is None and not has_sent and not _receives_message(step):
             opaque_steps = self.states[previous_state].opaque_steps + 1
+        if opaque_steps > _MAX_STEPS_OF_OPAQUE_LOOP:
+            raise SearchInconclusive(describe_unreadable(self.index, self.opaque_reason))
         self.states[state] = AutomatonState(
             requests=isolated.all_requests,
             origin=origin,

@@ -194,7 +194,8 @@ class Stress:
             if defect is not None and not (defect.is_deadlock and simulation.properties):
                 failure = FoundFailure(run_number, model, trial.config, defect.signature)
                 raise self._blame(failure, defect, simulation.sent, runner)
-            if simulation.deadlock_doubt and not simulation.properties:
+            names = [guard.name for guard in simulation.properties]
+            if simulation.deadlock_doubt and (not names or "deadlock" in names):
                 raise CannotTell(simulation.deadlock_doubt, UNREADABLE_HINT)
             if long_runs is None or simulation.timing.has_own_clocks:
                 continue
