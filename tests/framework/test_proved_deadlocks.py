@@ -81,6 +81,7 @@ def test_an_unreadable_hang_is_not_checked(run, words, algorithm):
 def test_an_unreadable_hang_passes_no_named_check(run, check):
     status, report = run(f"--check {check}", "HangsWithCycle")
     assert (status, outcomes(report)["deadlock"]) == (1, "not judged")
+    assert "deadlock was not checked" in report["verdict"]["text"]
 
 
 def test_idle_devices_need_not_be_readable(run):
@@ -109,6 +110,12 @@ def test_a_blind_search_still_finds_a_failure(run, words):
 def test_a_search_passes_an_unreadable_wait_that_ends(run, words):
     status, _ = run(words, "InChain")
     assert status == 0
+
+
+@pytest.mark.slow
+def test_draws_in_a_constructor_do_not_blind_a_search():
+    words = "explore --lecture 12 --algorithm RepairingAodvNode --exercises tests/solutions"
+    assert "cannot be read" not in command(*words.split(), "--budget", 2).out
 
 
 def test_explore_reads_a_method_with_a_built_in_name(run):

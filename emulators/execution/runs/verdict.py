@@ -53,6 +53,7 @@ from emulators.support.base.outcomes import (
     BLOCKED,
     FINISHED,
     GOOD,
+    NOT_CHECKED,
     NOT_FINISHED,
     NOT_JUDGED,
     OPEN,
@@ -452,6 +453,8 @@ def _violation_verdict(result: Result, judgements: Sequence[PropertyVerdict]) ->
         # Something never happened. A lost message or a crash may be the reason.
         setbacks = _describe_setbacks(result, devices_mentioned_in(reason))
         notes = setbacks + _describe_cut_off_messages(result)
+        if result.emulator.deadlock_doubt and all(each.name != "deadlock" for each in violated):
+            notes.append(f"deadlock was {NOT_CHECKED}")
     other_names = [judgement.name for judgement in violated if judgement is not main_judgement]
     violation_notes = [f"also {VIOLATED}: {listed(other_names)}"] if other_names else []
     notes += violation_notes

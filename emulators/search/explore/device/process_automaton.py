@@ -117,7 +117,7 @@ class AutomatonState(NamedTuple):
     empty_polls: int = 0
     """How often in a row the device had polled in vain when it first got here."""
     opaque_steps: int = 0
-    """How many steps in a row, without a message, had then led to a state without a fingerprint."""
+    """How many waits in a row, without a message, had then led to a state with no fingerprint."""
 
     @property
     def finished_work_count(self) -> int:
@@ -490,7 +490,9 @@ class ProcessAutomaton:
         has_sent = any(output.kind == "send" for output in isolated.outputs)
         opaque_steps = 0
         if fingerprint is None and not has_sent and not _receives_message(step):
-            opaque_steps = self.states[previous_state].opaque_steps + 1
+            opaque_steps = self.states[previous_state].opaque_steps
+            if step.kind != "draw" and isolated.device is not None:  # Neither of these is a wait.
+                opaque_steps += 1
         if opaque_steps > _MAX_STEPS_OF_OPAQUE_LOOP:
             raise SearchInconclusive(describe_unreadable(self.index, self.opaque_reason))
         self.states[state] = AutomatonState(
