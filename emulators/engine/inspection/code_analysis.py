@@ -328,7 +328,8 @@ class CodeAnalysis:
 
     def _name_loaded_at(self, index: int) -> str:
         """Return the name of a function, such as ``self.join``, which is not that of `str`."""
-        previous, instruction = self.instructions[index - 1], self.instructions[index]
+        instruction = self.instructions[index]
+        previous = self.instructions[index - 1]
         is_own_method = instruction.opname == "LOAD_ATTR" and _loaded_name(previous) == "self"
         name = _loaded_name(instruction)
         return f"self.{name}" if is_own_method else name

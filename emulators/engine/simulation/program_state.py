@@ -59,7 +59,7 @@ _STATELESS_TYPES = (
     *((vars(types)["LazyImportType"],) if sys.version_info >= (3, 15) else ()),
 )
 _CACHED_FUNCTION_TYPE = type(lru_cache(int))
-_VIEW_TYPES = (type({}.keys()), type({}.values()), type({}.items()))
+_VIEW_TYPES: tuple[type[Any], ...] = (type({}.keys()), type({}.values()), type({}.items()))
 
 
 class UnreadableDevice(Exception):
@@ -199,5 +199,5 @@ def _defined_values(namespace: Mapping[str, Any]) -> list[object]:
     return [
         value
         for name, value in namespace.items()
-        if not name.startswith("__") or type(value) is FunctionType
+        if not (name.startswith("__") and name.endswith("__")) or type(value) is FunctionType
     ]

@@ -757,18 +757,17 @@ def _with_unchecked_deadlock(
 ) -> Sequence[PropertyVerdict]:
     """Add that deadlock was not checked, if so. Every run checks it, even without the property."""
     doubt = result.emulator.deadlock_doubt
-    is_violated = any(
-        judgement.name == "deadlock" for judgement in _violated_properties(judgements)
-    )
-    if doubt is None or is_violated or result.failures or is_deadlock(result):
+    if doubt is None or result.failures or is_deadlock(result):
         return judgements
     from emulators.execution.properties.textbook.deadlock_and_termination import Deadlock
 
-    others = [judgement for judgement in judgements if judgement.name != Deadlock.name]
-    unchecked = PropertyVerdict(
-        Deadlock.name, Deadlock.sentence, NOT_JUDGED, doubt, UNREADABLE_HINT
-    )
-    return [*others, unchecked]
+    unchecked = PropertyVerdict("deadlock", Deadlock.sentence, NOT_JUDGED, doubt, UNREADABLE_HINT)
+    if all(judgement.name != "deadlock" for judgement in judgements):
+        return [*judgements, unchecked]
+    return [
+        unchecked if judgement.name == "deadlock" and not judgement.violation else judgement
+        for judgement in judgements
+    ]
 
 
 def _mark_not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
