@@ -31,6 +31,17 @@ LONG_WAITS = [
     "InDefault",
     "InSeededDraws",
 ]
+READS_CLOCK = """
+import time
+from emulators.api.students import Device, MessageStub
+
+class Reads(Device):
+    def run(self):
+        while time.monotonic() < 0.05:
+            pass
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        self.medium.wait_for_message()
+"""
 
 
 @pytest.fixture
@@ -116,6 +127,13 @@ def test_a_search_passes_an_unreadable_wait_that_ends(run, words):
 def test_draws_in_a_constructor_do_not_blind_a_search():
     words = "explore --lecture 12 --algorithm RepairingAodvNode --exercises tests/solutions"
     assert "cannot be read" not in command(*words.split(), "--budget", 2).out
+
+
+def test_a_loop_on_the_clock_does_not_blind_a_search(tmp_path):
+    file = tmp_path / "clock.py"
+    file.write_text(READS_CLOCK, "utf-8")
+    answer = command("explore", "--file", file, "--algorithm", "Reads", "--devices", 2)
+    assert (answer.status, "cannot be" in answer.out) == (0, False)
 
 
 def test_explore_reads_a_method_with_a_built_in_name(run):

@@ -49,6 +49,12 @@ class IsolatedScheduler(Scheduler):
         self.bounded_decisions = BoundedDecisions(isolated.decide, max_outcomes)
         super().__init__(self.bounded_decisions)
 
+        def pause_for_clock(task: Task) -> None:
+            """A fingerprint needs a suspended function to have the name by which it was called."""
+            self.pause_briefly(task)
+
+        self.pause_for_clock = pause_for_clock
+
     @property
     def now(self) -> int:
         """The local time of the device in ticks. Reading it makes the clock part of the state."""
