@@ -95,6 +95,12 @@ def test_an_unreadable_hang_passes_no_named_check(run, check):
     assert "deadlock was not checked" in report["verdict"]["text"]
 
 
+@pytest.mark.parametrize("words", ["--type sync --max-rounds 100", "--type async --max-time 6"])
+def test_a_long_wait_for_the_critical_section_is_no_deadlock_at_a_limit(run, words):
+    _, report = run(f"{words} --check deadlock", "EntersLate")
+    assert (report["failures"], outcomes(report)) == ([], {"deadlock": "cannot tell"})
+
+
 def test_idle_devices_need_not_be_readable(run):
     status, report = run("--check deadlock", "IdlesWithCycle")
     assert (status, outcomes(report)) == (0, {"deadlock": "holds"})

@@ -159,8 +159,10 @@ class DeadlockDetector:
         )
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether a limit has ended a run whose requests to enter are stuck."""
+        """Return whether a limit has ended an old run that took stuck requests for a deadlock."""
         run = self._run
+        if not run.old_rules.deadlock_may_be_guessed:
+            return False
         if run.scheduler.stop_reason not in ("rounds", "time"):
             return False
         if run.diagnostics.has_failed or run.diagnostics.todos:

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from emulators.engine.simulation.run_view import RunView
 
 QUIET = QUIET_ROUNDS
+_SILENCE_HINT = "find the device that should have sent or released what the others are waiting for"
 
 
 class Deadlock(Property):
@@ -27,15 +28,14 @@ class Deadlock(Property):
     device is stuck if it waits without a timeout, or wants the critical section. A device that
     keeps polling an empty inbox is merely idle, with three exceptions: no message was sent at
     all, the algorithm promises `termination`, or the algorithm promises `deadlock` and has no
-    `WorkerDevice`. A declared server is never stuck. A run is also deadlocked if devices want to
-    enter the critical section, none is inside, no message is in transit, and nothing has happened
-    for 50 rounds.
+    `WorkerDevice`. A declared server is never stuck.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
     cannot tell that devices wait forever while they count, draw random numbers, read the clock or
     set timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. If the
-    state of a device cannot be read, as with `itertools.cycle`, the verdict says so. If no device
-    sends a message or asks to enter the critical section, there is nothing to check.
+    state of a device cannot be read, as with `itertools.cycle`, the verdict says so. It also does
+    if the run ends with devices that have waited 50 silent rounds for a free critical section. If
+    no device sends a message or asks to enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1
@@ -100,24 +100,27 @@ class Deadlock(Property):
         """Report a deadlock if devices still wait and no message is in transit."""
         quiet_ticks = run.time - self._last_activity
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
+        is_proved = run.deadlocked or (run.standstill and run.is_stuck)
         if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
             waiting = sorted(self.waiting)
-            self.violated(
+            silence = (
                 f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, "
                 "no device is inside, no message is in transit, "
-                f"and nothing has happened for {quiet_ticks // ROUND} rounds",
+                f"and nothing has happened for {quiet_ticks // ROUND} rounds"
+            )
+            if not is_proved:
+                raise CannotTell(f"{silence}, but the devices may still act", _SILENCE_HINT)
+            self.violated(
+                silence,
                 *(self._ask_events[device] for device in waiting),
                 about=map(about.device, waiting),
             )
-        elif run.deadlocked or (run.standstill and run.is_stuck):
+        elif is_proved:
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
                 "and no message can arrive",
-                hint=(
-                    "find the device that should have sent or released what the others are "
-                    "waiting for"
-                ),
+                hint=_SILENCE_HINT,
                 about=map(about.device, run.standing),
             )
         elif run.deadlock_doubt:

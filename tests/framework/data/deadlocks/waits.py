@@ -7,7 +7,7 @@ import itertools
 import random
 import threading
 
-from emulators.api.students import Device, MessageStub
+from emulators.api.students import Device, MessageStub, WorkerDevice
 
 ROUNDS = 150
 
@@ -155,3 +155,11 @@ class FailsWithCycle(HangsWithCycle):
         else:
             self.medium.wait_for_message()
             raise ValueError("a mistake")
+
+
+class EntersLate(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        for _ in range(ROUNDS * (1 + self.index)):
+            self.medium.wait_for_next_round()
+        self.do_work()
