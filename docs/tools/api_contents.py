@@ -101,8 +101,8 @@ MEMBERS = {
         has name_of known_settings is_as_given is_unfinished is_original require_work or_improved
         trying_improved with_defaults with_seeds passes quietly aside only_a_rule
         has_broken_a_rule""",
-    "Runs": """satisfy passes satisfy_only first_run pilot floods observe blame with_limits
-        with_checks configs""",
+    "Runs": """satisfy passes satisfy_only satisfy_once first_run pilot floods observe blame
+        with_limits with_checks configs""",
     "GradedRun": """trace messages results number_printed output ended stopped_by devices module
         config statistics failures violations liars clock_of is_original wrong nothing_to_judge
         exempt""",

@@ -1,8 +1,8 @@
 """Allowances for files that are based on the original course.
 
-The text of the original course uses a ring of 10 devices, accepts any `RoutableMessage`, and shows
-two rules for a complete table. Its template has no method for the rule, and a device may have a
-row for itself.
+The text of the original course uses a ring of 10 devices, accepts a `RoutableMessage` for a
+neighbor, and shows two rules for a complete table. Its template has no method for the rule, and a
+device may have a row for itself.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ EARLIER = EarlierTemplates(
             "`routing_table_complete` returns False while a distance is wrong "
             "or two rows are missing."
         ),
-        "messages_reach_far_devices": "A RoutableMessage is sent and arrives at its last node.",
+        "messages_reach_far_devices": "A RoutableMessage is sent to another device, and arrives.",
     },
 )
 

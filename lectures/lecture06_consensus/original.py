@@ -38,8 +38,8 @@ EARLIER = EarlierTemplates(
     },
     sentences={
         "only_the_king_is_heard_in_its_round": (
-            "King: no two honest devices decide differently, even if a liar speaks in "
-            "another king's round."
+            "King: no two honest devices decide differently, even if a liar splits their votes or "
+            "speaks in another king's round."
         ),
         "paxos_chooses_one_value": (
             "PAXOS: only one value is ever accepted by a majority, with an odd number of devices."
@@ -47,8 +47,8 @@ EARLIER = EarlierTemplates(
         "paxos_decides": f"PAXOS: every device eventually decides, {_IF_UNANIMOUS}.",
         "paxos_decides_among_many": f"PAXOS: 20 and 30 devices in async decide, {_IF_UNANIMOUS}.",
         "paxos_survives_a_crash": (
-            "PAXOS: when one of five devices fails, at any time, the others decide, "
-            f"{_IF_UNANIMOUS}."
+            "PAXOS: when one of five devices fails, at any time, a chosen value stays, and the "
+            f"others decide {_IF_UNANIMOUS}."
         ),
     },
     properties=_load_properties,

@@ -33,7 +33,6 @@ EARLIER = EarlierTemplates(
         "GfsChunkserver.handle_ingoing": "ab0b52c8",
     },
     sentences={
-        "every_record_is_answered": "Every client receives an ok for each of its records.",
         "ok_means_stored_though_messages_are_lost": (
             "Even if messages are lost, every acknowledged record is on all replicas. Records are "
             "also stored and answered in sync, and with a single client."
@@ -56,8 +55,9 @@ def keep_servers_running(
     be waiting. A pilot run of size `devices` shows whether this program does so. If not, the
     options are returned unchanged.
 
-    `patient` is a `Liar` class that drops a device's `QuitMessage`s, and is applied to each client.
-    Since the servers then never stop, the runs also get a time limit.
+    `patient` is a `Liar` class that drops a device's `QuitMessage`s, and is applied to each client
+    that has no subclass of it yet. Since the servers then never stop, the runs also get a time
+    limit, unless the options have one.
     """
     first_client = _find_first_client_if_quit_is_sent(submission, devices)
     if first_client is None:
@@ -66,16 +66,17 @@ def keep_servers_running(
 
     def build_scenario(size: int, seed: int) -> dict[str, Any]:
         scenario = network(size, seed) if callable(network) else network
-        clients = range(first_client, size)
-        liars = [liar for liar in scenario.get("byzantine", ()) if liar["device"] not in clients]
-        liars += [{"device": client, "class": patient} for client in clients]
-        return {**scenario, "byzantine": liars}
+        liars = {liar["device"]: liar for liar in scenario.get("byzantine", ())}
+        for client in range(first_client, size):
+            if client not in liars or not issubclass(liars[client]["class"], patient):
+                liars[client] = {"device": client, "class": patient}
+        return {**scenario, "byzantine": list(liars.values())}
 
     return {
-        **options,
-        "network": build_scenario,
         "max_rounds": _ROUNDS_WITHOUT_QUIT,
         "max_time": _ROUNDS_WITHOUT_QUIT / _ROUNDS_PER_SECOND,
+        **options,
+        "network": build_scenario,
     }
 
 

@@ -8,6 +8,7 @@ sender knows. Whatever a node knows beyond that has not come from messages.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Event, Liar, Property, about, attribute, parts, peek, words
@@ -117,6 +118,8 @@ def _list_sends_to_strangers(run: GradedRun) -> list[Event]:
     """Return the events in which a node sends to another node that it cannot have heard of."""
     ring = read_ring(run)
     entry_nodes = {put.destination for put in list_client_puts(run)}
+    if run.is_original and len(entry_nodes) > 1:  # Its client may use all nodes, which tells none.
+        entry_nodes = set()
     initial_knowledge = {
         node.device: _find_initial_contacts(run, ring, node) | entry_nodes for node in ring
     }
@@ -291,10 +294,11 @@ class JoinsByMessages(Property):
         The first call for a node only records the devices that it knows at the start.
         """
         node = event.device
-        listed_devices = _collect_listed_devices(attribute(self.device[node], "routing_data"))
+        routing_data = attribute(self.device[node], "routing_data")
         if node not in self.knowledge_by_node:
+            listed_devices = _collect_listed_devices(routing_data)
             self.knowledge_by_node[node] = listed_devices | {node, self._entry_node}
-        elif strangers := listed_devices - self.knowledge_by_node[node]:
+        if strangers := self._find_strangers(node, routing_data):
             self.violated(
                 f"device {node} has device {min(strangers)} in its routing data before a message "
                 "can have told it of that device",
@@ -303,10 +307,42 @@ class JoinsByMessages(Property):
                 about=about.value(node, "routing_data"),
             )
 
+    def _find_strangers(self, node: int, routing_data: Any) -> frozenset[int]:
+        return _collect_listed_devices(routing_data) - self.knowledge_by_node[node]
 
-def _collect_listed_devices(routing_data: Any) -> frozenset[int]:
+
+class JoinsThroughAnyNode(JoinsByMessages):
+    """`JoinsByMessages` for the original course, which does not say how a JOIN begins.
+
+    Device 1 may know any one node at first, and the client may introduce it to the ring. Only the
+    predecessor and the first `finger_count` fingers of a node are checked, or else all of them.
+    """
+
+    events_only = True
+
+    def __init__(self, finger_count: int | None = None) -> None:
+        super().__init__(entry_node=CLIENT)
+        self._finger_count = finger_count
+        self.knowledge_by_node[NEWCOMER] = frozenset([NEWCOMER])
+
+    def on_send(self, event: Event) -> None:
+        """Record what a message can tell its receiver."""
+        if event.envelope.is_a("PutMessage"):
+            return  # It names no node, and the client's many PUTs would acquaint all of them.
+        if event.device == CLIENT:
+            self.knowledge_by_serial[event.envelope.serial] = frozenset([NEWCOMER])
+        else:
+            super().on_send(event)
+
+    def _find_strangers(self, node: int, routing_data: Any) -> frozenset[int]:
+        listed_devices = _collect_listed_devices(routing_data, self._finger_count)
+        strangers = listed_devices - self.knowledge_by_node[node]
+        return _NO_DEVICES if node == NEWCOMER and len(strangers) == 1 else strangers
+
+
+def _collect_listed_devices(routing_data: Any, finger_count: int | None = None) -> frozenset[int]:
     """Return the indices of the predecessor and the fingers, without placeholders such as -1."""
-    fingers = attribute(routing_data, "finger_table") or ()
+    fingers = islice(attribute(routing_data, "finger_table") or (), finger_count)
     devices = set()
     for entry in (attribute(routing_data, "prev"), *fingers):
         match as_tuple(entry):

@@ -221,9 +221,11 @@ EARLIER = EarlierTemplates(
         "the_client_finds_all_data": (
             "Every PUT gets near its owner and is saved (the original course does not require GET)."
         ),
-        "a_put_works_for_every_address": "In further rings, too, a PUT is saved by its owner.",
-        "a_get_works_at_any_time": "In a further ring, too, every PUT gets near its owner.",
-        "device_1_joins": "JOIN: device 1 gets a place in the ring.",
+        "a_put_works_for_every_address": (
+            "In further rings, too, a PUT is saved by its owner after few hops."
+        ),
+        "a_get_works_at_any_time": "In a further ring, too, every PUT soon gets near its owner.",
+        "device_1_joins": "JOIN: device 1 finds its place in the ring through messages.",
     },
     properties=_build_property_factories,
 )

@@ -36,7 +36,9 @@ EARLIER = EarlierTemplates(
     },
     sentences={
         "no_route_leads_in_a_circle": "With slow messages, data arrives without going in a loop.",
-        "all_data_arrives": "All data that is sent arrives, unless a device goes offline.",
+        "all_data_arrives": (
+            "All data that is sent arrives on discovered routes, unless a device goes offline."
+        ),
         "every_device_sends_to_its_neighbors_only": (
             "No message but a QuitMessage goes to a device that is out of range."
         ),
@@ -51,6 +53,14 @@ def choose_sizes(submission: Submission, usual: Collection[int]) -> Collection[i
     These are the `usual` sizes, each raised to 10 if the program needs that many devices. Such a
     program may, for example, always send its data to device 9.
     """
-    if submission.needs_devices(_ORIGINAL_SIZE, few=2):
+    if submission.needs_devices(_ORIGINAL_SIZE, few=2) or _has_data_for_missing_device(submission):
         return {max(size, _ORIGINAL_SIZE) for size in usual}
     return usual
+
+
+def _has_data_for_missing_device(submission: Submission) -> bool:
+    """Return whether one of two devices looks for a device that only the original size has."""
+    runs = submission.aside().with_seeds(1).runs(types=("sync",), devices=(2,), max_rounds=3)
+    run = runs.pilot()
+    sends = run.trace.of("send") if run else ()
+    return any(send.envelope.field("last") in range(2, _ORIGINAL_SIZE) for send in sends)

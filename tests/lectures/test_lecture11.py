@@ -34,6 +34,7 @@ from tests.lectures.lecture11.runs import (
     require_free_chord_id,
     require_join_by_messages,
     require_real_answers,
+    require_routing_by_nodes,
 )
 
 PUT_METHODS = ("is_request_for_me", "next_hop", "handle_put")
@@ -58,6 +59,7 @@ def test_a_put_ends_at_the_owner(submission):
     satisfy_apart_from_edge_cases(submission, runs, *checks)
     large_runs = build_runs(submission, devices=(30,), seeds=1, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, large_runs, *checks, requests_follow_known_links)
+    require_routing_by_nodes(submission)
 
 
 @case("ChordNetwork", task="3", parts=GET_METHODS, after=[test_a_put_ends_at_the_owner])
@@ -69,6 +71,7 @@ def test_the_client_finds_all_data(submission):
     large_runs = build_runs(submission, devices=(20,), seeds=1, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, large_runs, *checks, requests_follow_known_links)
     require_real_answers(submission)
+    require_routing_by_nodes(submission)
 
 
 @case("ChordNetwork", points=2, task="3", parts=PUT_METHODS, after=[test_a_put_ends_at_the_owner])
@@ -79,6 +82,7 @@ def test_a_request_takes_few_hops(submission):
     runs = build_runs(submission, devices=(20, 40), seeds=seeds, network=NO_JOIN)
     satisfy_apart_from_edge_cases(submission, runs, *checks, rules=list_routing_rules(submission))
     require_real_answers(submission)
+    require_routing_by_nodes(submission)
 
 
 @case(
@@ -127,7 +131,7 @@ def test_device_1_joins(submission):
             raise
         if submission.passes(test_data_moves_to_the_new_node, until_failure=True):
             raise
-    require_join_by_messages(submission)
+    require_join_by_messages(submission, original_finger_count=1)
 
 
 @case(

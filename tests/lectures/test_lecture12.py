@@ -10,6 +10,7 @@ from lectures.lecture12_aodv.discovery import requests_are_flooded, routes_come_
 from lectures.lecture12_aodv.hops import DATA, REPLY, REQUEST
 from lectures.lecture12_aodv.properties import DataArrives, SavedOnce
 from tests.lectures.lecture12.checks import (
+    a_request_is_forwarded,
     choose_arrival_check,
     floods_end,
     most_data_arrives,
@@ -38,6 +39,7 @@ from tests.lectures.lecture12.runs import (
     build_runs,
     build_runs_with_slow_links,
     build_slow_runs,
+    build_sparse_runs,
     choose_inner_device,
     choose_outer_device,
     contain_floods,
@@ -95,6 +97,8 @@ def test_a_request_reaches_its_last_device(submission):
     require_arrival_of_requests(submission, (5, 10, 20), network, fallback_network=no_replies)
     runs = submission.runs(devices=(12,), seeds=2, network=no_replies, limits=SHORT_LIMITS)
     runs.satisfy(requests_are_flooded)
+    if submission.is_original:  # It chooses its own workload, which may need no flood in a run.
+        build_sparse_runs(submission, network=no_replies).satisfy_once(a_request_is_forwarded)
 
 
 # -- task 3: the reply and the data

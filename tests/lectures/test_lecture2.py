@@ -29,11 +29,11 @@ from tests.lectures.lecture02.runs import (
     build_runs,
     require_failure_learned_from_messages,
     require_far_delivery,
+    require_far_messages,
     require_on_smallest_ring,
     require_routes_from_messages,
     require_routes_over_the_link,
     satisfy_despite_early_routing,
-    stress_far_messages,
     treating_late_offers_as_a_rule,
 )
 
@@ -170,7 +170,11 @@ def test_all_stop_and_no_message_is_stranded(submission):
     seeds = 8 if submission.is_original else 2  # Original files do not face the adversary below.
     runs = build_runs(submission, devices=(4, 5, 10), seeds=seeds, limits=LONG)
     runs.satisfy(tables_go_around_the_ring, *checks)
-    stress_far_messages(submission, *checks, runs=40, devices=(4, 5))
+    if submission.is_original:
+        require_far_delivery(submission, runs)
+    else:
+        require_far_messages(submission)
+        submission.stress(runs=40, devices=(4, 5)).satisfy(*checks)
 
 
 # -- task 8 (bonus): a link fails

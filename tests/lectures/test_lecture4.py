@@ -21,6 +21,7 @@ from tests.lectures.lecture04.ring import (
     has_own_late_joiner,
     require_heartbeats,
     require_message_driven_turns,
+    require_newcomer_to_enter,
     require_recovery,
     require_single_token,
     those_that_live_go_on,
@@ -176,6 +177,8 @@ def test_a_new_device_joins_the_ring(submission):
         check_ring(submission, *RING_CHECKS, seeds=1, **options)
     else:
         check_ring(submission, *RING_CHECKS, seeds=3, network=start_last_device_late, **options)
+        if submission.is_original:
+            require_newcomer_to_enter(submission)
     check_ring(submission, *RING_CHECKS, seeds=1, network=crash_last_device_later, **options)
     require_message_driven_turns(submission)
 

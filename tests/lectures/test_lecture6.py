@@ -6,6 +6,7 @@ The checks and the runs that these cases use are in the package `lecture06` besi
 from emulators.api.lectures import consensus
 from emulators.api.suites import case
 from tests.lectures.lecture06.king_attacks import (
+    require_agreement_despite_divider,
     require_agreement_despite_pretender,
     require_agreement_despite_second_liar,
     require_agreement_on_split_votes,
@@ -47,6 +48,7 @@ from tests.lectures.lecture06.paxos_runs import (
     excusing_single_attempt,
     require_acceptor_rules,
     require_all_rules,
+    require_competing_values,
     require_newest_value,
     require_own_numbers_in_edge_sizes,
     require_proposer_rules,
@@ -141,6 +143,7 @@ def test_king_keeps_what_all_propose(submission):
     # A single vote also keeps what all propose, with one king or none, but a liar can split it.
     if submission.is_original:  # In that course, f may be fixed at 1.
         require_agreement_on_split_votes(submission, lies)
+        require_no_dictator(submission)
     else:
         require_kings_to_break_a_tie(submission, lies)
     require_decisions_from_messages(submission)
@@ -156,7 +159,9 @@ def test_king_keeps_what_all_propose(submission):
 def test_king_agrees_though_a_device_lies(submission):
     """King: the honest devices decide the same value no matter who lies, even the king."""
     lies = find_lies(submission)
-    if not submission.is_original:  # Otherwise, the previous case has checked this.
+    if submission.is_original:  # The previous case has checked split votes.
+        require_no_dictator(submission)
+    else:
         require_agreement_on_split_votes(submission, lies)
     # The rules expose a mistake in a few runs. Without them, it takes many to find a disagreement.
     can_check_rules = can_check_king_rules(submission)
@@ -178,6 +183,10 @@ def test_only_the_king_is_heard_in_its_round(submission):
     They also agree in a network of 13 devices.
     """
     if submission.is_original:
+        # A pretender cannot disturb a program that has no king's round, or ignores what it hears.
+        require_decisions_from_messages(submission)
+        require_no_dictator(submission)
+        require_agreement_despite_divider(submission)
         require_agreement_despite_pretender(submission)
         return
     build_hostile_runs(submission, runs=60).satisfy(*BYZANTINE_CONSENSUS, rules=["king_rules"])
@@ -268,6 +277,7 @@ def test_paxos_proposers_follow_the_rules(submission):
         require_proposer_rules(build_delayed_runs(submission, runs=100), a_value_is_proposed)
         slow_runs = build_async_runs(submission, devices=(5,), seeds=120, latency=LONG_DELAYS)
         require_proposer_rules(slow_runs)
+        require_competing_values(submission)
         return
     require_proposer_rules(build_delayed_runs(submission, runs=24), "validity", a_value_is_proposed)
     require_proposer_rules(build_runs_with_retries(submission, seeds=8))
@@ -291,6 +301,7 @@ def test_paxos_chooses_one_value(submission):
     if submission.is_original:
         delayed_runs = build_delayed_runs(submission, runs=80)
         delayed_runs.satisfy("one_value_chosen", "acceptor_rules", something_is_accepted)
+        require_competing_values(submission)
         return
     delayed_runs = build_delayed_runs(submission, runs=24)
     require_acceptor_rules(delayed_runs, "one_value_chosen", something_is_accepted)
@@ -349,6 +360,8 @@ def test_paxos_decides_among_many(submission):
 )
 def test_paxos_survives_a_crash(submission):
     """PAXOS: when one of five devices fails, at any time, the others decide the same value."""
+    if submission.is_original:  # The runs below give all its devices the same value.
+        require_competing_values(submission)
     with excusing_single_attempt(submission):
         for scenario in (crash_any_device, crash_last_device_early):
             runs = build_deciding_runs(submission, devices=(5,), seeds=8, network=scenario)

@@ -6,6 +6,8 @@ contents of messages that a student has added. Most helpers are in the package `
 
 import re
 from contextlib import contextmanager, suppress
+from copy import copy
+from dataclasses import replace
 
 from emulators.api.lectures import ROUND, Liar, Limits, UsageError, about, peek
 from emulators.api.suites import CouldNotRun, case
@@ -16,6 +18,7 @@ from tests.lectures.lecture08.checks import (
     every_replica_has_all,
     everyone_is_answered,
     excuse_exceptions,
+    has_competing_clients,
     records_are_appended,
     the_primary_waits_for_replicas,
     there_is_one_chunk,
@@ -113,6 +116,7 @@ def test_all_replicas_have_the_same_order(submission):
         runs.satisfy("same_records", records_are_appended)
         delayed_runs = build_runs(submission, devices=(10,), seeds=5, latency=(0, 0.3))
         delayed_runs.satisfy("same_records", clients_compete, excuse_exceptions, each=True)
+    require_order_of_added_records(submission)
     require_real_copies(submission)
 
 
@@ -178,6 +182,7 @@ def test_many_clients_append_at_the_same_time(submission):
     runs.satisfy(
         "same_records", everyone_is_answered, every_replica_has_all, clients_compete, each=True
     )
+    require_order_of_added_records(submission)
     require_real_copies(submission)
     require_acknowledgments(submission)
 
@@ -335,21 +340,46 @@ def blaming_missing_records(submission):
         raise
 
 
-def require_real_copies(submission):
-    """Fail a program that computes the records from the clients' indices, or keeps one copy."""
+def apply_to_clients(submission, behavior):
+    """Return a `network` option under which a subclass of `Liar` changes what each client sends."""
     first_client = TEMPLATE_MASTERS + TEMPLATE_SERVERS + count_extra_servers(submission)
 
-    def alter_records(devices, seed):
+    def build_scenario(devices, seed):
         clients = range(first_client, devices)
-        return {"byzantine": [{"device": client, "class": UnforeseenRecords} for client in clients]}
+        return {"byzantine": [{"device": client, "class": behavior} for client in clients]}
 
+    return build_scenario
+
+
+def require_order_of_added_records(submission):
+    """Make appends compete in a file from the original course whose own clients never let them.
+
+    That course does not say when the clients append. A correct program may rely on one request per
+    client, so a run counts only if no device raises an exception.
+    """
+    if not submission.is_original:
+        return
+    submission = submission.with_seeds(3)
+    options = {"devices": (10,), "latency": (0, 0.3), "mix": ()}
+    if has_competing_clients(build_runs(submission, **options).observe()):
+        return
+    runs = build_runs(submission, network=apply_to_clients(submission, AddsRecords), **options)
+    for config in runs.configs:
+        single_run = replace(runs, configs=[config])
+        if not any(failure.error_name for failure in single_run.observe().failures):
+            single_run.satisfy_only("same_records", "the grader has added records to each request")
+
+
+def require_real_copies(submission):
+    """Fail a program that computes the records from the clients' indices, or keeps one copy."""
+    behavior = PatientUnforeseenRecords if submission.is_original else UnforeseenRecords
     # A correct client that looks for its record in the answer may wait in vain, or raise an
     # exception. So the run is cut short, and only one check counts.
     runs = build_runs(
         submission.with_seeds(1),
         devices=(7,),
         types=SYNC,
-        network=alter_records,
+        network=apply_to_clients(submission, behavior),
         limits=Limits(rounds=30),
     )
     with suppress(UsageError):  # The case's other runs report a file that cannot be loaded.
@@ -361,15 +391,20 @@ def require_acknowledgments(submission):
 
     A primary that does wait for the replicas, but gives up later, is left to the case about loss.
     """
-    if submission.is_original:
-        return
-    submission = submission.with_seeds(1)
+    # The original client asks any replica, and its request is lost unless that is the primary.
+    seed_count = 8 if submission.is_original else 1
+    for seed in range(submission.first, submission.first + seed_count):
+        require_acknowledgments_in_one_run(replace(submission, first=seed).with_seeds(1))
+
+
+def require_acknowledgments_in_one_run(submission):
     options = {"devices": (6,), "types": SYNC, "mix": ()}
     usual_run = build_runs(submission, limits=SHORT, **options).observe()
     clients = find_clients(usual_run)
     for event in usual_run.trace.of("receive"):
         if event.device in clients and is_ok(event.envelope):
             limits = Limits(rounds=event.time // ROUND + 1)
+            options["max_rounds"] = limits.rounds  # `build_runs` might extend the run otherwise.
             runs = build_runs(submission, adversary=SeparatesReplicas, limits=limits, **options)
             runs.satisfy_only(the_primary_waits_for_replicas, "no replica can reach another")
             return
@@ -437,6 +472,21 @@ class StaysUntilAllAreServed(Liar):
         return [] if type(message).__name__ == "QuitMessage" else [message]
 
 
+class AddsRecords(StaysUntilAllAreServed):
+    """A client that sends four more records along with each of its own."""
+
+    def sends(self, message):
+        """Follow a request with copies that have other records."""
+        messages = super().sends(message)
+        is_request = peek.is_a(message, "RecordAppendReqMessage")
+        if is_request and isinstance(getattr(message, "data", None), str):
+            for number in range(4):
+                request = copy(message)
+                request.data = f"added record {number} of client {self.index}\n"
+                messages.append(request)
+        return messages
+
+
 class UnforeseenRecords(Liar):
     """A client whose records nobody can compute: [5.1] becomes, for example, [5.3741]."""
 
@@ -454,7 +504,11 @@ class UnforeseenRecords(Liar):
             if last_number is not None:
                 start = last_number.start()
                 message.data = message.data[:start] + self.three_digits + message.data[start:]
-        return [message]
+        return super().sends(message)
+
+
+class PatientUnforeseenRecords(UnforeseenRecords, StaysUntilAllAreServed):
+    """A client whose records nobody can compute, and that tells no server to quit."""
 
 
 class LosesAnswers(Liar):

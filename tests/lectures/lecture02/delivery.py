@@ -152,8 +152,9 @@ def build_no_forwarding_violation(run):
     if departures := list_departures(run):
         first_event, _ = departures[0]
         subjects.append(about.message(first_event, "last_node"))
+    destination = "another device" if run.is_original else "a device that is not a neighbor"
     return run.wrong(
-        "no RoutableMessage is sent to a device that is not a neighbor",
+        f"no RoutableMessage is sent to {destination}",
         hint="choose a device on the other side of the ring",
         about=subjects,
     )

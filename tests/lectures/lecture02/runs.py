@@ -167,8 +167,8 @@ def require_routes_from_messages(submission, limits, repair=None):
 def require_far_delivery(submission, runs):
     """Fail a program unless, in one of the `runs`, a message arrives over several links.
 
-    For a file from the original course, a message to any device is enough. The exception says how
-    far the program has got: its messages were still in transit, went only to neighbors, or were
+    For a file from the original course, a message to any other device is enough. The exception says
+    how far the program has got: its messages were still in transit, did not go far enough, or were
     never sent.
     """
     has_sent_any = False
@@ -177,7 +177,9 @@ def require_far_delivery(submission, runs):
         routes = {get_ends(message) for _, message in list_departures(run)}
         if routes:
             has_sent_any = True
-        if not submission.is_original:
+        if submission.is_original:
+            routes = {ends for ends in routes if ends.first != ends.last}
+        else:
             routes = {ends for ends in routes if is_far(run, ends.first, ends.last)}
         if not routes.isdisjoint(collect_arrivals(run)):
             return
@@ -192,17 +194,6 @@ def require_far_delivery(submission, runs):
     if submission.is_original or submission.is_unfinished():
         raise NotYetImplemented(reason)
     raise runs.blame(run, SAME_IN_ALL_RUNS, run.wrong(reason, about=NO_ROUTABLE_MESSAGE))
-
-
-def stress_far_messages(submission, *checks, runs, devices):
-    """Require that some message needs forwarding, and apply the `checks` under the adversary.
-
-    `runs` is the number of runs, and `devices` are their sizes. A file from the original course is
-    not tested, because that course asks for neither.
-    """
-    if not submission.is_original:
-        require_far_messages(submission)
-        submission.stress(runs=runs, devices=devices).satisfy(*checks)
 
 
 def require_far_messages(submission):

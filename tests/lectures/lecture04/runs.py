@@ -54,6 +54,15 @@ def plan_crash(device, seconds, seed):
 
 def start_last_device_late(devices, seed):
     """Return a scenario in which the last device starts after 8 to 10 s, depending on the seed."""
+    return plan_late_start(devices - 1, seed)
+
+
+def start_any_device_late(devices, seed):
+    """Return a scenario in which the seed chooses a late device, other than the token's first."""
+    return plan_late_start(devices - 1 - seed % (devices - 1), seed)
+
+
+def plan_late_start(device, seed):
     start_time = 8 + 0.17 * (seed % 12)
-    outage = {"device": devices - 1, "at": "0s", "recovery": f"{start_time:.2f}s", "off": True}
+    outage = {"device": device, "at": "0s", "recovery": f"{start_time:.2f}s", "off": True}
     return {"crash": [outage]}

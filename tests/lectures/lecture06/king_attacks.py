@@ -7,7 +7,12 @@ liar, and devices 0 and 1 are the kings. With 9 to 12, it tolerates two, and has
 from emulators.api.lectures import consensus
 from emulators.api.suites import Failed, NotAsked, byzantine
 from tests.lectures.lecture06.king_checks import AGREEMENT, BYZANTINE_CONSENSUS
-from tests.lectures.lecture06.king_runs import RuleUse, check_honest_devices, find_built_in_liars
+from tests.lectures.lecture06.king_runs import (
+    RuleUse,
+    check_honest_devices,
+    find_built_in_liars,
+    require_no_dictator,
+)
 from tests.lectures.lecture06.lies import build_liar_scenario, find_lies, find_renamed_votes
 from tests.lectures.lecture06.proposals import (
     build_few_values_options,
@@ -108,6 +113,15 @@ def check_against_random_lies(submission, lies, liars, devices, seeds):
     )
 
 
+def require_agreement_despite_divider(submission):
+    """Require agreement if a liar divides five devices, whether or not their proposals differ."""
+    lies = find_lies(submission)
+    require_agreement_on_split_votes(submission, lies)
+    scenario = build_liar_scenario(byzantine.Divider, lies, [0])
+    options = {"devices": (5,), "seeds": 2, "decisions": list_equal_bits}
+    check_honest_devices(submission, *AGREEMENT, faulty=[0], network=scenario, **options)
+
+
 def require_agreement_despite_pretender(submission):
     """Require agreement even if a liar pretends to be the king, by sending in the king's round.
 
@@ -153,6 +167,7 @@ def require_agreement_despite_second_liar(submission):
     This exposes a program that simply distrusts device 0, and trusts all others.
     """
     if submission.is_original:  # In that course, f may be fixed at 1.
+        require_no_dictator(submission)
         return
     lies = find_lies(submission)
     unanimity = build_unanimous_options(submission)

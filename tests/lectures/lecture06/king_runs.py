@@ -6,6 +6,10 @@ from enum import Enum, auto
 from emulators.api.lectures import Limits, consensus
 from emulators.api.suites import CouldNotRun, NothingToCheck
 from lectures.lecture06_consensus import original_properties
+from tests.lectures.lecture06.forged_votes import (
+    require_decisions_to_follow_votes,
+    require_majority_to_beat_any_device,
+)
 from tests.lectures.lecture06.king_checks import (
     SIDES,
     DecidesWhatItHasHeard,
@@ -155,7 +159,8 @@ def require_decisions_from_messages(submission):
     The two sides of a partition propose different values, and neither may decide the other's. King
     need not survive a partition, so nothing else counts in this run, not even a failure.
     """
-    if submission.is_original:  # Its devices may choose their values freely.
+    if submission.is_original:
+        require_decisions_to_follow_votes(submission)
         return
     default_value = submission.constant("DEFAULT_VALUE", 0)
     # A device may decide the default value without a message, so neither side proposes it.
@@ -179,7 +184,8 @@ def require_no_dictator(submission):
     Each device in turn is the only one to propose a small value. A correct program may always
     decide the minimum, so a device is a dictator only if it then also wins with a large value.
     """
-    if submission.is_original:  # Its devices may choose their values freely.
+    if submission.is_original:
+        require_majority_to_beat_any_device(submission)
         return
     small_value = 1
     large_value = 9

@@ -1,6 +1,6 @@
 """Works out which lies a Byzantine device can tell in a student's own messages."""
 
-from emulators.api.lectures import Missing
+from emulators.api.lectures import Missing, frozen
 from emulators.api.suites import Failed, result_in
 from tests.lectures.lecture06.runs import perform_unanimous_run
 
@@ -37,6 +37,34 @@ def find_lies(submission):
     if not lies:
         raise Missing("the message with a vote", "value", "number or text in a field value")
     return lies
+
+
+def find_true_votes(submission):
+    """Return lies as `find_lies` does, but of two values that honest devices send, if they do."""
+    values_if_0, values_if_1 = map(collect_field_values, perform_runs_with_0_and_1(submission))
+    lies = find_lies(submission)
+    for field in lies:
+        first_value, *other_values = sorted(values_if_0[field] | values_if_1[field], key=repr)
+        if other_values:
+            lies[field] = [first_value, other_values[-1]]
+    return lies
+
+
+def can_forge_votes(submission):
+    """Return whether the lies of `find_lies` replace the votes, and not some other part of them.
+
+    They do not if the messages depend on the proposals only in a place that a liar leaves alone.
+    """
+    try:
+        find_lies(submission)
+    except Missing:
+        return False
+    runs = perform_runs_with_0_and_1(submission)
+    values_if_0, values_if_1 = (collect_field_values(run) for run in runs)
+    payloads_if_0, payloads_if_1 = (
+        {frozen(get_payload(message)) for _, message in run.messages()} for run in runs
+    )
+    return values_if_0 != values_if_1 or payloads_if_0 == payloads_if_1
 
 
 def find_renamed_votes(submission):
@@ -106,7 +134,7 @@ def choose_two_lies(true_values):
         return [value_type(0), value_type(1)]
     if other_values:
         return [first_value, other_values[-1]]
-    return [first_value, f"not {first_value}"]
+    return [first_value, f"anti{first_value}"]  # One word, so that a printed decision shows it.
 
 
 def build_liar_scenario(behavior, lies, liars, **options):

@@ -4,13 +4,15 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 
-from emulators.api.lectures import consensus
+from emulators.api.lectures import Limits, consensus, frozen
 from emulators.api.suites import Failed, NotYetImplemented
 from lectures.lecture06_consensus.paxos_safety import KeptPromises, SafeProposals
 from tests.lectures.lecture06.paxos_checks import CRASH_TOLERANCE, a_rival_proposes
 from tests.lectures.lecture06.paxos_stories import (
+    LATE_PROPOSER_TIMEOUT,
     CrashesTheFirstProposer,
     CrashesTheRival,
+    a_chosen_value_outlives_its_proposer,
     build_duel_story,
     few_requests_arrive,
     the_chosen_value_is_outnumbered,
@@ -23,6 +25,7 @@ from tests.lectures.lecture06.proposals import (
 from tests.lectures.lecture06.runs import build_async_runs, build_hostile_runs
 
 RULES = ("proposer_rules", "acceptor_rules")
+LATE_PROPOSER_LIMITS = Limits(time=2 * LATE_PROPOSER_TIMEOUT, messages=20_000)
 
 
 # -- runs
@@ -120,10 +123,48 @@ def require_all_rules(runs, *guarantees):
 
 def require_rivals(submission):
     """Fail a program with a single proposer, which keeps all rules because it has no rival."""
-    if submission.is_original:  # The original course asks for only one attempt.
+    if submission.is_original:  # Its devices may leave it to chance whether they propose.
+        build_runs_without_first_proposer(submission).satisfy_once(a_rival_proposes)
         return
     runs = build_async_runs(submission, devices=(3,), seeds=1, adversary=CrashesTheFirstProposer)
     runs.satisfy(a_rival_proposes)
+
+
+def build_runs_without_first_proposer(submission):
+    return build_async_runs(
+        submission.with_seeds(4), devices=(5,), adversary=CrashesTheFirstProposer
+    )
+
+
+def require_competing_values(submission):
+    """Fail a file from the original course that keeps the rules only because no values compete.
+
+    On that template, devices end at the first acceptance, and a proposer need not try again. So no
+    ordinary run has a proposer that finds an accepted value.
+    """
+    require_rivals(submission)
+    submission = submission.with_seeds(1)
+    runs = build_async_runs(
+        submission,
+        story=a_chosen_value_outlives_its_proposer,
+        devices=(5,),
+        decisions=lambda devices, seed: range(1, devices + 1),
+        limits=LATE_PROPOSER_LIMITS,
+    )
+    runs.satisfy_only(SafeProposals, "the first proposer crashes once its value is chosen")
+
+    # A proposer may choose a value of its own instead of the application's, but not a constant.
+    unanimous_runs = [
+        build_async_runs(submission, devices=(3,), decisions=build_equal_proposals(value))
+        for value in (3, 7)
+    ]
+    values = set()
+    for runs in (*unanimous_runs, build_runs_without_first_proposer(submission)):
+        requests = runs.observe().messages(of="RequestAcceptMessage")
+        values.update(frozen(event.envelope.required("value")) for event, _ in requests)
+    if len(values) == 1:
+        for runs in unanimous_runs:
+            runs.satisfy_only("validity", "every run proposes the same value")
 
 
 def require_newest_value(submission):

@@ -9,6 +9,8 @@ from emulators.api.suites import Adversary
 
 PROPOSER_TIMEOUT = 15
 """How many seconds a story waits for a proposer to act."""
+LATE_PROPOSER_TIMEOUT = 60
+"""How many seconds a story waits for a second proposer, which is as long as an ordinary run."""
 TURN_LATENCY = 0.001
 """A latency so short that a proposer's turn is over before it times out."""
 
@@ -165,6 +167,32 @@ def the_chosen_value_is_outnumbered(story):
         return
     hold_promises(story, majority - {third_proposer}, third_proposer)
     take_turn(story, third_proposer, prepare_holds, request_hold)
+
+
+def a_chosen_value_outlives_its_proposer(story):
+    """All acceptors accept a value, but nobody learns that. Its proposer crashes, and others try.
+
+    One attempt per proposer is enough for this story.
+    """
+    story.set_latency(TURN_LATENCY)
+    acceptances = story.hold(lambda message: peek.is_a(message, "AcceptMessage"), "all acceptances")
+    prepare_holds = hold_prepares(story)
+    first_proposer = wait_for_next_proposer(story, prepare_holds)
+    if first_proposer is None:
+        return
+    prepare_holds.pop(first_proposer).end()
+    if not story.reach(lambda devices: acceptances.events, PROPOSER_TIMEOUT, "a value is accepted"):
+        return
+    story.wait(0.5)  # The other acceptors accept it too.
+    story.crash(first_proposer)
+
+    def is_request_of_rival(message):
+        return peek.is_a(message, "RequestAcceptMessage") and message.source != first_proposer
+
+    requests = story.hold(is_request_of_rival, "the accept requests of the other devices")
+    for rule in prepare_holds.values():
+        rule.end()
+    story.wait(LATE_PROPOSER_TIMEOUT, until=lambda devices: requests.events)
 
 
 def hold_requests_between_sides(story, side):

@@ -192,7 +192,7 @@ def followers_fall_silent(run):
 def list_election_checks(submission):
     """Return the checks that the devices hold an election, instead of taking turns by the clock."""
     if submission.is_original:  # The original course does not say which votes are answers.
-        return [failures_are_found_by_asking]
+        return [failures_are_found_by_asking, the_winner_announces_itself]
     return [failures_are_found_by_asking, the_winner_answers, a_leader_is_announced]
 
 
@@ -211,6 +211,34 @@ def a_leader_is_announced(run):
                 about=about.value(device, "leader"),
             )
     return None
+
+
+def the_winner_announces_itself(run):
+    """The device that wins the election announces that itself."""
+    winner = max(list_living_devices(run), default=0)
+    if find_leader(run, winner) != winner:
+        return None
+    announcements = [event for event, leader in list_announcements(run) if leader == winner]
+    if announcements:
+        first = announcements[0]
+        if first.device == winner:
+            return None
+        reason = f"device {first.device} appoints device {winner}, which has not announced itself"
+        return run.wrong(reason, first, about=about.message(first))
+
+    # The original course does not say what an announcement looks like. It may have a class of its
+    # own, or be the vote with which the winner has the last word.
+    sends = list(run.trace.of("send"))
+    if not sends or any(event.envelope.cls.__name__ != "Vote" for event in sends):
+        return None
+    if {event.device for event in sends if event.time == sends[-1].time} == {winner}:
+        return None
+    return run.wrong(
+        f"device {winner} leads, but never announces that",
+        hint="a device that was heard from may have failed since",
+        at_end=True,
+        about=about.missing(winner, "Vote"),
+    )
 
 
 def failures_are_found_by_asking(run):

@@ -145,8 +145,6 @@ def require_that_answers_count(submission):
     answer, device 0 must wait for an announcement, so it cannot act alike in both runs. An
     exception in such a lone survivor is left to the case in which a leader fails.
     """
-    if submission.is_original:
-        return
     answered_runs = build_lone_survivor_run(submission, crash_round=5)
     run = answered_runs.pilot()
     if run is None:

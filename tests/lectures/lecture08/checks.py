@@ -417,10 +417,16 @@ def check_record_order(run, copy, predecessors):
 
 def clients_compete(run):
     """Two clients wait for an append to the same chunk, so that the primary has to order them."""
-    if run.is_original:  # That course does not say when the clients append.
-        return None
-    servers = find_servers(run)
     # This check never fails. It only marks a run without competing clients as proving nothing.
+    # For the original course, `require_order_of_added_records` makes up for such runs.
+    if run.is_original or has_competing_clients(run):
+        return None
+    return run.nothing_to_judge("no two clients append to the same chunk at the same time")
+
+
+def has_competing_clients(run):
+    """Return whether two clients ever wait for an append to the same chunk."""
+    servers = find_servers(run)
     handles_by_waiting_client = {}
     for event in run.trace.of("send", "receive"):
         if event.device in servers:
@@ -432,8 +438,8 @@ def clients_compete(run):
             handles = handles_by_waiting_client.values()
             # A repeated handle means that two clients are waiting for the same chunk.
             if len(set(handles)) < len(handles):
-                return None
-    return run.nothing_to_judge("no two clients append to the same chunk at the same time")
+                return True
+    return False
 
 
 # -- lost acknowledgments and answers

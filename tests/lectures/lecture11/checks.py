@@ -150,6 +150,25 @@ def puts_come_near(run):
     return None
 
 
+def the_nodes_route(run):
+    """The nodes find the way to the owner, because the client knows only the node that it asks."""
+    has_client_heard = False
+    for event in run.trace.of("send", "receive"):
+        if event.kind == "receive":
+            has_client_heard |= event.device == CLIENT
+        elif event.device != CLIENT:
+            if event.envelope.destination not in (CLIENT, event.device):
+                return None
+        elif has_client_heard and event.envelope.is_a("PutMessage"):
+            return None  # A node may tell the client where to go next, instead of forwarding.
+    return run.wrong(
+        "no node ever forwards a PUT",
+        hint="the client sends all PUTs to one node, and does not look into the lists of all nodes",
+        at_end=True,
+        about=about.device(CLIENT),
+    )
+
+
 def list_routing_rules(submission):
     """Return the names of the rules that check single hops.
 

@@ -45,7 +45,7 @@ def require_puts_in_edge_cases(submission):
     """Require that data under every address reaches its owner. Under FIFO, no GET overtakes it."""
     checks = ["keys_at_owners", everything_is_stored]
     if submission.is_original:  # It has no GET task, which would take the small ring and rounds.
-        build_small_and_sync_runs(submission, network=NO_JOIN).satisfy(*checks)
+        build_small_and_sync_runs(submission, network=NO_JOIN).satisfy(*checks, *HOP_CHECKS)
         return
     runs = build_full_circle_runs(submission, devices=(5, 12), network=NO_JOIN, fifo=True)
     runs.satisfy(*checks, *HOP_CHECKS)
@@ -53,9 +53,7 @@ def require_puts_in_edge_cases(submission):
 
 def require_gets_in_edge_cases(submission):
     """Require that the client finds the data under every address, in any ring and network."""
-    checks = [*list_get_checks(submission), everything_is_stored, puts_come_near]
-    if not submission.is_original:
-        checks += HOP_CHECKS
+    checks = [*list_get_checks(submission), everything_is_stored, puts_come_near, *HOP_CHECKS]
     build_full_circle_runs(submission, devices=(12,), network=NO_JOIN).satisfy(*checks)
     if not submission.is_original:
         build_small_and_sync_runs(submission, network=NO_JOIN).satisfy(*checks)

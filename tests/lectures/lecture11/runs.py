@@ -6,12 +6,13 @@ from itertools import product
 from emulators.api.lectures import Limits
 from lectures.lecture11_chord.knowledge import (
     JoinsByMessages,
+    JoinsThroughAnyNode,
     UnforeseenData,
     answers_come_from_the_owners,
 )
 from lectures.lecture11_chord.original import adapt_to_client
 from lectures.lecture11_chord.ring import CLIENT, DEFAULT_BITS, NEWCOMER
-from tests.lectures.lecture11.checks import device_1_takes_a_free_id
+from tests.lectures.lecture11.checks import device_1_takes_a_free_id, the_nodes_route
 
 SYNC = ("sync",)
 ASYNC = ("async",)
@@ -126,10 +127,22 @@ def require_free_chord_id(submission):
         runs.satisfy_only(device_1_takes_a_free_id, "the circle has only one free address")
 
 
-def require_join_by_messages(submission, *checks):
-    """Fail a program whose nodes look each other up in global lists, or that fails the `checks`."""
-    if submission.is_original:  # The original course does not say what a node may know.
-        return
+def require_join_by_messages(submission, *checks, original_finger_count=None):
+    """Fail a program whose nodes look each other up in global lists, or that fails the `checks`.
+
+    The original template also has these lists "only for initialization". For a file that is based
+    on it, `original_finger_count` limits how many fingers of each node are checked.
+    """
     runs = build_runs(submission, devices=(16,), seeds=2, mix=FEW_PUTS)
-    entry_node = submission.constant("entry_node", usual=2)
-    runs.satisfy(JoinsByMessages(entry_node), *checks)
+    if submission.is_original:
+        runs.satisfy(JoinsThroughAnyNode(original_finger_count))
+    else:
+        entry_node = submission.constant("entry_node", usual=2)
+        runs.satisfy(JoinsByMessages(entry_node), *checks)
+
+
+def require_routing_by_nodes(submission):
+    """Fail a file from the original course whose client, which it may change, does the routing."""
+    if submission.is_original:
+        runs = build_runs(submission.with_seeds(4), devices=(20,), network=NO_JOIN)
+        runs.satisfy_once(the_nodes_route)

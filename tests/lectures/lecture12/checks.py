@@ -23,6 +23,8 @@ from lectures.lecture12_aodv.original_checks import all_data_arrives, excuse_run
 from lectures.lecture12_aodv.properties import DataArrives
 from lectures.lecture12_aodv.rules import FloodRule
 
+DISTANT_DATA_HINT = "some data has to be for a device that is not a neighbor of its sender"
+
 # -- task 2: the request
 
 
@@ -91,6 +93,14 @@ def requests_arrive(run):
     return None
 
 
+def a_request_is_forwarded(run):
+    """A request for a device that is out of range is passed on."""
+    if any(hop.device != hop.first for hop in list_hops(run, "send", REQUEST)):
+        return None
+    reason = "no device ever forwards the request of another one"
+    return run.wrong(reason, hint=DISTANT_DATA_HINT, about=about.missing(None, REQUEST))
+
+
 def no_request_is_lost(run):
     """Every route request reaches its destination or is answered."""
     # Unlike `requests_arrive`, this takes no offline device as an excuse.
@@ -151,6 +161,24 @@ def find_dead_end(run, request):
 def choose_arrival_check(submission):
     """Return the check that all data arrives, in the form that suits the submission's template."""
     return all_data_arrives if submission.is_original else DataArrives
+
+
+def data_is_relayed(run):
+    """Some data is for a device that is out of range, and takes more than one hop."""
+    if any(hop.receiver not in (hop.device, hop.last) for hop in list_hops(run, "send", DATA)):
+        return None
+    reason = "no data ever takes more than one hop"
+    return run.wrong(reason, hint=DISTANT_DATA_HINT, about=about.missing(None, DATA))
+
+
+def a_request_is_answered(run):
+    """A route request is answered with a route reply."""
+    for send in run.trace.of("send"):
+        # A message of the student's own class may be a reply too.
+        if send.envelope.cls.__name__ not in (REQUEST, DATA, "QuitMessage"):
+            return None
+    hint = "a destination need not have data of its own, so only its reply shows the route"
+    return run.wrong("no device ever sends a reply", hint=hint, about=about.missing(None, REPLY))
 
 
 def most_data_arrives(run):

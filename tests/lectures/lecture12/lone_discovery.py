@@ -1,7 +1,7 @@
-"""A run in which only a reply can bring a route, because the destination has no data of its own.
+"""Stories in which only a reply can bring a route, or nothing can.
 
 In the template's workload, every device floods a request. A program could therefore skip the reply,
-and wait for the reverse path that the destination's own request leaves behind. The story holds back
+and wait for the reverse path that the destination's own request leaves behind. A story holds back
 that request, instead of removing the data, so it works however a program has written its `run`.
 """
 
@@ -83,3 +83,9 @@ def only_one_destination(story):
         hint=f"rules 3 to 5: no request comes from device {last}, so only a reply shows the route",
         about=about.missing(first, DATA),
     )
+
+
+def only_data_gets_through(story):
+    """Lose all other messages, so that no device can learn a route."""
+    story.lose(lambda message: classify_message(message) != DATA, "all messages except data")
+    story.wait(TIMEOUT / 2)

@@ -73,6 +73,21 @@ def build_runs(
     )
 
 
+def build_sparse_runs(submission, **options):
+    """Return short runs in networks so sparse and varied that any two devices are distant in some.
+
+    They have at least 10 devices, on which a file from the original course may rely.
+    """
+    return submission.with_seeds(2).runs(
+        types=ASYNC,
+        devices=(10, 11, 13, 16),
+        settings={"probability_arc": 0.2},
+        mix=(),
+        limits=SHORT_LIMITS,
+        **options,
+    )
+
+
 # -- slow and faulty networks
 
 

@@ -7,22 +7,24 @@ from emulators.api.lectures import about
 from emulators.api.suites import CouldNotRun, Failed
 from lectures.lecture12_aodv.discovery import routes_come_from_messages
 from lectures.lecture12_aodv.hops import DATA, REPLY, list_hops, list_original_requests
-from lectures.lecture12_aodv.offline_devices import exempt_offline_devices
 from tests.lectures.lecture12.checks import (
+    a_request_is_answered,
     choose_arrival_check,
+    data_is_relayed,
     has_answer_on_behalf,
     list_answerable_requests,
     no_request_is_lost,
     requests_arrive,
     somebody_asks,
 )
-from tests.lectures.lecture12.lone_discovery import only_one_destination
+from tests.lectures.lecture12.lone_discovery import only_data_gets_through, only_one_destination
 from tests.lectures.lecture12.runs import (
     ASYNC,
     SPARSE_NETWORK,
     USUAL_LIMITS,
     build_runs,
     build_runs_with_slow_links,
+    build_sparse_runs,
     is_endless,
 )
 
@@ -84,26 +86,28 @@ def require_discovered_routes(submission, network=None):
 
 def require_route_from_reply(submission, network):
     """Require that data reaches a distant device that has no data of its own."""
-    size = 11 if submission.is_original else 8  # The original course may rely on 10 devices.
-    submission = submission.with_defaults(
-        types=ASYNC, devices=(size,), network=network, settings=SPARSE_NETWORK, limits=USUAL_LIMITS
-    )
-    if submission.is_original and not skips_the_reply(submission.aside().with_seeds(None)):
+    if submission.is_original:
+        require_request_and_reply(submission, network)
         return
+    submission = submission.with_defaults(
+        types=ASYNC, devices=(8,), network=network, settings=SPARSE_NETWORK, limits=USUAL_LIMITS
+    )
     submission.runs(story=only_one_destination, seeds=1).satisfy()
 
 
-def skips_the_reply(submission):
-    """Return whether a program sends no reply, and the story fails on every seed.
+def require_request_and_reply(submission, network):
+    """Fail a file from the original course whose data needs no discovery.
 
-    The original course leaves the workload open, and lets a device go offline. So there a failure
-    of the story alone proves nothing.
+    That course leaves the workload open, and lets a device go offline. So no particular data has to
+    travel far, but in some run some data must, and none may if no discovery gets through.
     """
-    ordinary_run = submission.runs(seeds=1).observe()
-    if list_hops(ordinary_run, "send", REPLY) or exempt_offline_devices(ordinary_run):
-        return False
-    runs = submission.runs(story=only_one_destination, seeds=5)
-    return not any(replace(runs, configs=[config]).passes() for config in runs.configs)
+    runs = build_sparse_runs(submission, network=network)
+    runs.satisfy_once(data_is_relayed)
+    runs.satisfy_once(a_request_is_answered)
+    silent_runs = build_sparse_runs(submission, story=only_data_gets_through)
+    for config in silent_runs.configs[::2]:
+        single_run = replace(silent_runs, configs=[config])
+        single_run.satisfy_only(routes_come_from_messages, "all requests and replies are lost")
 
 
 def excuse_exceptions(run):

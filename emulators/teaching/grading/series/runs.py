@@ -300,6 +300,21 @@ class Runs:
             if violation.property in names:
                 raise self.blame(run, context, violation)
 
+    def satisfy_once(self, check: Callable[[GradedRun], Answer]) -> None:
+        """`observe` the runs until one passes a check, and raise `Failed` if none does.
+
+        Use it to require that a situation arises at all, if a correct program may miss it in any
+        single run. Exceptions in the devices do not count.
+        """
+        self.coverage.activity.has_checked = True
+        for config in self.configs[1:]:
+            run = replace(self, configs=[config]).observe(check)
+            names = list_violation_names(check, config)
+            if not any(violation.property in names for violation in run.violations):
+                return
+        # The first run comes last, because it is the smallest, and so the best example.
+        self.satisfy_only(check, "as in all others")
+
     def blame(
         self,
         run: GradedRun,

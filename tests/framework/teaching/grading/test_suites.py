@@ -185,11 +185,18 @@ WORKER = os.environ.get("PYTEST_XDIST_WORKER", "")
 ORIGINALS = (1, 2, 4, 5, 6, 7, 8, 9, 10, 11, 12)
 SEEDS = {4: 2, 9: 2, 10: 2, 12: 2}  # whose suites take long; 6 for others
 LAST_BLOCK = "if {} <= len(ingoing.chain)"  # of lecture 10; most mistakes show in a short chain
+ORIGINAL_FILES = [
+    *((lecture, HERE / "originals") for lecture in ORIGINALS),
+    # The bonus tasks that the files above leave out.
+    (4, HERE / "originals" / "ring"),
+    (6, HERE / "originals" / "paxos"),
+    (11, HERE / "originals" / "join"),
+]
 VARIANTS = [
-    pytest.param(lecture, variant, id=f"{lecture}-{name}")
-    for lecture in ORIGINALS
+    pytest.param(lecture, source, variant, id=f"{lecture}-{name}")
+    for lecture, source in ORIGINAL_FILES
     for name, variant in tomllib.loads(
-        (HERE / "originals" / f"variants{lecture}.toml").read_text("utf-8")
+        (source / f"variants{lecture}.toml").read_text("utf-8")
     ).items()
 ]
 
@@ -199,16 +206,17 @@ def in_calls(text):
     return re.sub(r"self\.(index|number_of_devices|medium)\b(?! = )", r"self.\1()", text)
 
 
-def on_original(lecture, folder, change, seeds=2, about=()):
+def on_original(lecture, folder, change, seeds=2, about=(), source=HERE / "originals"):
     """What is said of a file: of all its classes, or of those that the named cases judge."""
     name = f"exercise{lecture}.py"
-    text = change((HERE / "originals" / name).read_text(encoding="utf-8"))
+    text = change((source / name).read_text(encoding="utf-8"))
     text = text.replace('f"part{', f'f"{WORKER}part{{')  # results of tests that run side by side
     (folder / name).write_text(text, encoding="utf-8")
     cases = load_cases(lecture)
     judged = {case.algorithm for case in cases if case.name in about or not about}
     submission = Submission(lecture, folder, seeds=seeds, in_turns=True, evidence=False)
-    if lecture == 5:  # this file has the style of the original template, and none of its classes
+    # These files have the style of the original template, but little of its code.
+    if lecture == 5 or source.name != "originals":
         submission = replace(submission, rests_on="original")
     found = Grader([case for case in cases if case.algorithm in judged], submission).grade_all()
     return [verdict for verdict in found if verdict.outcome is not Outcome.NOT_YET_IMPLEMENTED]
@@ -286,8 +294,8 @@ def test_a_mapper_may_store_a_token_that_repeats_a_word(tmp_path):
 
 
 @pytest.mark.usefixtures("short_books")
-@pytest.mark.parametrize(("lecture", "variant"), VARIANTS)
-def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_path):
+@pytest.mark.parametrize(("lecture", "source", "variant"), VARIANTS)
+def test_a_variant_loses_the_points_of_its_mistake_only(lecture, source, variant, tmp_path):
     old, new = (
         edit if isinstance(edit, list) else [edit] for edit in (variant["old"], variant["new"])
     )
@@ -299,7 +307,8 @@ def test_a_variant_loses_the_points_of_its_mistake_only(lecture, variant, tmp_pa
         return text.replace(LAST_BLOCK.format(20), LAST_BLOCK.format(variant.get("blocks", 10)))
 
     seeds = variant.get("seeds", SEEDS.get(lecture, 6))
-    found = on_original(lecture, tmp_path, mistaken, seeds, variant.get("about", variant["fails"]))
+    about = variant.get("about", variant["fails"])
+    found = on_original(lecture, tmp_path, mistaken, seeds, about, source)
     failed = {
         verdict.case.name: verdict.happened
         for verdict in found
@@ -383,11 +392,57 @@ def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
     assert found == [], told(found)
 
 
-@pytest.mark.parametrize(
-    "mutant", [mutant for mutant in ALL if mutant.name.startswith("shortcut_")], ids=str
+SHORTCUTS = [mutant for mutant in ALL if mutant.name.startswith("shortcut_")]
+ALLOWED_IN_ORIGINAL = (
+    "1-shortcut_timetable",  # That course explains unbounded delays only in lecture 3.
+    "11-shortcut_answers_are_made_up",  # It does not ask for GET.
+    "11-shortcut_entry_node_keeps_a_copy",
 )
+
+
+@pytest.mark.parametrize("mutant", SHORTCUTS, ids=str)
 def test_a_shortcut_earns_at_most_half_of_its_task(mutant, tmp_path):
     made = judging(mutant.lecture, mutant.write(tmp_path), evidence=False, until_failure=True)
+    loses_half(mutant, made)
+
+
+@pytest.mark.parametrize(
+    "mutant",
+    [
+        mutant
+        for mutant in SHORTCUTS
+        if mutant.lecture in ORIGINALS and str(mutant) not in ALLOWED_IN_ORIGINAL
+    ],
+    ids=str,
+)
+@pytest.mark.usefixtures("short_books")
+def test_a_shortcut_earns_at_most_half_of_the_original_task(mutant, tmp_path):
+    loses_half(mutant, judging_as_original(mutant.lecture, mutant.write(tmp_path)))
+
+
+@pytest.mark.parametrize(
+    ("mutant", "source"),
+    [
+        pytest.param(mutant, source, id=f"{source.name}-{mutant}")
+        for lecture, source in ORIGINAL_FILES
+        for mutant in load_mutants(lecture, source / "mutants")
+    ],
+)
+@pytest.mark.usefixtures("short_books")
+def test_a_shortcut_on_the_original_template_earns_at_most_half(mutant, source, tmp_path):
+    folder = mutant.write(tmp_path, solution=source / f"exercise{mutant.lecture}.py")
+    made = judging_as_original(mutant.lecture, folder)
+    verdicts = [made.grade(made.cases[name]) for name in mutant.caught_by]
+    assert all(map(mutant.is_caught, verdicts)), told(verdicts)
+    loses_half(mutant, made)
+
+
+def judging_as_original(lecture, folder):
+    return judging(lecture, folder, evidence=False, until_failure=True, rests_on="original")
+
+
+def loses_half(mutant, made):
+    """Assert that the grader `made` gives a mutant at most half of the task that it skips."""
     caught = made.cases[mutant.caught_by[0]]
     task = [
         case
