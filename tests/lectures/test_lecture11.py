@@ -179,3 +179,5 @@ def test_a_slow_network_breaks_no_join(submission):
             raise
         for runs in all_series:
             runs.satisfy(*checks)
+    if submission.is_original:  # Slow messages cannot disturb fingers that are looked up.
+        require_join_by_messages(submission)

@@ -21,6 +21,13 @@ SIZE = 9
 """Among this many devices, a majority outweighs a device's own vote and the student's own liar."""
 
 
+class DividedVotes(byzantine.Divider):
+    """A device whose votes reach even devices as one value, and odd devices as another."""
+
+    # Recordings refer to this class by its module and name, so it must stay here.
+    is_truthful = True  # The provided application would ignore the decision of a liar.
+
+
 class UsualDecisions(ObservedConsensus):
     """The base class of properties that look at what most devices decide, since one may lie."""
 
@@ -104,7 +111,7 @@ def require_decisions_to_follow_votes(submission):
     check = FollowsTheVotes(find_renamed_votes(submission))
     # A correct program may count only the values that its devices can propose.
     true_votes_run, lies_run = (
-        build_run(submission, build_liar_scenario(byzantine.Divider, votes, range(SIZE)))
+        build_run(submission, build_liar_scenario(DividedVotes, votes, range(SIZE)))
         for votes in (find_true_votes(submission), find_lies(submission))
     )
     if is_violated(check, true_votes_run):

@@ -180,6 +180,13 @@ def a_chosen_value_outlives_its_proposer(story):
     first_proposer = wait_for_next_proposer(story, prepare_holds)
     if first_proposer is None:
         return
+    # In the original template, the number 0 means "nothing accepted". That edge case is avoided.
+    other_holds = {
+        device: rule for device, rule in prepare_holds.items() if device != first_proposer
+    }
+    has_number_zero = prepare_holds[first_proposer].events[-1].envelope.required("uid") == 0
+    if has_number_zero and any(rule.events for rule in other_holds.values()):
+        first_proposer = wait_for_next_proposer(story, other_holds)
     prepare_holds.pop(first_proposer).end()
     if not story.reach(lambda devices: acceptances.events, PROPOSER_TIMEOUT, "a value is accepted"):
         return

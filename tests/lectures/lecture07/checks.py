@@ -215,7 +215,10 @@ def a_leader_is_announced(run):
 
 def the_winner_announces_itself(run):
     """The device that wins the election announces that itself."""
-    winner = max(list_living_devices(run), default=0)
+    living_devices = list_living_devices(run)
+    if len(living_devices) < 2:  # There is nobody to tell.
+        return None
+    winner = max(living_devices)
     if find_leader(run, winner) != winner:
         return None
     announcements = [event for event, leader in list_announcements(run) if leader == winner]
