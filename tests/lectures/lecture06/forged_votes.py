@@ -4,8 +4,6 @@ Its devices may choose their values freely, so the suite cannot set their propos
 votes in all messages instead. King promises no agreement in such a run, so only one check counts.
 """
 
-from collections import Counter
-
 from emulators.api.suites import byzantine
 from lectures.lecture06_consensus.original_properties import ObservedConsensus
 from tests.lectures.lecture06.lies import (
@@ -19,20 +17,42 @@ from tests.lectures.lecture06.runs import build_sync_runs
 
 SIZE = 9
 """Among this many devices, a majority outweighs a device's own vote and the student's own liar."""
+LISTENERS = (5, 6)
+"""An odd and an even device that are neither kings nor a likely choice for the student's liar."""
 
 
-class DividedVotes(byzantine.Divider):
-    """A device whose votes reach even devices as one value, and odd devices as another."""
+class FollowsTheVotes(ObservedConsensus):
+    """Property of a run in which the two `LISTENERS` hear opposite votes from all other devices."""
 
-    # Recordings refer to this class by its module and name, so it must stay here.
-    is_truthful = True  # The provided application would ignore the decision of a liar.
-
-
-class UsualDecisions(ObservedConsensus):
-    """The base class of properties that look at what most devices decide, since one may lie."""
+    name = "follows_the_votes"
+    sentence = "A device decides by the votes that it receives."
 
     def __init__(self, vote_fields):
         super().__init__(reads_output=True, vote_fields=vote_fields)
+
+    def judge(self, decided):
+        """Report a decision that the listeners have in common."""
+        first, second = LISTENERS
+        for device, value in decided:
+            if device == first and (second, value) in decided:
+                self.violated(
+                    f"devices {first} and {second} both decide {value}, although they receive "
+                    "opposite votes from all other devices",
+                    *self.told((first, value), (second, value)),
+                    about=self.deciding(first, second),
+                )
+
+
+class OutvotesTheOutsider(ObservedConsensus):
+    """Property of a run in which only the `outsider` votes for one of the `values`."""
+
+    name = "outvotes_the_outsider"
+    sentence = "No device decides for all."
+
+    def __init__(self, vote_fields, outsider, values):
+        super().__init__(reads_output=True, vote_fields=vote_fields)
+        self._outsider = outsider
+        self._outsider_values = values
 
     def begin(self, number_of_devices):
         """Check all devices, although the scenario makes liars of them to forge their votes."""
@@ -40,66 +60,14 @@ class UsualDecisions(ObservedConsensus):
         self.faulty.clear()
 
     def judge(self, decided):
-        """Do nothing, because the decisions can be compared only at the end."""
-
-    def find_usual_decision(self, devices):
-        """Return a (device, value) pair with the decision of most of the `devices`, or None."""
-        decisions = {
-            device: self.decisions[device][0] for device in devices if device in self.decisions
-        }
-        counts = Counter(decisions.values())
-        for device, value in decisions.items():
-            if 2 * counts[value] > len(devices):
-                return device, value
-        return None
-
-
-class FollowsTheVotes(UsualDecisions):
-    """Property of a run in which even devices hear only one value, and odd ones only another."""
-
-    name = "follows_the_votes"
-    sentence = "A device decides by the votes that it receives."
-
-    def end(self, run):
-        """Report a decision that both groups have in common."""
-        super().end(run)
-        even = self.find_usual_decision(range(0, SIZE, 2))
-        odd = self.find_usual_decision(range(1, SIZE, 2))
-        if even is None or odd is None:
-            return
-        (even_device, even_value), (odd_device, odd_value) = even, odd
-        if even_value == odd_value:
-            self.violated(
-                f"devices {even_device} and {odd_device} both decide {even_value}, although all "
-                "others vote for one value to the first, and for another to the second",
-                *self.told(even, odd),
-                about=self.deciding(even_device, odd_device),
-            )
-
-
-class OutvotesTheOutsider(UsualDecisions):
-    """Property of a run in which only the `outsider` votes for one of the `values`."""
-
-    name = "outvotes_the_outsider"
-    sentence = "No device decides for all."
-
-    def __init__(self, vote_fields, outsider, values):
-        super().__init__(vote_fields)
-        self._outsider = outsider
-        self._outsider_values = values
-
-    def end(self, run):
-        """Report it if most devices decide the outsider's value."""
-        super().end(run)
-        decision = self.find_usual_decision(range(SIZE))
-        if decision is None:
-            return
-        device, value = decision
-        if value in self._outsider_values:
+        """Report it if most devices decide the outsider's value. Any single one may be a liar."""
+        followers = [(device, value) for device, value in decided if value in self._outsider_values]
+        if 2 * len(followers) > SIZE:
+            device, value = followers[0]
             self.violated(
                 f"device {self._outsider} decides for all: its vote beats {SIZE - 1} equal ones, "
                 "whether it is smaller or larger",
-                *self.told(decision),
+                *self.told((device, value)),
                 about=self.deciding(device),
             )
 
@@ -109,13 +77,14 @@ def require_decisions_to_follow_votes(submission):
     if not can_forge_votes(submission):
         return
     check = FollowsTheVotes(find_renamed_votes(submission))
+    liars = [device for device in range(SIZE) if device not in LISTENERS]
     # A correct program may count only the values that its devices can propose.
     true_votes_run, lies_run = (
-        build_run(submission, build_liar_scenario(DividedVotes, votes, range(SIZE)))
+        build_run(submission, build_liar_scenario(byzantine.Divider, votes, liars))
         for votes in (find_true_votes(submission), find_lies(submission))
     )
     if is_violated(check, true_votes_run):
-        lies_run.satisfy_only(check, "the grader has changed all votes")
+        lies_run.satisfy_only(check, "the grader has changed the votes")
 
 
 def require_majority_to_beat_any_device(submission):
