@@ -323,16 +323,14 @@ class JoinsThroughAnyNode(JoinsByMessages):
     def __init__(self, finger_count: int | None = None) -> None:
         super().__init__(entry_node=CLIENT)
         self._finger_count = finger_count
-        self.knowledge_by_node[NEWCOMER] = frozenset([NEWCOMER])
+        self.knowledge_by_node = dict.fromkeys([CLIENT, NEWCOMER], frozenset([NEWCOMER]))
 
     def on_send(self, event: Event) -> None:
-        """Record what a message can tell its receiver."""
-        if event.envelope.is_a("PutMessage"):
-            return  # It names no node, and the client's many PUTs would acquaint all of them.
-        if event.device == CLIENT:
-            self.knowledge_by_serial[event.envelope.serial] = frozenset([NEWCOMER])
-        else:
-            super().on_send(event)
+        """Record what a message can tell its receiver, even if it is from the client."""
+        # A PUT names no node, and the client's many PUTs would acquaint all of them.
+        if not event.envelope.is_a("PutMessage"):
+            knowledge = self.knowledge_by_node.get(event.device, _NO_DEVICES)
+            self.knowledge_by_serial[event.envelope.serial] = knowledge
 
     def _find_strangers(self, node: int, routing_data: Any) -> frozenset[int]:
         listed_devices = _collect_listed_devices(routing_data, self._finger_count)

@@ -27,9 +27,6 @@ class FollowsTheVotes(ObservedConsensus):
     name = "follows_the_votes"
     sentence = "A device decides by the votes that it receives."
 
-    def __init__(self, vote_fields):
-        super().__init__(reads_output=True, vote_fields=vote_fields)
-
     def judge(self, decided):
         """Report a decision that the listeners have in common."""
         first, second = LISTENERS
@@ -76,15 +73,25 @@ def require_decisions_to_follow_votes(submission):
     """Fail a program that decides a constant, or copies a decision from a class variable."""
     if not can_forge_votes(submission):
         return
-    check = FollowsTheVotes(find_renamed_votes(submission))
+    check = FollowsTheVotes(reads_output=True, vote_fields=find_renamed_votes(submission))
     liars = [device for device in range(SIZE) if device not in LISTENERS]
+
+    def build_divided_run(votes):
+        return build_run(submission, build_liar_scenario(byzantine.Divider, votes, liars))
+
     # A correct program may count only the values that its devices can propose.
-    true_votes_run, lies_run = (
-        build_run(submission, build_liar_scenario(byzantine.Divider, votes, liars))
-        for votes in (find_true_votes(submission), find_lies(submission))
-    )
-    if is_violated(check, true_votes_run):
-        lies_run.satisfy_only(check, "the grader has changed the votes")
+    true_votes = find_true_votes(submission)
+    run = build_divided_run(true_votes).observe(check)
+    if not is_violated(check, run):
+        return
+    # A printed decision may be misread, so the listener must also print the same on other votes.
+    check_of_calls = FollowsTheVotes(reads_output=False)
+    if not is_violated(check_of_calls, build_divided_run(true_votes).observe(check_of_calls)):
+        other_run = build_divided_run(swap(true_votes)).observe()
+        if get_printed_result(run) != get_printed_result(other_run):
+            return
+    runs = build_divided_run(find_lies(submission))
+    runs.satisfy_only(check, "the grader has changed the votes")
 
 
 def require_majority_to_beat_any_device(submission):
@@ -92,27 +99,46 @@ def require_majority_to_beat_any_device(submission):
     if not can_forge_votes(submission):
         return
     lies = find_lies(submission)
-    swapped_lies = {field: values[::-1] for field, values in lies.items()}
     vote_fields = find_renamed_votes(submission)
 
-    def plan_run(outsider, majority_lies, outsider_lies):
+    def build_vote(outsider, majority_lies, outsider_lies):
         # A stubborn device always sends the last of its lies.
         scenario = build_liar_scenario(byzantine.Stubborn, majority_lies, range(SIZE))
         scenario["byzantine"][outsider]["values"] = outsider_lies
-        outsider_values = [values[-1] for values in outsider_lies.values()]
-        check = OutvotesTheOutsider(vote_fields, outsider, outsider_values)
-        return build_run(submission, scenario), check
+        return build_run(submission, scenario)
+
+    def build_check(outsider, outsider_lies):
+        values = [field_values[-1] for field_values in outsider_lies.values()]
+        return OutvotesTheOutsider(vote_fields, outsider, values)
+
+    def wins(outsider, own_lies):
+        """Return whether the outsider's value is decided, and only if the outsider votes for it."""
+        check = build_check(outsider, own_lies)
+        other_lies = swap(own_lies)
+        if not is_violated(check, build_vote(outsider, other_lies, own_lies).observe(check)):
+            return False
+        # A vote may be a code for another value, which is then decided in any case.
+        return not is_violated(check, build_vote(outsider, other_lies, other_lies).observe(check))
 
     for outsider in range(SIZE):
-        runs, check = plan_run(outsider, lies, swapped_lies)
-        if is_violated(check, runs):
-            runs, check = plan_run(outsider, swapped_lies, lies)
-            runs.satisfy_only(check, "the grader has changed all votes")
+        if wins(outsider, swap(lies)) and wins(outsider, lies):
+            runs = build_vote(outsider, swap(lies), lies)
+            runs.satisfy_only(build_check(outsider, lies), "the grader has changed all votes")
 
 
 def build_run(submission, scenario):
     return build_sync_runs(submission.with_seeds(1), devices=(SIZE,), network=scenario, mix=())
 
 
-def is_violated(check, runs):
-    return any(violation.property == check.name for violation in runs.observe(check).violations)
+def swap(lies):
+    """Return the `lies` with the two values of each field in the opposite order."""
+    return {field: values[::-1] for field, values in lies.items()}
+
+
+def is_violated(check, run):
+    return any(violation.property == check.name for violation in run.violations)
+
+
+def get_printed_result(run):
+    """Return the result of the first listener, or else all that was printed during the run."""
+    return run.printed[LISTENERS[0]] or run.output

@@ -179,7 +179,7 @@ def king_points(edits, name, folder):
 @pytest.mark.parametrize(
     ("edits", "points"),
     [
-        pytest.param({"_decision = v": "_decision = 0"}, 2, id="decides a constant"),
+        pytest.param({"_decision = v": "_decision = 0"}, 1, id="decides a constant"),
         pytest.param({"random.randint(1, 100)": "self.index % 2"}, 7, id="fixed proposals"),
         pytest.param({"Propose(v)": "Propose(v if self.index else 77)"}, 7, id="has a liar"),
         pytest.param(
