@@ -105,7 +105,7 @@ def prepare_job(submission, **constants):
     """Yield a `Job` over small books with a temporary results folder, and with these constants."""
     with tempfile.TemporaryDirectory() as results_folder:
         if submission.is_original:
-            job = create_original_job(submission, results_folder)
+            job = create_original_job(submission)
         else:
             settings = {"BOOKS_FOLDER": SMALL_BOOKS, "RESULTS_FOLDER": results_folder, **constants}
             own_partitions = submission.constant("NUMBER_OF_PARTITIONS", TEMPLATE_PARTITIONS)
@@ -118,7 +118,7 @@ def prepare_job(submission, **constants):
             raise
 
 
-def create_original_job(submission, results_folder):
+def create_original_job(submission):
     """Return the `Job` for a file of the original course, which has no constants to set.
 
     Its size is measured in a pilot run. There may be no more mappers than books, because in that
@@ -128,10 +128,10 @@ def create_original_job(submission, results_folder):
     submission = original.limit_seeds(submission)
     size = original.measure_job(submission)
     # A course may hand out our template, but grade by the original tasks. Its files have these
-    # constants, and would write their results into the project, which grading forbids.
+    # constants, and would look for the results folder in the project, where they may not write.
     names = ("BOOKS_FOLDER", "NUMBER_OF_BOOKS", "RESULTS_FOLDER")
     has_constants = all(submission.has_constant(name) for name in names)
-    settings = {"RESULTS_FOLDER": results_folder} if has_constants else {}
+    settings = {"RESULTS_FOLDER": str(Path.cwd() / DEFAULT_RESULTS)} if has_constants else {}
     return Job(submission, settings, size.reducer_count, max_mappers=size.book_count)
 
 

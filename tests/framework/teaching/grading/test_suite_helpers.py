@@ -129,6 +129,17 @@ def test_only_the_one_check_counts(submit):
         runs.satisfy_only(always_fails)
 
 
+@pytest.mark.parametrize("seed", [1, 3])
+def test_satisfy_once_accepts_any_single_run(submit, seed):
+    runs = submit("Crashing").quietly().with_seeds(3).runs(devices=(2,))
+    runs.satisfy_once(lambda run: None if run.config.seed == seed else "it is wrong")
+
+
+def test_satisfy_once_fails_if_no_run_passes(submit):
+    with pytest.raises(Failed, match="it is wrong"):
+        submit("Polite").quietly().runs().satisfy_once(always_fails)
+
+
 def test_a_failure_can_be_asked_for_instead_of_raised(submit):
     submission = submit("Polite")
     performed = []

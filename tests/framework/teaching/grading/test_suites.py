@@ -229,7 +229,6 @@ def test_a_right_solution_on_the_original_template_gets_all_points(lecture, chan
     all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)
 
 
-@pytest.mark.usefixtures("short_books")
 def test_our_mapreduce_passes_the_original_tasks():
     grader = judging(9, SOLUTIONS, seeds=1, evidence=False, rests_on="original")
     all_pass([grader.grade(grader.cases["every_word_is_counted_once"])])
