@@ -13,7 +13,6 @@ The rules and tasks are in docs/lectures/12.md.
 The topology generator and the other message classes are in lectures/lecture12_aodv/given.py.
 """
 
-import random
 import threading
 from dataclasses import dataclass
 from typing import Optional
@@ -93,8 +92,7 @@ class AodvNode(BaseAodvNode):
     # The remaining methods are complete.
 
     def run(self):
-        others = [index for index in range(self.number_of_devices) if index != self.index]
-        last = random.choice(others)
+        last = self.choose_destination()
         data = f"hello {last}, this is {self.index}"
         self.send_data(DataMessage(self.index, self.index, last, data))
         while True:

@@ -4,7 +4,7 @@ The devices share no memory, but only one of them may be in the critical section
 wants to enter when `has_work` is true. The critical section is the call to `do_work()`.
 
 Study the five algorithms in this file: Centralised, TokenRing, RicartAgrawala, Maekawa, and
-SuzukiKasami. Only bonus tasks 5 and 6 require you to write code. Add it at the end of the file.
+SuzukiKasami. Only the bonus tasks 5 to 7 require you to write code, at the end of the file.
 
 Run it:
     python3 exercise_runner.py --lecture 4 --algorithm SuzukiKasami --type sync --devices 5
@@ -29,7 +29,8 @@ from lectures.lecture04_mutual_exclusion.leader_election import (
 )
 
 # Keep these names unchanged. The grader depends on them:
-# Centralised, TokenRing, RicartAgrawala, Maekawa, SuzukiKasami, SKToken, MutexMessage._type
+# Centralised, TokenRing, RicartAgrawala, Maekawa, SuzukiKasami, SKToken, MutexMessage._type,
+# Careful, Hasty, STEPS
 # Keep the imports too.
 
 COORDINATOR = 0  # the index of the coordinator in Centralised
@@ -472,5 +473,26 @@ class SuzukiKasami(WorkerDevice):
         token = "" if self._token is None else f", has the token, ln {self._token.ln()}"
         print(f"Device {self.index}: entries {self._entries}, rn {self._rn}{token}")
 
+
+class Careful(SuzukiKasami):
+    """SuzukiKasami for task 7, in which a device has work only if one of your STEPS says so."""
+
+    @property
+    def has_work(self) -> bool:
+        return self._has_work
+
+
+class Hasty(Careful):
+    """The same algorithm with one mistake. Do not repair it: task 7 asks you to expose it."""
+
+    def handle_request(self, message: StampedMessage):
+        sender = message.source
+        self._rn[sender] = message.stamp()
+        if self._token is not None and not self._requested and self._is_open(sender):
+            self._send_token(sender)
+
+
+# Bonus task 7: list steps such as ("ask", 2), ("hold", 2, 0) and ("release", 2, 0).
+STEPS: list[tuple] = []
 
 # Write your classes for bonus tasks 5 and 6 here.

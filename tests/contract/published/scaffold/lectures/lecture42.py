@@ -47,6 +47,5 @@ LECTURE = Lecture(
     devices=(2, 8),
     limits=Limits(rounds=200, time=20.0, messages=10_000),
     reads=("number", "largest"),
-    harness=("*",),  # Protects the provided code and the random inputs. Name your clients here too.
     workload=Workload({"begin": BEGIN}),
 )
