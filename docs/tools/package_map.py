@@ -59,6 +59,7 @@ GROUPS = (
             "course": "declarations of lectures",
             "processes": "runs in real processes",
             "workers": "the process pool",
+            "isolation": "file rules of grading",
         },
     ),
     Group(

@@ -132,7 +132,7 @@ def _build_mounts(paths: Iterable[Path], secrets: Iterable[Path] = ()) -> list[s
         if real_paths.isdisjoint(link.parents):
             options += ["--symlink", str(link.readlink()), str(link)]
     real_secrets = {path.resolve() for path in secrets}
-    visible_secrets = {path for path in real_secrets if not real_paths.isdisjoint(path.parents)}
+    visible_secrets = {path for path in real_secrets if real_paths & {path, *path.parents}}
     for path in sorted(visible_secrets):
         if not visible_secrets.isdisjoint(path.parents):
             continue  # Its folder has been emptied.

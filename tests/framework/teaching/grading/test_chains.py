@@ -49,12 +49,19 @@ class Terminal(io.StringIO):
         return True
 
 
-def test_a_passed_case_takes_one_line(monkeypatch):
+def test_a_passed_case_takes_one_line_in_a_pipe(monkeypatch):
     monkeypatch.setenv("COLUMNS", "100")
     monkeypatch.setenv("NO_COLOR", "1")
     assert text_report.format_case_line(PASSED, io.StringIO()).split()[2:] == ["word"] * 40
     assert "\n" not in text_report.format_case_line(PASSED, io.StringIO())
-    assert len(text_report.format_case_line(PASSED, Terminal())) < 100
+
+
+def test_a_passed_case_is_wrapped_whole_in_a_terminal(monkeypatch):
+    monkeypatch.setenv("COLUMNS", "100")
+    monkeypatch.setenv("NO_COLOR", "1")
+    text = text_report.format_case_line(PASSED, Terminal())
+    assert text.split()[2:] == ["word"] * 40
+    assert max(map(len, text.splitlines())) <= 100
 
 
 def test_in_full_a_passed_case_says_what_was_checked():

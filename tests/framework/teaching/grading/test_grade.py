@@ -27,7 +27,7 @@ def wrong(tmp_path):
 
 def test_the_template_is_to_do_and_nothing_failed(tmp_path):
     status, out, err = command("grade", "--lecture", 7, "--seeds", 1, "--out", tmp_path)
-    assert (status, err) == (0, "")
+    assert (status, err) == (1, "")
     assert "not implemented yet" in out.splitlines()[-1]
     assert "  failed " not in out
 

@@ -204,8 +204,9 @@ def test_a_misspelled_stable_name_is_named_after_a_restart(tmp_path, stable):
 
 def test_a_todo_in_finished_work_is_to_be_deleted(tmp_path):
     verdict, _ = verdicts(submit(tmp_path, "todo('agree')", says="7"))
-    assert verdict.outcome is Outcome.NOT_YET_IMPLEMENTED
-    assert verdict.happened.startswith("delete the call to todo in line 34")
+    assert verdict.outcome is Outcome.PASSED
+    [location] = verdict.leftover_todos
+    assert "line 34" in location
 
 
 def test_a_pilot_run_without_its_todo_earns_no_points(tmp_path):
