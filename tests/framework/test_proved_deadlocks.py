@@ -98,7 +98,18 @@ def test_an_unreadable_hang_passes_no_named_check(run, check):
 @pytest.mark.parametrize("words", ["--type sync --max-rounds 100", "--type async --max-time 6"])
 def test_a_long_wait_for_the_critical_section_is_no_deadlock_at_a_limit(run, words):
     _, report = run(f"{words} --check deadlock", "EntersLate")
-    assert (report["failures"], outcomes(report)) == ([], {"deadlock": "cannot tell"})
+    assert (report["failures"], outcomes(report)) == ([], {"deadlock": "not judged"})
+
+
+@pytest.mark.parametrize("words", ["--type sync --max-rounds 60", "--type async --max-time 6"])
+def test_stuck_requests_are_proved_in_a_short_run(run, words):
+    status, report = run(words, "NeverEnters")
+    assert (status, report["verdict"]["text"].split()[0]) == (1, "Deadlock:")
+
+
+def test_stress_cannot_tell_about_a_long_wait_for_the_critical_section(run):
+    status, _ = run("stress --runs 1 --jobs 1 --max-time 6 --check deadlock", "EntersLate")
+    assert status == 3
 
 
 def test_idle_devices_need_not_be_readable(run):

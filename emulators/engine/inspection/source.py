@@ -87,6 +87,17 @@ def clear_line_cache() -> None:
     linecache.clearcache()
 
 
+def replace_source_lines(file: str, replacement: str) -> None:
+    """Make `cached_source_lines` return the lines of another file, until `forget_source_lines`."""
+    # Without a time of modification, the cache never reads the file again.
+    linecache.cache[file] = (0, None, linecache.getlines(replacement), file)
+
+
+def forget_source_lines(file: str) -> None:
+    """Make `cached_source_lines` reread one file."""
+    linecache.cache.pop(file, None)
+
+
 def current_source_text(file: str) -> str:
     """Return the current text of a file or a notebook's cell, or "" if there is none."""
     refresh_line_cache(file)

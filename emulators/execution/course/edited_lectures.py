@@ -7,13 +7,13 @@ running, so an edit in its classes cannot be set aside, and has to be undone.
 
 from __future__ import annotations
 
-import linecache
 import os
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from emulators.engine.inspection.source import forget_source_lines, replace_source_lines
 from emulators.execution.course.catalog import current_course, forget_lectures
 from emulators.execution.course.manifest import LECTURE_CODE, MANIFEST_NAME, content_digest
 from emulators.execution.course.templates.unedited import read_manifest, write_temporary_copy
@@ -45,12 +45,11 @@ def replace_lecture_files(replacements: Mapping[str, str]) -> None:
     if replacements == REPLACEMENTS:
         return
     for file in REPLACEMENTS:
-        linecache.cache.pop(file, None)
+        forget_source_lines(file)
     REPLACEMENTS.clear()
     REPLACEMENTS.update(replacements)
     for file, original in replacements.items():
-        # Without a time of modification, the cache never reads the file again.
-        linecache.cache[file] = (0, None, linecache.getlines(original), file)
+        replace_source_lines(file, original)
     forget_lectures()
 
 

@@ -209,8 +209,9 @@ class FileRules:
         self._readable_prefixes = make_prefixes([*code_folders, *_SYSTEM_FOLDERS])
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
         exercises = [str(path) for path in list_provided_exercises(course)]
-        files = [*exercises, *map(cache_from_source, exercises), *manifests, *_SYSTEM_FILES]
-        self._readable_files = frozenset(map(resolve_path, [*files, *mimetypes.knownfiles]))
+        files: list[str | Path] = [*exercises, *map(cache_from_source, exercises), *manifests]
+        files += [*_SYSTEM_FILES, *mimetypes.knownfiles]
+        self._readable_files = frozenset(map(resolve_path, files))
         exercise_folders = [root / "exercises" for root in roots]
         self._import_path_prefixes = make_prefixes([*sys.path, *exercise_folders])
 
@@ -330,7 +331,7 @@ def _list_python_folders(student_folders: Iterable[str]) -> list[Path | str]:
 
 def list_data_paths(course: Course, lectures: Iterable[Lecture]) -> list[Path]:
     """Return the files and folders that hold the `data` of some of a course's lectures."""
-    paths = []
+    paths: list[Path] = []
     for lecture in lectures:
         for pattern in lecture.data:
             base = _strip_wildcards(pattern)

@@ -46,7 +46,7 @@ from emulators.execution.runs.untolerated_faults import (
     NO_OVERTAKING,
     list_untolerated_faults,
 )
-from emulators.support.base.deadlock_rules import QUIET_PERIOD, UNREADABLE_HINT
+from emulators.support.base.deadlock_rules import QUIET_PERIOD, UNPROVED_HINT
 from emulators.support.base.errors import UsageError
 from emulators.support.base.outcomes import (
     BAD,
@@ -761,7 +761,7 @@ def _with_unchecked_deadlock(
         return judgements
     from emulators.execution.properties.textbook.deadlock_and_termination import Deadlock
 
-    unchecked = PropertyVerdict("deadlock", Deadlock.sentence, NOT_JUDGED, doubt, UNREADABLE_HINT)
+    unchecked = PropertyVerdict("deadlock", Deadlock.sentence, NOT_JUDGED, doubt, UNPROVED_HINT)
     if all(judgement.name != "deadlock" for judgement in judgements):
         return [*judgements, unchecked]
     return [
@@ -838,6 +838,8 @@ def is_deadlock(result: Result) -> bool:
 
     # The searches of earlier releases did not store a deadlock. Their runs are taken to stay as
     # they are after the last move, unless they were cut off because something else went wrong.
+    if not emulator.old_rules.deadlock_may_be_guessed:
+        return False
     if emulator.stopped_by != "moves" or result.failures or _is_prefix(result.config):
         return False
     if result.config.real_run is not None:  # real processes that were interrupted

@@ -15,7 +15,7 @@ QUIET_ROUNDS = 50
 """After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
 QUIET_PERIOD = QUIET_ROUNDS * ROUND
 """The same time in ticks."""
-UNREADABLE_HINT = "keep that part of the state in plain values, such as a list and an index"
+UNPROVED_HINT = "let a waiting device keep its state unchanged, in plain values such as lists"
 
 
 def describe_unreadable(device: int, part: str) -> str:

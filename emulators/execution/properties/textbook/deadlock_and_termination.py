@@ -10,7 +10,7 @@ from emulators.engine.events.model import AnyEvent, RawEvent
 from emulators.execution.properties import subjects as about
 from emulators.execution.properties.property import Property
 from emulators.support.base.cannot_tell import CannotTell
-from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNREADABLE_HINT, are_requests_stuck
+from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNPROVED_HINT, are_requests_stuck
 from emulators.support.base.phrases import devices, wait_or_waits
 from emulators.support.base.time_units import ROUND, Limits
 
@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from emulators.engine.simulation.run_view import RunView
 
 QUIET = QUIET_ROUNDS
-_SILENCE_HINT = "find the device that should have sent or released what the others are waiting for"
 
 
 class Deadlock(Property):
@@ -100,31 +99,28 @@ class Deadlock(Property):
         """Report a deadlock if devices still wait and no message is in transit."""
         quiet_ticks = run.time - self._last_activity
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
-        is_proved = run.deadlocked or (run.standstill and run.is_stuck)
+        if run.deadlock_doubt:
+            raise CannotTell(run.deadlock_doubt, UNPROVED_HINT)
         if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
             waiting = sorted(self.waiting)
-            silence = (
+            self.violated(
                 f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, "
                 "no device is inside, no message is in transit, "
-                f"and nothing has happened for {quiet_ticks // ROUND} rounds"
-            )
-            if not is_proved:
-                raise CannotTell(f"{silence}, but the devices may still act", _SILENCE_HINT)
-            self.violated(
-                silence,
+                f"and nothing has happened for {quiet_ticks // ROUND} rounds",
                 *(self._ask_events[device] for device in waiting),
                 about=map(about.device, waiting),
             )
-        elif is_proved:
+        elif run.deadlocked or (run.standstill and run.is_stuck):
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
                 "and no message can arrive",
-                hint=_SILENCE_HINT,
+                hint=(
+                    "find the device that should have sent or released what the others are "
+                    "waiting for"
+                ),
                 about=map(about.device, run.standing),
             )
-        elif run.deadlock_doubt:
-            raise CannotTell(run.deadlock_doubt, UNREADABLE_HINT)
 
     def not_judged(self) -> str:
         """Return the reason why the run could not be checked, or an empty string if it was.

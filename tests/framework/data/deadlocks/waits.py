@@ -163,3 +163,12 @@ class EntersLate(WorkerDevice):
         for _ in range(ROUNDS * (1 + self.index)):
             self.medium.wait_for_next_round()
         self.do_work()
+
+
+class NeverEnters(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        self.medium.send(MessageStub(self.index, 1 - self.index))
+        while True:
+            self.medium.receive_all()
+            self.medium.wait_for_next_round()

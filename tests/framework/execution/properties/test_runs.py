@@ -81,7 +81,7 @@ class Stuck(Polite):
 )
 def test_a_run_is_judged_by_its_events_and_its_end(emulator, name, kind, told, events):
     checker = asked(name)
-    ran = run(emulator, kind, 3, properties=[checker], limits=Limits(rounds=200, time=20.0))
+    ran = run(emulator, kind, 3, properties=[checker], limits=Limits(rounds=100, time=10.0))
     ran.simulation.run_final_checks()
     violation = checker.violation
     assert (violation is None) == (told == "")

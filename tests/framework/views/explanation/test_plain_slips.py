@@ -202,11 +202,9 @@ def test_a_misspelled_stable_name_is_named_after_a_restart(tmp_path, stable):
     assert result.why.sentence.endswith('did you mean "_best"?')
 
 
-def test_a_todo_in_finished_work_is_to_be_deleted(tmp_path):
+def test_a_todo_in_finished_work_is_a_leftover(tmp_path):
     verdict, _ = verdicts(submit(tmp_path, "todo('agree')", says="7"))
-    assert verdict.outcome is Outcome.PASSED
-    [location] = verdict.leftover_todos
-    assert "line 34" in location
+    assert (verdict.outcome, verdict.leftover_todos) == (Outcome.PASSED, ("agree",))
 
 
 def test_a_pilot_run_without_its_todo_earns_no_points(tmp_path):
