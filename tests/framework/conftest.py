@@ -25,6 +25,10 @@ def pytest_configure(config):
     require_tools(config)
     from hypothesis import settings
 
+    from emulators.teaching.classroom.batch import sandbox
+
+    # The tests also run on the website's Python, which is too old to grade a real class.
+    sandbox.MIN_PYTHON_VERSION = min(sandbox.MIN_PYTHON_VERSION, sys.version_info[:2])
     settings.register_profile("suite", deadline=None, derandomize=True)
     settings.load_profile("suite")
 

@@ -437,7 +437,7 @@ def test_a_submission_is_not_blamed_for_a_suite_that_cannot_be_interrupted(
 
 @pytest.mark.slow
 @on_both_sides
-def test_unfinished_code_gets_no_further_runs_that_could_use_up_the_limits(wall):
+def test_leftover_todo_costs_nothing_in_the_sandbox(wall):
     lines = "from emulators.todo import todo\ntodo('finish this')"
     record = judged(entry(in_run=lines), wall)
-    assert "finish this" in record.verdicts[0]["happened"]
+    assert outcomes(record) == {"passed"}
