@@ -95,23 +95,6 @@ def test_an_unreadable_hang_passes_no_named_check(run, check):
     assert "deadlock was not checked" in report["verdict"]["text"]
 
 
-@pytest.mark.parametrize("words", ["--type sync --max-rounds 100", "--type async --max-time 6"])
-def test_a_long_wait_for_the_critical_section_is_no_deadlock_at_a_limit(run, words):
-    _, report = run(f"{words} --check deadlock", "EntersLate")
-    assert (report["failures"], outcomes(report)) == ([], {"deadlock": "not judged"})
-
-
-@pytest.mark.parametrize("words", ["--type sync --max-rounds 60", "--type async --max-time 6"])
-def test_stuck_requests_are_proved_in_a_short_run(run, words):
-    status, report = run(words, "NeverEnters")
-    assert (status, report["verdict"]["text"].split()[0]) == (1, "Deadlock:")
-
-
-def test_stress_cannot_tell_about_a_long_wait_for_the_critical_section(run):
-    status, _ = run("stress --runs 1 --jobs 1 --max-time 6 --check deadlock", "EntersLate")
-    assert status == 3
-
-
 def test_idle_devices_need_not_be_readable(run):
     status, report = run("--check deadlock", "IdlesWithCycle")
     assert (status, outcomes(report)) == (0, {"deadlock": "holds"})
@@ -179,3 +162,18 @@ def test_a_guessed_deadlock_of_release_2_0_replays(algorithm):
     answer = command("--replay", FOLDER / f"{algorithm}.jsonl", "--file", PROGRAM)
     assert answer.status == 1
     assert answer.out.splitlines()[-1] == "Deadlock: devices 0 and 1 wait forever"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("lecture", [4, 16])
+def test_stress_finds_maekawas_deadlock(lecture, tmp_path):
+    program = (
+        "--lecture",
+        lecture,
+        "--algorithm",
+        "Maekawa",
+        "--exercises",
+        ROOT / "tests/solutions",
+    )
+    search = ("--runs", 10, "--seed", 1, "--jobs", 1, "--record", tmp_path / "run.jsonl")
+    assert command("stress", *program, *search).status == 1

@@ -20,7 +20,6 @@ from emulators.engine.simulation.timing.interface import A_MESSAGE
 from emulators.support.base import phrases
 from emulators.support.base.deadlock_rules import (
     QUIET_PERIOD,
-    QUIET_ROUNDS,
     are_requests_stuck,
     forbids_idling,
     is_stuck,
@@ -104,16 +103,11 @@ class DeadlockDetector:
         A later message shows that it was none, and so does the end of the devices.
         """
         run = self._run
+        if self._unreadable is None or run.transport.sent != self._sent_at_last_snapshot:
+            return None
         if self.standstill or self.deadlocked or not run.lifecycle.waiting_locations():
             return None
-        if self._unreadable is not None and run.transport.sent == self._sent_at_last_snapshot:
-            return self._unreadable
-        if self._has_stuck_requests_at_limit() and not run.old_rules.deadlock_may_be_guessed:
-            return (
-                f"the critical section was wanted and free for the last {QUIET_ROUNDS} rounds, "
-                "but the devices may still act"
-            )
-        return None
+        return self._unreadable
 
     def schedule_check(self) -> None:
         """Have the scheduler call `check` at the current time, when no device is running."""
@@ -165,15 +159,13 @@ class DeadlockDetector:
         )
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether a limit has ended an old run that took stuck requests for a deadlock."""
-        is_guess_allowed = self._run.old_rules.deadlock_may_be_guessed
-        return is_guess_allowed and self._has_stuck_requests_at_limit() and self.may_stop()
-
-    def _has_stuck_requests_at_limit(self) -> bool:
+        """Return whether a limit has ended a run whose requests to enter are stuck."""
         run = self._run
+        if run.scheduler.stop_reason not in ("rounds", "time"):
+            return False
         if run.diagnostics.has_failed or run.diagnostics.todos:
             return False
-        return run.scheduler.stop_reason in ("rounds", "time") and self.has_stuck_requests()
+        return self.has_stuck_requests() and self.may_stop()
 
     def has_stuck_requests(self, further_ticks: int = 0) -> bool:
         """Return whether requests to enter are stuck, after `further_ticks` more of silence."""
@@ -218,7 +210,7 @@ class DeadlockDetector:
         activity = (run.transport.sent, scheduler.input_count)
         if activity != self._last_activity:
             self._last_activity = activity
-            self._check_interval = self._rest_of_quiet_period()
+            self._check_interval = QUIET_PERIOD
         elif first_snapshot is None:
             self._first_snapshot = self.snapshot_state()
             self._first_snapshot_time = scheduler.now
@@ -234,19 +226,6 @@ class DeadlockDetector:
         delay = self._check_interval if self._first_snapshot is None else _SNAPSHOT_GAP
         self.next_check_time = scheduler.now + delay
         return False
-
-    def _rest_of_quiet_period(self) -> int:
-        """Return the ticks until the next snapshot, after some activity.
-
-        If requests to enter seem stuck, the silence so far counts. A short run, as in `stress`,
-        would otherwise end before the proof.
-        """
-        run = self._run
-        requests = run.critical_section.requests
-        if requests is None or run.old_rules.deadlock_may_be_guessed:
-            return QUIET_PERIOD
-        rest = requests.last_event_time + QUIET_PERIOD - run.scheduler.now
-        return rest if rest > 0 and self.has_stuck_requests(further_ticks=rest) else QUIET_PERIOD
 
     def _is_any_task_asleep_since(self, serial: int, time: int) -> bool:
         """Return whether a task is still in a sleep or a timeout that began before a snapshot.

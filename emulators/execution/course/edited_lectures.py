@@ -55,8 +55,8 @@ def replace_lecture_files(replacements: Mapping[str, str]) -> None:
 
 def refuse_edited_lectures() -> None:
     """Raise `UsageError` if a file is edited. A sandbox would read it as it is."""
-    for file, _ in _find_originals():
-        raise _build_edit_error(file)
+    if originals := dict(_find_originals()):
+        raise _build_edit_error(min(originals))
 
 
 def describe_edited_lectures() -> str | None:

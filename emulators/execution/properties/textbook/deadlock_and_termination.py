@@ -10,7 +10,7 @@ from emulators.engine.events.model import AnyEvent, RawEvent
 from emulators.execution.properties import subjects as about
 from emulators.execution.properties.property import Property
 from emulators.support.base.cannot_tell import CannotTell
-from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNPROVED_HINT, are_requests_stuck
+from emulators.support.base.deadlock_rules import QUIET_ROUNDS, UNREADABLE_HINT, are_requests_stuck
 from emulators.support.base.phrases import devices, wait_or_waits
 from emulators.support.base.time_units import ROUND, Limits
 
@@ -27,14 +27,15 @@ class Deadlock(Property):
     device is stuck if it waits without a timeout, or wants the critical section. A device that
     keeps polling an empty inbox is merely idle, with three exceptions: no message was sent at
     all, the algorithm promises `termination`, or the algorithm promises `deadlock` and has no
-    `WorkerDevice`. A declared server is never stuck.
+    `WorkerDevice`. A declared server is never stuck. A run is also deadlocked if devices want to
+    enter the critical section, none is inside, no message is in transit, and nothing has happened
+    for 50 rounds.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. A single run
     cannot tell that devices wait forever while they count, draw random numbers, read the clock or
     set timers, or if threads are combined with timeouts or with sleeps of over 0.2 seconds. If the
-    state of a device cannot be read, as with `itertools.cycle`, the verdict says so. It also does
-    if the run ends with devices that have waited 50 silent rounds for a free critical section. If
-    no device sends a message or asks to enter the critical section, there is nothing to check.
+    state of a device cannot be read, as with `itertools.cycle`, the verdict says so. If no device
+    sends a message or asks to enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1
@@ -99,8 +100,6 @@ class Deadlock(Property):
         """Report a deadlock if devices still wait and no message is in transit."""
         quiet_ticks = run.time - self._last_activity
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
-        if run.deadlock_doubt:
-            raise CannotTell(run.deadlock_doubt, UNPROVED_HINT)
         if are_requests_stuck(self.waiting, self.inside, self.in_flight, quiet_ticks):
             waiting = sorted(self.waiting)
             self.violated(
@@ -121,6 +120,8 @@ class Deadlock(Property):
                 ),
                 about=map(about.device, run.standing),
             )
+        elif run.deadlock_doubt:
+            raise CannotTell(run.deadlock_doubt, UNREADABLE_HINT)
 
     def not_judged(self) -> str:
         """Return the reason why the run could not be checked, or an empty string if it was.

@@ -7,7 +7,7 @@ import itertools
 import random
 import threading
 
-from emulators.api.students import Device, MessageStub, WorkerDevice
+from emulators.api.students import Device, MessageStub
 
 ROUNDS = 150
 
@@ -155,20 +155,3 @@ class FailsWithCycle(HangsWithCycle):
         else:
             self.medium.wait_for_message()
             raise ValueError("a mistake")
-
-
-class EntersLate(WorkerDevice):
-    def run(self):
-        self.ask_to_work()
-        for _ in range(ROUNDS * (1 + self.index)):
-            self.medium.wait_for_next_round()
-        self.do_work()
-
-
-class NeverEnters(WorkerDevice):
-    def run(self):
-        self.ask_to_work()
-        self.medium.send(MessageStub(self.index, 1 - self.index))
-        while True:
-            self.medium.receive_all()
-            self.medium.wait_for_next_round()

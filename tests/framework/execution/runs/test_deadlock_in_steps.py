@@ -9,7 +9,7 @@ from emulators.engine.events.recording_reader import Recorded
 from emulators.execution.runs.run import RunConfig, in_steps, open_recording, prepared
 
 WAITING = """
-from emulators.Device import Device
+from emulators.Device import Device, WorkerDevice
 from emulators.MessageStub import MessageStub
 
 
@@ -18,6 +18,15 @@ class Pinger(Device):
         self.medium.send(MessageStub(self.index, 0))
         while True:
             self.medium.receive()
+            self.medium.wait_for_next_round()
+
+
+class Counting(WorkerDevice):
+    def run(self):
+        self.ask_to_work()
+        self.rounds = 0
+        while True:
+            self.rounds += 1
             self.medium.wait_for_next_round()
 """
 
@@ -32,7 +41,9 @@ def reports(emulator):
     return [(failure.when, failure.summary) for failure in emulator.failures]
 
 
-def test_a_deadlock_is_told_in_steps_as_in_a_plain_run(config):
+@pytest.mark.parametrize("algorithm", ["Pinger", "Counting"])
+def test_a_deadlock_is_told_in_steps_as_in_a_plain_run(config, algorithm):
+    config = replace(config, algorithm=algorithm)
     with prepared(config, quiet=True) as run:
         plain = run.go().emulator
     with closing(in_steps(config)[1]) as stepper:
@@ -41,13 +52,13 @@ def test_a_deadlock_is_told_in_steps_as_in_a_plain_run(config):
         assert reports(stepper.emulator) == reports(plain)
 
 
-@pytest.mark.parametrize("action", ["delay", "drop"])
-def test_a_deadlock_is_proved_after_a_users_fault_too(config, action):
+@pytest.mark.parametrize(("action", "is_blamed"), [("delay", True), ("drop", False)])
+def test_a_program_is_not_blamed_for_a_fault_that_a_person_has_caused(config, action, is_blamed):
     with closing(in_steps(config)[1]) as stepper:
         stepper.step()
         stepper.act(action, stepper.waiting()[0].serial)
         stepper.finish()
-        assert stepper.emulator.deadlocked
+        assert stepper.emulator.deadlocked == is_blamed
 
 
 def test_a_recorded_deadlock_that_reached_its_limit_still_does(config, tmp_path):
