@@ -209,8 +209,8 @@ class FileRules:
         self._readable_prefixes = make_prefixes([*code_folders, *_SYSTEM_FOLDERS])
         manifests = [root / MANIFEST_NAME for root in roots]  # They have the original templates.
         exercises = [str(path) for path in list_provided_exercises(course)]
-        files: list[str | Path] = [*exercises, *map(cache_from_source, exercises), *manifests]
-        files += [*_SYSTEM_FILES, *mimetypes.knownfiles]
+        files = [*exercises, *map(cache_from_source, exercises), *_SYSTEM_FILES]
+        files += map(str, [*manifests, *mimetypes.knownfiles])
         self._readable_files = frozenset(map(resolve_path, files))
         exercise_folders = [root / "exercises" for root in roots]
         self._import_path_prefixes = make_prefixes([*sys.path, *exercise_folders])
