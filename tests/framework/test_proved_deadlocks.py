@@ -1,4 +1,4 @@
-"""A deadlock is proved, or not claimed. Where a state cannot be read, each command says so."""
+"""A long wait is no deadlock. Where a state cannot be read, each command says so."""
 
 import io
 import json
@@ -176,4 +176,5 @@ def test_stress_finds_maekawas_deadlock(lecture, tmp_path):
         ROOT / "tests/solutions",
     )
     search = ("--runs", 10, "--seed", 1, "--jobs", 1, "--record", tmp_path / "run.jsonl")
-    assert command("stress", *program, *search).status == 1
+    status, out, _ = command("stress", *program, *search)
+    assert (status, "wait forever" in out) == (1, True)

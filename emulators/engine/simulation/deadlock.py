@@ -5,6 +5,9 @@ their inbox in a loop keep it busy, and are found by comparing states instead. A
 deterministic: if its variables have the same values at two times, and in between it has received
 nothing, read no clock and drawn no number, then it will repeat itself forever. If its state cannot
 be read, nothing is claimed, and the detector's `doubt` says why.
+
+The one exception is `is_stuck_at_limit`. Devices that count rounds never repeat their state, so
+requests for the critical section have a time limit as well.
 """
 
 from __future__ import annotations
